@@ -6,7 +6,7 @@ import { createStackLimits } from '../features/stacks/stack-limits.ts';
 import type { Hosts } from '../hosts/registry.ts';
 import { createOperations, type Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
-import { noNetworks, readNetworks } from '../swarm/networks/network.ts';
+import { emptyNetworksOnFailure, readNetworks } from '../swarm/networks/network.ts';
 import { createNodeChangesSeen } from '../swarm/nodes/changes-seen.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { type ActionDeps, createActions } from './actions.ts';
@@ -97,7 +97,8 @@ export const wireOperations = ({
     whyTask: swarm.explainTask,
     dataPathPortOf: (clusterId) => clusters.find(clusterId)?.swarm?.dataPathPort || null,
     networksOf: async (clusterId) =>
-      (await readNetworks({ clusters, managers, commands }, clusterId, true).catch(noNetworks)).networks,
+      (await readNetworks({ clusters, managers, commands }, clusterId, true).catch(emptyNetworksOnFailure))
+        .networks,
 
     parseStack: features.parseStack,
     planFleet: features.planFleet,

@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
 import { clusterNameSchema, joinAddressFields, swarmInitFields } from '../../swarm/clusters/actions/init.ts';
-import { createNetworkParts } from '../../swarm/networks/create.ts';
+import { networkOptionsSchema } from '../../swarm/networks/create.ts';
 import { labelKey } from '../../swarm/nodes/labels.ts';
 import { createServiceParts, replicasFitMode, replicasMisfit } from '../../swarm/services/create.ts';
 import { stackNameSchema } from '../stacks/source.ts';
@@ -59,7 +59,7 @@ export const fleetDocumentSchema = z.object({
   ),
   ...swarmInitFields,
   nodes: z.array(nodeSchema).min(1, 'must name at least one host').max(1_000),
-  networks: optional(z.array(createNetworkParts).max(500), []),
+  networks: optional(z.array(networkOptionsSchema).max(500), []),
   services: optional(z.array(serviceSchema).max(500), []),
   stacks: optional(z.array(stackSchema).max(100), []),
 });

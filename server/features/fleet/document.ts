@@ -1,7 +1,7 @@
 // The types of a parsed fleet document, which declares a cluster's nodes, networks, services and stacks.
 import type * as z from 'zod';
 import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
-import type { createNetworkParts } from '../../swarm/networks/create.ts';
+import type { networkOptionsSchema } from '../../swarm/networks/create.ts';
 import type { Given } from '../../swarm/services/options.ts';
 
 /** One entry of `nodes`. It applies to one host or to all matching hosts. */
@@ -30,7 +30,7 @@ export type NetworkEntry = {
   /** The raw input for createNetwork, without the cluster. */
   input: Record<string, unknown>;
   /** The same input, parsed by the schema of createNetwork. */
-  desired: z.infer<typeof createNetworkParts>;
+  desired: z.infer<typeof networkOptionsSchema>;
 };
 
 export type ServiceEntry = {

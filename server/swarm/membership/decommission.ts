@@ -29,8 +29,8 @@ import { demoteToLeave } from '../nodes/roles.ts';
 import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './join.ts';
-import { awaitDown, leaveOne } from './leave.ts';
-import { hostToLeave, leaveCutOff, mayStillRun, removeOne } from './remove.ts';
+import { awaitDown, leaveHost } from './leave.ts';
+import { findHostToLeave, leavePartitionedHost, mayStillRunWarning, removeNode } from './remove.ts';
 
 const inputSchema = nodesInput.extend({
   force: optional(z.boolean(), false),
@@ -65,7 +65,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
 
   const getRemovalMode = ({ id, status }: NodeObservation): RemovalMode => {
     if (hasLeft(deps, id)) return 'LEFT';
-    const host = hostToLeave(deps, id);
+    const host = findHostToLeave(deps, id);
     if (status.state === 'DOWN') return host ? 'CUT_OFF' : 'DOWN';
     return host?.report?.swarm?.localState === 'ACTIVE' ? 'LEAVES' : 'FORCED';
   };
@@ -96,7 +96,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       warnings: [
         ...roles.warnings,
         ...preview.warnings,
-        ...targets.filter((node) => getRemovalMode(node) === 'DOWN').map(mayStillRun),
+        ...targets.filter((node) => getRemovalMode(node) === 'DOWN').map(mayStillRunWarning),
         ...forced.map(({ id, hostname }) => ({
           code: 'ENGINE_NOT_TOLD',
           message: `the engine of ${hostname} cannot be reached and will still think it is a member; when it is back, run on it: docker swarm leave --force`,
@@ -199,8 +199,8 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     const leaves = (mode === 'LEAVES' || mode === 'CUT_OFF') && host !== null;
     if (run.cancel.aborted && getStepStart(run, 'leave', targetIds) === null)
       return skipTarget(target, `cancelled; ${target.name} is a drained worker and still a member`);
-    if (leaves && mode === 'CUT_OFF') await leaveCutOff(deps, run, host);
-    else if (leaves) await leaveOne(deps, run, host.id, nodeId);
+    if (leaves && mode === 'CUT_OFF') await leavePartitionedHost(deps, run, host);
+    else if (leaves) await leaveHost(deps, run, host.id, nodeId);
     else if (getStepStart(run, 'leave', targetIds) === null)
       run.skip(
         'leave',
@@ -214,7 +214,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     if (mode === 'LEAVES' || mode === 'LEFT') await awaitDown(deps, run, clusterId, nodeId);
     if (run.cancel.aborted)
       return skipTarget(target, `cancelled; ${target.name} has left the swarm but is still listed`);
-    await removeOne(deps, run, clusterId, nodeId, mode === 'FORCED');
+    await removeNode(deps, run, clusterId, nodeId, mode === 'FORCED');
   };
 
   return defineAction({

@@ -11,7 +11,7 @@ import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../c
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { impactOf } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './join.ts';
-import { leaveOne } from './leave.ts';
+import { leaveHost } from './leave.ts';
 
 const inputSchema = z.object({ cluster: z.string().min(1), confirm: z.string() });
 type Input = z.infer<typeof inputSchema>;
@@ -145,7 +145,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
       await run.forEachTarget(async (target) => {
         const member = members.find(({ hostId }) => hostId === target.id);
         if (!member) return;
-        await leaveOne(deps, run, member.hostId, member.nodeId, member.manager);
+        await leaveHost(deps, run, member.hostId, member.nodeId, member.manager);
         run.observed(clock.now());
         run.progress({
           done: run.operation.targets.filter(({ state }) => state === 'SUCCEEDED').length + 1,

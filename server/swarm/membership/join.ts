@@ -39,7 +39,7 @@ import { hasLabels, labelsInput, lastOfEach } from '../nodes/labels.ts';
 import { evenOrMany, impactOf } from '../nodes/role-rules.ts';
 import type { RoleDeps } from '../nodes/roles.ts';
 import { type JoiningHost, toWarning, validateJoinPorts } from './join-ports.ts';
-import { previousNode, warnOfLoss } from './previous-node.ts';
+import { findPreviousNode, warnAboutLostSettings } from './previous-node.ts';
 
 const hostInputSchema = z.object({
   host: z.string().min(1),
@@ -127,8 +127,9 @@ const validateJoin = async (
       });
     else {
       joining.push({ host, ...options });
-      const previous = restore ? null : previousNode(deps.clusters.find(id) ?? cluster, host);
-      if (previous) warnings.push(...warnOfLoss(host, previous, { labels: options.labels, availability }));
+      const previous = restore ? null : findPreviousNode(deps.clusters.find(id) ?? cluster, host);
+      if (previous)
+        warnings.push(...warnAboutLostSettings(host, previous, { labels: options.labels, availability }));
     }
     guards.push(...checkAddressIsLocal(host, options.advertiseAddr));
   }
@@ -259,7 +260,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
       const found = plan.hosts.map(({ host }) => findHost(hosts, host, deps.scopeOf(requester)));
       const restored = plan.hosts.map((requested, index) => {
         const host = found[index];
-        const previous = host && previousNode(cluster, host);
+        const previous = host && findPreviousNode(cluster, host);
         return previous
           ? {
               ...requested,

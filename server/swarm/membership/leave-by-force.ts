@@ -1,4 +1,5 @@
-// Leaving by force: for hosts that no cluster would miss, and for those of a cluster that cannot agree to anything.
+// Validates a forced leave, which is for hosts that no cluster depends on and for hosts of a cluster that
+// cannot reach consensus.
 
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -9,13 +10,17 @@ import type { MembershipDeps } from './join.ts';
 
 type Deps = Pick<MembershipDeps, 'clusters' | 'hosts'>;
 
-/** Its own engine says that it has no leader, or that it cannot start as the manager that it was. */
+/**
+ * Whether the host's engine reports that it has no leader, or that it cannot start in its former role as a
+ * manager.
+ */
 const isStuck = ({ report }: Host): boolean =>
   /does not have a leader/.test(report?.swarm?.error ?? '') || report?.swarm?.localState === 'ERROR';
 
 /**
- * A host may leave by force when its cluster does not list it (ORPHANED), has lost its quorum, is split or dissolved, when
- * it was a manager before its cluster was begun anew, or when its cluster is not known and its own engine has no leader.
+ * A host may leave by force if its cluster does not list it (ORPHANED), has lost its quorum, or is split or
+ * dissolved; if it was a manager before a recovery; or if its cluster is unknown and its own engine has no
+ * leader.
  * @throws Failure FORCE_NEEDLESS, NO_LEADER
  */
 const checkHost = ({ clusters }: Deps, host: Host): void => {
@@ -43,8 +48,11 @@ const checkHost = ({ clusters }: Deps, host: Host): void => {
   );
 };
 
-/** @param members the hosts, connected; `nodeId` null: in no swarm. @throws Failure LAST_MANAGER, and those of `checkHost` */
-export const checkByForce = (
+/**
+ * @param members the connected hosts; `nodeId` is null for a host in no swarm.
+ * @throws Failure LAST_MANAGER, and those of `checkHost`
+ */
+export const checkForcedLeave = (
   deps: Deps,
   clusterId: string | null,
   members: readonly { hostId: string; nodeId: string | null }[],
@@ -56,14 +64,14 @@ export const checkByForce = (
   }
   const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
   if (!cluster || cluster.dissolvedAt) return;
-  // With these gone nobody would be left who knows the cluster's state.
-  const stays = cluster.split
+  // At least one manager that has the cluster's state must remain.
+  const hasRemainingManager = cluster.split
     ? cluster.split.sides.some((side) => !side.hosts.some((id) => leaving.has(id)))
     : !cluster.readError?.quorumLost ||
       listManagers(cluster, deps.hosts).some(
         ({ host, state }) => state === 'UP' && host && !leaving.has(host.id),
       );
-  if (!stays)
+  if (!hasRemainingManager)
     throw new Failure(
       'LAST_MANAGER',
       `no manager with the state of ${cluster.name} would remain`,

@@ -1,5 +1,5 @@
-// leaveSwarm: docker swarm leave on each host, a manager demoted first. By force: leave-by-force.ts.
-// https://docs.docker.com/engine/swarm/manage-nodes/#leave-the-swarm
+// The leaveSwarm action runs `docker swarm leave` on each host, demoting managers first. For forced leaves,
+// see leave-by-force.ts. https://docs.docker.com/engine/swarm/manage-nodes/#leave-the-swarm
 
 import * as z from 'zod';
 import { findHost, findHostsOfOneCluster } from '../../hosts/actions.ts';
@@ -22,13 +22,13 @@ import { demotionOrder } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
 import type { MembershipDeps } from './join.ts';
-import { checkByForce } from './leave-by-force.ts';
+import { checkForcedLeave } from './leave-by-force.ts';
 
-const input = z.object({
+const inputSchema = z.object({
   hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),
   force: optional(z.boolean(), false),
 });
-/** `members`: the node that each host is, as of the intent. */
+/** `members` holds each host's node id at the time of the request. */
 type Plan = {
   clusterId: string | null;
   members: { hostId: string; nodeId: string | null }[];
@@ -36,34 +36,37 @@ type Plan = {
 };
 
 /**
- * A node that left does not say so. The managers call it Down after three missed heartbeats, and a leader that is new
- * after six; a heartbeat takes 5 seconds by default.
+ * A node does not announce that it left. The managers mark it Down after three missed heartbeats, or six
+ * under a new leader. The default heartbeat period is 5 seconds.
  */
-const downWithinMs = (cluster: Cluster | null): number => {
+const getDownTimeoutMs = (cluster: Cluster | null): number => {
   const seconds = cluster?.swarm ? parseSwarmSettings(cluster.swarm.spec).heartbeatPeriodSeconds : 0;
   return 60_000 + 6_000 * (seconds || 5);
 };
 
-/** The node that the host is now; '' while its join is pending, null in no swarm. */
-const nodeIdOf = (host: Host): string | null =>
+/** Returns the host's node id: '' while its join is pending, null if it is in no swarm. */
+const getCurrentNodeId = (host: Host): string | null =>
   host.report?.swarm && host.report.swarm.localState !== 'INACTIVE' ? (host.report.swarm.nodeId ?? '') : null;
 
-/** It waited for others, who let the host leave and join meanwhile: what was asked for was another membership. */
+/**
+ * While this operation was queued, others may have made the host leave and join again. The request applied to
+ * the earlier membership.
+ */
 const checkMembership = (host: Host, nodeId: string | null): void => {
-  const now = nodeIdOf(host);
-  if (now !== null && now !== nodeId)
+  const currentNodeId = getCurrentNodeId(host);
+  if (currentNodeId !== null && currentNodeId !== nodeId)
     throw new Failure(
       'NOT_IN_SWARM',
-      `after your request, host ${host.name} joined again as node ${now}; before, it was ${nodeId ? `node ${nodeId}` : 'not a member'}`,
+      `after your request, host ${host.name} joined again as node ${currentNodeId}; before, it was ${nodeId ? `node ${nodeId}` : 'not a member'}`,
       'if it should leave now too, run the command again',
     );
 };
 
 /**
- * Lets the engine leave, and waits until it says that it is in no swarm.
- * @param force also as a manager, which the raft group then still counts.
+ * Makes the engine leave, and waits until it reports being in no swarm.
+ * @param force leave even as a manager, which the raft group then still counts.
  */
-export const leaveOne = async (
+export const leaveHost = async (
   deps: MembershipDeps,
   run: Run,
   hostId: string,
@@ -86,7 +89,7 @@ export const leaveOne = async (
   });
 };
 
-/** Waits until managers know that the node is gone: Down, or no longer listed. */
+/** Waits until the managers report the node as Down or no longer list it. */
 export const awaitDown = async (
   deps: MembershipDeps,
   run: Run,
@@ -106,19 +109,19 @@ export const awaitDown = async (
           `node ${nodeId} did not become Down in time`,
           'check the node: skep node ls',
         ),
-      { timeoutMs: downWithinMs(deps.clusters.find(clusterId)), intervalMs: 250 },
+      { timeoutMs: getDownTimeoutMs(deps.clusters.find(clusterId)), intervalMs: 250 },
     );
   });
 };
 
-/** Leaves, and waits until managers know it where there are any that list it. */
-const leaveOneByForce = async (
+/** Leaves by force, then waits for Down if a readable cluster still lists the node. */
+const leaveHostByForce = async (
   deps: MembershipDeps,
   run: Run,
   clusterId: string | null,
   { hostId, nodeId }: { hostId: string; nodeId: string },
 ): Promise<void> => {
-  await leaveOne(deps, run, hostId, nodeId, true);
+  await leaveHost(deps, run, hostId, nodeId, true);
   const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
   if (!cluster || cluster.dissolvedAt || cluster.split || cluster.readError || !cluster.nodes.has(nodeId))
     return;
@@ -128,15 +131,15 @@ const leaveOneByForce = async (
 export const leaveSwarmAction = (deps: MembershipDeps) => {
   const { clusters, hosts, links, read } = deps;
 
-  const weighLeave = async (
+  const validateLeave = async (
     clusterId: string,
     nodes: readonly NodeObservation[],
     ids: ReadonlySet<string | null>,
   ): Promise<Required<ValidationResult>> => {
     const leaving = nodes.filter(({ id }) => ids.has(id));
     const roles = await weighDemotion(deps, clusterId, nodes, leaving);
-    const active = judgeAvailability(nodes, leaving, 'DRAIN', findLeftNodeIds(hosts));
-    return { ...roles, guards: [...roles.guards, ...active] };
+    const availabilityGuards = judgeAvailability(nodes, leaving, 'DRAIN', findLeftNodeIds(hosts));
+    return { ...roles, guards: [...roles.guards, ...availabilityGuards] };
   };
 
   const validate = async ({ clusterId, members, force }: Plan): Promise<ValidationResult> => {
@@ -145,33 +148,33 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
       if (!links.get(hostId)) throw hostOffline(host);
       checkMembership(host, nodeId);
     }
-    const outside = members
+    const nonMemberWarnings = members
       .filter(({ nodeId }) => nodeId === null)
       .map(({ hostId }) => ({ code: 'NOT_IN_SWARM', message: 'the host is not in a swarm', target: hostId }));
-    if (force) checkByForce(deps, clusterId, members);
+    if (force) checkForcedLeave(deps, clusterId, members);
     const cluster = clusterId === null ? null : clusters.find(clusterId);
-    if (force || !cluster) return { warnings: outside };
+    if (force || !cluster) return { warnings: nonMemberWarnings };
     checkWritable(cluster);
     const ids = new Set(members.map(({ nodeId }) => nodeId));
     const { nodes } = await deps.change.readForRoles(cluster.id);
-    const verdict = await weighLeave(cluster.id, nodes, ids);
-    return { ...verdict, warnings: [...verdict.warnings, ...outside] };
+    const result = await validateLeave(cluster.id, nodes, ids);
+    return { ...result, warnings: [...result.warnings, ...nonMemberWarnings] };
   };
 
   return defineAction({
     name: 'leaveSwarm',
     permission: 'host:leave',
-    input,
-    namedTargets: ({ hosts: asked }) => asked.map((name) => ({ kind: 'HOST', name })),
-    resolve: async (asked, requester) => {
-      const { found, clusterId } = findHostsOfOneCluster(hosts, asked.hosts, deps.scopeOf(requester));
-      if (asked.force && !deps.authorize(requester.actor, 'cluster:force', clusterId))
+    input: inputSchema,
+    namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),
+    resolve: async (requested, requester) => {
+      const { found, clusterId } = findHostsOfOneCluster(hosts, requested.hosts, deps.scopeOf(requester));
+      if (requested.force && !deps.authorize(requester.actor, 'cluster:force', clusterId))
         throw needsPermission('leaving by force', 'cluster:force');
-      // A join that is still pending has no node id yet: it can be left all the same.
-      const members = found.map((host) => ({ hostId: host.id, nodeId: nodeIdOf(host) }));
+      // A pending join has no node id yet, but the host can still leave.
+      const members = found.map((host) => ({ hostId: host.id, nodeId: getCurrentNodeId(host) }));
       return {
         clusterId,
-        plan: { clusterId, members, force: asked.force },
+        plan: { clusterId, members, force: requested.force },
         targets: found.map(({ id, name }) => ({ kind: 'HOST', id, name })),
         locks: [
           ...found.map(({ id }) => `host:${id}`),
@@ -190,35 +193,36 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
         }))),
     validate,
     execute: async (run, { clusterId, members, force }) => {
-      const memberOf = (target: Target) => members.find(({ hostId }) => hostId === target.id);
+      const findMember = (target: Target) => members.find(({ hostId }) => hostId === target.id);
       if (force) {
         await run.forEachTarget(async (target) => {
-          const { hostId, nodeId = null } = memberOf(target) ?? {};
-          if (hostId && nodeId !== null) await leaveOneByForce(deps, run, clusterId, { hostId, nodeId });
+          const { hostId, nodeId = null } = findMember(target) ?? {};
+          if (hostId && nodeId !== null) await leaveHostByForce(deps, run, clusterId, { hostId, nodeId });
         });
         return;
       }
-      const known = clusterId !== null && clusters.find(clusterId) ? clusterId : null;
-      if (known !== null) {
-        const order = demotionOrder((await read.fresh(known)).nodes).map(({ id }) => id);
+      const knownClusterId = clusterId !== null && clusters.find(clusterId) ? clusterId : null;
+      if (knownClusterId !== null) {
+        const order = demotionOrder((await read.fresh(knownClusterId)).nodes).map(({ id }) => id);
         const rank = (hostId: string | null): number =>
           order.indexOf(members.find((member) => member.hostId === hostId)?.nodeId ?? '');
         run.operation.targets.sort((a, b) => rank(a.id) - rank(b.id));
       }
       await run.forEachTarget(async (target) => {
-        const member = memberOf(target);
+        const member = findMember(target);
         if (!member || member.nodeId === null) return;
         const { hostId, nodeId } = member;
-        const nodes = known === null ? [] : (await deps.change.readForRoles(known)).nodes;
+        const nodes = knownClusterId === null ? [] : (await deps.change.readForRoles(knownClusterId)).nodes;
         const node = nodes.find(({ id }) => id === nodeId);
-        if (known !== null && node && !findLeftNodeIds(hosts).has(nodeId)) {
-          // Those before it took a while: the rule is applied to what is so now, unless it is on its way out already.
+        if (knownClusterId !== null && node && !findLeftNodeIds(hosts).has(nodeId)) {
+          // The previous hosts took time, so validate again against the current state, unless the node is
+          // already being demoted.
           if (!isLeavingRaft(node))
-            checkGuards(await weighLeave(known, nodes, new Set([nodeId])), run.operation);
-          if (isRaftMember(node)) await demoteToLeave(deps, run, known, nodeId, hostId);
+            checkGuards(await validateLeave(knownClusterId, nodes, new Set([nodeId])), run.operation);
+          if (isRaftMember(node)) await demoteToLeave(deps, run, knownClusterId, nodeId, hostId);
         }
-        await leaveOne(deps, run, hostId, nodeId);
-        if (known !== null && node) await awaitDown(deps, run, known, nodeId);
+        await leaveHost(deps, run, hostId, nodeId);
+        if (knownClusterId !== null && node) await awaitDown(deps, run, knownClusterId, nodeId);
       });
     },
   });

@@ -1,4 +1,5 @@
-// What a host had as the node that it was before in the same cluster: a host that joins again is a new node without it.
+// Finds the labels and availability of a host's previous node in the same cluster. A host that joins again is
+// a new node without them.
 
 import type { Host } from '../../hosts/host.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -6,12 +7,14 @@ import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 
 type Label = { key: string; value: string };
-export type Kept = { nodeId: string; labels: readonly Label[]; availability: Availability };
+export type PreviousNode = { nodeId: string; labels: readonly Label[]; availability: Availability };
 
 const joinedAt = ({ joinedAt: at }: ObservedNode): number => Date.parse(at);
 
-/** Null: the cluster lists no earlier node of the host, or one that nothing was set on. */
-export const previousNode = (cluster: Cluster, host: Host): Kept | null => {
+/**
+ * Returns null if the cluster lists no earlier node of the host, or if that node has only default settings.
+ */
+export const findPreviousNode = (cluster: Cluster, host: Host): PreviousNode | null => {
   const [last] = [...cluster.nodes.values()]
     .filter(({ id, hostId }) => hostId === host.id || host.membership?.nodeId === id)
     .sort((a, b) => joinedAt(b) - joinedAt(a));
@@ -22,17 +25,22 @@ export const previousNode = (cluster: Cluster, host: Host): Kept | null => {
     : { nodeId: last.id, labels, availability: last.availability };
 };
 
-/** What the new node will not have. @param given labels and availability that the join sets itself. */
-export const warnOfLoss = (
+/**
+ * Warns about the settings that the new node will lack.
+ * @param requested the labels and availability that the join itself sets.
+ */
+export const warnAboutLostSettings = (
   host: Host,
-  { nodeId, labels, availability }: Kept,
-  given: { labels: readonly Label[]; availability: Availability | null },
+  { nodeId, labels, availability }: PreviousNode,
+  requested: { labels: readonly Label[]; availability: Availability | null },
 ): Warning[] => {
   const lost = [
     ...labels
-      .filter(({ key }) => !given.labels.some((label) => label.key === key))
+      .filter(({ key }) => !requested.labels.some((label) => label.key === key))
       .map(({ key, value }) => `the label ${key}=${value}`),
-    ...(availability !== 'ACTIVE' && given.availability === null ? [`the availability ${availability}`] : []),
+    ...(availability !== 'ACTIVE' && requested.availability === null
+      ? [`the availability ${availability}`]
+      : []),
   ];
   return lost.length === 0
     ? []

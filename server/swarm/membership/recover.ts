@@ -1,5 +1,5 @@
-// recoverCluster: a cluster that lost its quorum begins anew with one manager (docker swarm init --force-new-cluster).
-// https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
+// The recoverCluster action restarts a cluster that lost its quorum with a single manager (`docker swarm init
+// --force-new-cluster`). https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
 
 import * as z from 'zod';
 import { findHost, getReachableHost } from '../../hosts/actions.ts';
@@ -19,25 +19,32 @@ import { isAutolocked } from '../clusters/settings.ts';
 import { impactOf } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './join.ts';
 
-const input = z.object({
+const inputSchema = z.object({
   cluster: z.string().min(1),
   host: z.string().min(1),
   confirm: z.string(),
   ...joinAddressFields,
 });
-type Input = z.infer<typeof input>;
-/** `nodeId`: the manager that goes on, as of the intent. */
+type Input = z.infer<typeof inputSchema>;
+/** `nodeId` is the surviving manager at the time of the request. */
 type Plan = Omit<Input, 'advertiseAddr' | 'listenAddr'> & {
   nodeId: string;
   advertiseAddr: string;
   listenAddr: string;
 };
 
-/** The engine answers within 13 seconds (measured), and is given 60. */
+/** The engine responds within 13 seconds (measured) and has a timeout of 60. */
 const workTimeoutMs = 75_000;
 
-/** Whether it is still a manager that could go on alone. @throws Failure of `answeringHost`, SWARM_LOCKED, NOT_MANAGER */
-const managerToGoOn = (deps: MembershipDeps, cluster: Cluster, { host: id, nodeId }: Plan): Host => {
+/**
+ * Returns the host if it is still a manager that can continue alone.
+ * @throws Failure if the host is not responding; SWARM_LOCKED, NOT_MANAGER
+ */
+const requireSurvivingManager = (
+  deps: MembershipDeps,
+  cluster: Cluster,
+  { host: id, nodeId }: Plan,
+): Host => {
   const host = getReachableHost(deps, id);
   const swarm = host.report?.swarm;
   if (swarm?.localState === 'LOCKED')
@@ -57,8 +64,8 @@ const managerToGoOn = (deps: MembershipDeps, cluster: Cluster, { host: id, nodeI
 };
 
 /**
- * Docker would start the node without the key that its files are locked with, give up, and take the host for one in no
- * swarm: https://github.com/moby/moby/issues/36852
+ * Docker would start the node without the key that encrypts its files, fail, and treat the host as being in
+ * no swarm: https://github.com/moby/moby/issues/36852
  */
 const checkAutolock = (cluster: Cluster, host: Host, hosts: MembershipDeps['hosts']): void => {
   if (!isAutolocked(cluster.swarm?.spec)) return;
@@ -71,8 +78,10 @@ const checkAutolock = (cluster: Cluster, host: Host, hosts: MembershipDeps['host
   );
 };
 
-/** Where the manager listened, as far as others were told: the engine does not say. */
-const listenAddrOf = (cluster: Cluster, nodeId: string): string => {
+/**
+ * Infers the listen address from the port that the manager advertised, because the engine does not report it.
+ */
+const inferListenAddr = (cluster: Cluster, nodeId: string): string => {
   const port = /:(\d+)$/.exec(cluster.nodes.get(nodeId)?.managerStatus?.address ?? '')?.[1];
   return port === undefined ? defaultListenAddr : `0.0.0.0:${port}`;
 };
@@ -80,7 +89,10 @@ const listenAddrOf = (cluster: Cluster, nodeId: string): string => {
 export const recoverClusterAction = (deps: MembershipDeps) => {
   const { clusters, hosts, links, commands, read } = deps;
 
-  /** A cluster that works, or may work again in a moment, is never forced. @throws Failure HAS_QUORUM, NO_LEADER */
+  /**
+   * A cluster that works, or may work again shortly, is never recovered by force.
+   * @throws Failure HAS_QUORUM, NO_LEADER
+   */
   const checkQuorumLost = async (cluster: Cluster): Promise<void> => {
     const state = await read.fresh(cluster.id).catch((error: unknown) => {
       if (!(error instanceof Failure) || error.code !== 'NO_LEADER') throw error;
@@ -102,24 +114,24 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
       );
   };
 
-  const majorityRecoverable = (cluster: Cluster): Guard[] => {
+  const checkMajorityRecoverable = (cluster: Cluster): Guard[] => {
     const managers = listManagers(cluster, hosts);
-    const able = managers.filter(isRecoverable);
+    const recoverable = managers.filter(isRecoverable);
     const { needed } = computeQuorum(managers.length, 0);
-    if (able.length < needed) return [];
-    const down = able.filter(({ state }) => state !== 'UP').map(({ name }) => name);
+    if (recoverable.length < needed) return [];
+    const down = recoverable.filter(({ state }) => state !== 'UP').map(({ name }) => name);
     return [
       {
         guard: 'MAJORITY_RECOVERABLE',
         message:
           down.length > 0
-            ? `${down.join(', ')} have connected agents; if you start their engines, ${able.length} of ${managers.length} managers are up and nothing is lost`
-            : `${able.length} of ${managers.length} managers are up; check the network between them first`,
+            ? `${down.join(', ')} have connected agents; if you start their engines, ${recoverable.length} of ${managers.length} managers are up and nothing is lost`
+            : `${recoverable.length} of ${managers.length} managers are up; check the network between them first`,
       },
     ];
   };
 
-  const warningsOf = (cluster: Cluster, nodeId: string): Warning[] => [
+  const getWarnings = (cluster: Cluster, nodeId: string): Warning[] => [
     {
       code: 'LATEST_CHANGES_LOST',
       message: 'the latest changes are lost if only the lost managers had them',
@@ -138,20 +150,20 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
     const cluster = requireCluster(clusters, plan.cluster);
     checkWritable(cluster);
     checkConfirmed(cluster, plan.confirm);
-    const host = managerToGoOn(deps, cluster, plan);
+    const host = requireSurvivingManager(deps, cluster, plan);
     await checkQuorumLost(cluster);
     checkAutolock(cluster, host, hosts);
     const managers = listManagers(cluster, hosts);
     const up = managers.filter(({ state }) => state === 'UP').length;
     return {
-      guards: [...majorityRecoverable(cluster), ...checkAddressIsLocal(host, plan.advertiseAddr)],
-      warnings: warningsOf(cluster, plan.nodeId),
+      guards: [...checkMajorityRecoverable(cluster), ...checkAddressIsLocal(host, plan.advertiseAddr)],
+      warnings: getWarnings(cluster, plan.nodeId),
       impact: impactOf(computeQuorum(managers.length, up), computeQuorum(1, 1)),
     };
   };
 
-  /** What was seen of the old managers' log proves nothing any more: a lower version may be the newer truth. */
-  const forgetVersions = (plan: Plan, operationId: string): Promise<void> =>
+  /** Versions from the old raft log are no longer comparable: a lower version may now be the newer one. */
+  const resetVersions = (plan: Plan, operationId: string): Promise<void> =>
     clusters.change(
       plan.cluster,
       ({ nodes }) => ({
@@ -165,7 +177,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
       operationId,
     );
 
-  const observe = (run: Run, plan: Plan, unknown: boolean) =>
+  const observe = (run: Run, plan: Plan, isOutcomeUnknown: boolean) =>
     waitUntilObserved(
       run,
       async () => {
@@ -174,7 +186,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
         return only?.id === plan.nodeId && only.managerStatus?.leader && others.length === 0;
       },
       () =>
-        unknown
+        isOutcomeUnknown
           ? new Failure(
               'OUTCOME_UNKNOWN',
               'the engine did not answer, and no recovery was seen',
@@ -191,21 +203,21 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'recoverCluster',
     permission: 'cluster:force',
-    input,
+    input: inputSchema,
     namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
-    resolve: async (asked, requester) => {
-      const cluster = findCluster(clusters, asked.cluster, deps.scopeOf, requester);
-      const host = findHost(hosts, asked.host, deps.scopeOf(requester));
+    resolve: async (requested, requester) => {
+      const cluster = findCluster(clusters, requested.cluster, deps.scopeOf, requester);
+      const host = findHost(hosts, requested.host, deps.scopeOf(requester));
       const swarm = host.report?.swarm;
       const nodeId = swarm?.nodeId ?? host.membership?.nodeId ?? '';
       return {
         clusterId: cluster.id,
         plan: {
-          ...asked,
+          ...requested,
           nodeId,
-          // What it told the others before: the engine would not remember it.
-          advertiseAddr: asked.advertiseAddr ?? swarm?.nodeAddress ?? '',
-          listenAddr: asked.listenAddr ?? listenAddrOf(cluster, nodeId),
+          // Defaults to the previously advertised address, which the engine would not remember.
+          advertiseAddr: requested.advertiseAddr ?? swarm?.nodeAddress ?? '',
+          listenAddr: requested.listenAddr ?? inferListenAddr(cluster, nodeId),
         },
         targets: [{ kind: 'HOST', id: host.id, name: host.name }],
         locks: [
@@ -220,12 +232,12 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
       run.forEachTarget(async () => {
         const { nodeId, advertiseAddr, listenAddr, dataPathAddr } = plan;
         const cluster = clusters.find(plan.cluster);
-        // Another count than the swarm's own would begin a rotation of its CA.
+        // A count that differs from the swarm's own would start a CA rotation.
         const forceRotate = getRotationCount(cluster?.swarm?.spec ?? {});
         const managers = [...(cluster?.nodes.values() ?? [])]
           .filter(({ managerStatus }) => managerStatus !== null)
           .map(({ id }) => id);
-        const unknown = await run.step('begin anew', plan.host, async () => {
+        const isOutcomeUnknown = await run.step('begin anew', plan.host, async () => {
           const { outcome } = await changeHost(commands, {
             run,
             hostId: plan.host,
@@ -242,8 +254,8 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
           });
           return outcome === 'UNKNOWN';
         });
-        await forgetVersions(plan, run.operation.id);
-        await run.step('observe', plan.host, () => observe(run, plan, unknown));
+        await resetVersions(plan, run.operation.id);
+        await run.step('observe', plan.host, () => observe(run, plan, isOutcomeUnknown));
         run.changed(plan.cluster, [{ path: 'managers', old: managers, new: [nodeId] }]);
       }),
   });

@@ -1,5 +1,5 @@
-// removeNodes: docker node rm. A manager is never removed; a Ready node only with force. A host that can leave leaves first.
-// https://docs.docker.com/reference/cli/docker/node/rm/
+// The removeNodes action runs `docker node rm`. It never removes a manager, and removes a Ready node only
+// with force. A host that can leave does so first. https://docs.docker.com/reference/cli/docker/node/rm/
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
@@ -19,24 +19,24 @@ import { namedNodes, nodesInput, presentNodes, resolveNodes } from '../nodes/pla
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './join.ts';
-import { awaitDown, leaveOne } from './leave.ts';
+import { awaitDown, leaveHost } from './leave.ts';
 
-const input = nodesInput.extend({
+const inputSchema = nodesInput.extend({
   force: optional(z.boolean(), false),
 });
 
-/** The node's host, when its agent is connected. */
-const connectedHost = ({ hosts, links }: MembershipDeps, nodeId: string): Host | null => {
+/** Returns the node's host if its agent is connected. */
+const findConnectedHost = ({ hosts, links }: MembershipDeps, nodeId: string): Host | null => {
   const host = hosts.findByMember(nodeId);
   return host && links.get(host.id) ? host : null;
 };
 
 /**
- * The host whose engine still runs as this node and can leave now, or null. That the managers report a node Down does not
- * mean that its engine is: they may just not reach each other. A locked or failed engine does not report its node id.
+ * Returns the host whose engine still runs as this node and can leave now, or null. The engine of a Down node
+ * may be running but unable to reach the managers. A locked or failed engine does not report its node id.
  */
-export const hostToLeave = (deps: MembershipDeps, nodeId: string): Host | null => {
-  const host = connectedHost(deps, nodeId);
+export const findHostToLeave = (deps: MembershipDeps, nodeId: string): Host | null => {
+  const host = findConnectedHost(deps, nodeId);
   const swarm = host?.report?.swarm;
   if (!swarm || swarm.localState === 'INACTIVE') return null;
   const isThisNode =
@@ -44,26 +44,29 @@ export const hostToLeave = (deps: MembershipDeps, nodeId: string): Host | null =
   return isThisNode ? host : null;
 };
 
-/** Lets such a host leave after the managers have let go of its node: its own engine may still act as a manager. */
-export const leaveCutOff = (deps: MembershipDeps, run: Run, host: Host): Promise<void> =>
-  leaveOne(deps, run, host.id, host.report?.swarm?.nodeId ?? '', true);
+/**
+ * Makes such a host leave after the managers have released its node. This needs force, because its engine may
+ * still consider itself a manager.
+ */
+export const leavePartitionedHost = (deps: MembershipDeps, run: Run, host: Host): Promise<void> =>
+  leaveHost(deps, run, host.id, host.report?.swarm?.nodeId ?? '', true);
 
-/** Of a Down node whose engine cannot be reached: nobody knows whether it runs. */
-export const mayStillRun = ({ id, hostname }: NodeObservation): Warning => ({
+/** The warning for a Down node whose engine is unreachable and may still be running. */
+export const mayStillRunWarning = ({ id, hostname }: NodeObservation): Warning => ({
   code: 'ENGINE_NOT_TOLD',
   message: `${hostname} is Down and its engine cannot be reached. If the machine is on, its containers may still run while the swarm starts them elsewhere too. Make sure that it is off. When it is back, run: skep swarm leave --force --host ${hostname}`,
   target: id,
 });
 
 /** Removes one node, and waits until no manager lists it. */
-export const removeOne = async (
+export const removeNode = async (
   deps: MembershipDeps,
   run: Run,
   clusterId: string,
   nodeId: string,
   force: boolean,
 ): Promise<void> => {
-  await run.step('remove', nodeId, (tell) =>
+  await run.step('remove', nodeId, (setDetail) =>
     changeThroughManager(
       deps,
       run,
@@ -73,7 +76,7 @@ export const removeOne = async (
         body: { kind: 'RemoveNode', node: nodeId, force },
         expectations: [{ clusterId, subjectId: nodeId, path: 'removed', value: true }],
       },
-      tell,
+      setDetail,
     ),
   );
   await run.step('observe', nodeId, async () => {
@@ -92,9 +95,9 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
 
   const checkNode = (node: NodeObservation, force: boolean): void => {
     const cluster = clusters.findByNode(node.id);
-    // Who was a manager before the cluster was begun anew is in no raft group, and cannot be demoted.
-    const former = cluster !== null && isFormerManager(cluster, node);
-    if (!former && (node.role === 'MANAGER' || node.managerStatus !== null))
+    // A manager from before a recovery is in no raft group and cannot be demoted.
+    const isFormer = cluster !== null && isFormerManager(cluster, node);
+    if (!isFormer && (node.role === 'MANAGER' || node.managerStatus !== null))
       throw new Failure(
         'NODE_IS_MANAGER',
         `node ${node.hostname} is a manager`,
@@ -108,15 +111,16 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
       );
   };
 
-  const judgeRemoval = (
+  const validateRemoval = (
     nodes: readonly NodeObservation[],
     targets: readonly NodeObservation[],
   ): ValidationResult => ({
     warnings: targets
       .filter(
-        ({ id, status }) => status.state === 'DOWN' && !hasLeft(deps, id) && hostToLeave(deps, id) === null,
+        ({ id, status }) =>
+          status.state === 'DOWN' && !hasLeft(deps, id) && findHostToLeave(deps, id) === null,
       )
-      .map(mayStillRun),
+      .map(mayStillRunWarning),
     guards: judgeAvailability(
       nodes,
       targets.filter(({ id, status }) => status.state === 'READY' && !findLeftNodeIds(hosts).has(id)),
@@ -128,7 +132,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
   return defineAction({
     name: 'removeNodes',
     permission: 'node:remove',
-    input,
+    input: inputSchema,
     namedTargets: namedNodes,
     resolve: async ({ force, ...nodes }, requester) =>
       resolveNodes(
@@ -144,7 +148,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
       const state = await change.readForChange(clusterId);
       const targets = presentNodes(state, nodeIds);
       for (const node of targets) checkNode(node, force);
-      return judgeRemoval(state.nodes, targets);
+      return validateRemoval(state.nodes, targets);
     },
     execute: (run, { clusterId, force }) =>
       run.forEachTarget(async (target) => {
@@ -156,13 +160,13 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
           return;
         }
         checkNode(node, force);
-        checkGuards(judgeRemoval(state.nodes, [node]), run.operation);
-        const host = hostToLeave(deps, node.id);
-        if (host && node.status.state === 'DOWN') await leaveCutOff(deps, run, host);
+        checkGuards(validateRemoval(state.nodes, [node]), run.operation);
+        const host = findHostToLeave(deps, node.id);
+        if (host && node.status.state === 'DOWN') await leavePartitionedHost(deps, run, host);
         else if (host && force && host.report?.swarm?.localState === 'ACTIVE')
-          await leaveOne(deps, run, host.id, node.id);
+          await leaveHost(deps, run, host.id, node.id);
         if (!force && node.status.state !== 'DOWN') await awaitDown(deps, run, clusterId, node.id);
-        await removeOne(deps, run, clusterId, node.id, force);
+        await removeNode(deps, run, clusterId, node.id, force);
       }),
   });
 };

@@ -1,4 +1,4 @@
-// Joining, leaving and removing in GraphQL.
+// GraphQL schema for joining, leaving and removing nodes.
 import './schema/enums.ts';
 import './schema/cleanup.ts';
 import './schema/backlinks.ts';

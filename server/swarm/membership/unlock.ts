@@ -1,5 +1,5 @@
-// unlockHosts: docker swarm unlock. A manager of a cluster with autolock that started again waits for the unlock key.
-// https://docs.docker.com/engine/swarm/swarm_manager_locking/
+// The unlockHosts action runs `docker swarm unlock`. With autolock, a manager waits for the unlock key after
+// a restart. https://docs.docker.com/engine/swarm/swarm_manager_locking/
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
@@ -15,7 +15,7 @@ import { checkWritable } from '../clusters/find.ts';
 import { isAutolocked } from '../clusters/settings.ts';
 import type { MembershipDeps } from './join.ts';
 
-const input = z.object({
+const inputSchema = z.object({
   hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),
   // swarmkit manager/encryption: 32 bytes in unpadded base64.
   unlockKey: optional(
@@ -26,37 +26,40 @@ const input = z.object({
   ),
 });
 
-/** The engine answers within 3 seconds (measured), where there is a leader; the agent gives it 30. */
+/** With a leader, the engine responds within 3 seconds (measured). The agent's timeout is 30. */
 const workTimeoutMs = 45_000;
-const observeMs = 15_000;
+const observeTimeoutMs = 15_000;
 
-const keyNeeded = (why: string): Failure =>
-  new Failure('UNLOCK_KEY_NEEDED', `Skep cannot read the unlock key: ${why}`, hints.giveUnlockKey.api);
+const keyNeededFailure = (reason: string): Failure =>
+  new Failure('UNLOCK_KEY_NEEDED', `Skep cannot read the unlock key: ${reason}`, hints.giveUnlockKey.api);
 
 const isLocked = (host: Host | null): boolean => host?.report?.swarm?.localState === 'LOCKED';
 
 export const unlockHostsAction = (deps: MembershipDeps) => {
   const { clusters, hosts, links, commands, read, clock } = deps;
 
-  /** The key is read when it is sent; here only whether it can be. */
+  /** Checks only that the key can be read. The key itself is read when the command is sent. */
   const checkKey = async (clusterId: string | null): Promise<void> => {
-    if (clusterId === null) throw keyNeeded('the host’s cluster is unknown');
+    if (clusterId === null) throw keyNeededFailure('the host’s cluster is unknown');
     const state = await read.fresh(clusterId).catch((error: unknown) => {
-      throw error instanceof Failure ? keyNeeded(error.message) : error;
+      throw error instanceof Failure ? keyNeededFailure(error.message) : error;
     });
     if (!isAutolocked(state.swarm.spec))
-      throw keyNeeded('autolock is now off, but the manager still needs its old key');
+      throw keyNeededFailure('autolock is now off, but the manager still needs its old key');
   };
 
-  /** Waits until the host reports to be the node of before again. @returns how it is. */
+  /**
+   * Waits until the host reports being the same node as before.
+   * @returns its local state.
+   */
   const observe = async (run: Run, hostId: string, nodeId: string | null): Promise<'ACTIVE' | 'PENDING'> => {
-    const swarmNow = () => hosts.find(hostId)?.report?.swarm ?? null;
+    const getSwarm = () => hosts.find(hostId)?.report?.swarm ?? null;
     const isBack = (state: string): boolean => {
-      const swarm = swarmNow();
+      const swarm = getSwarm();
       return swarm?.localState === state && swarm.nodeId !== null;
     };
     const active = await waitFor(run, async () => (isBack('ACTIVE') ? true : null), {
-      timeoutMs: observeMs,
+      timeoutMs: observeTimeoutMs,
       intervalMs: 50,
     });
     if (!active && !isBack('PENDING'))
@@ -65,11 +68,11 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
         'the host was not unlocked in time',
         'check the host, then decide',
       );
-    const seen = swarmNow()?.nodeId ?? null;
-    if (nodeId !== null && seen !== nodeId)
+    const currentNodeId = getSwarm()?.nodeId ?? null;
+    if (nodeId !== null && currentNodeId !== nodeId)
       throw new Failure(
         'NOT_OBSERVED',
-        `the host is now node ${seen}, not ${nodeId}`,
+        `the host is now node ${currentNodeId}, not ${nodeId}`,
         'check the host: skep host ls',
       );
     run.setUnknown(false);
@@ -77,7 +80,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
     return active ? 'ACTIVE' : 'PENDING';
   };
 
-  const invalid = (keyGiven: boolean, message: string): Failure =>
+  const invalidKeyFailure = (keyGiven: boolean, message: string): Failure =>
     new Failure(
       'UNLOCK_KEY_INVALID',
       message,
@@ -89,15 +92,15 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'unlockHosts',
     permission: 'cluster:update',
-    input,
+    input: inputSchema,
     secrets: ['unlockKey'],
-    namedTargets: ({ hosts: asked }) => asked.map((name) => ({ kind: 'HOST', name })),
-    resolve: async (asked, requester) => {
-      const { found, clusterId } = findHostsOfOneCluster(hosts, asked.hosts, deps.scopeOf(requester));
+    namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),
+    resolve: async (requested, requester) => {
+      const { found, clusterId } = findHostsOfOneCluster(hosts, requested.hosts, deps.scopeOf(requester));
       const members = found.map(({ id, membership }) => ({ hostId: id, nodeId: membership?.nodeId ?? null }));
       return {
         clusterId,
-        plan: { clusterId, members, keyGiven: asked.unlockKey !== null },
+        plan: { clusterId, members, keyGiven: requested.unlockKey !== null },
         targets: found.map(({ id, name }) => ({ kind: 'HOST', id, name })),
         locks: found.map(({ id }) => `host:${id}`),
       };
@@ -111,10 +114,10 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
         if (report?.swarm?.localState === 'INACTIVE')
           throw new Failure('NOT_IN_SWARM', `host ${name} is not in a swarm`, 'there is nothing to unlock');
       }
-      const open = members.filter(({ hostId }) => !isLocked(hosts.find(hostId)));
-      if (!keyGiven && open.length < members.length) await checkKey(clusterId);
+      const unlocked = members.filter(({ hostId }) => !isLocked(hosts.find(hostId)));
+      if (!keyGiven && unlocked.length < members.length) await checkKey(clusterId);
       return {
-        warnings: open.map(({ hostId }) => ({
+        warnings: unlocked.map(({ hostId }) => ({
           code: 'NOT_LOCKED',
           message: 'the host is not locked, so nothing was sent',
           target: hostId,
@@ -123,18 +126,19 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
     },
     execute: async (run, { clusterId, members, keyGiven }) => {
       const readOnce = async (): Promise<string> => {
-        if (clusterId === null) throw keyNeeded('the host’s cluster is unknown');
+        if (clusterId === null) throw keyNeededFailure('the host’s cluster is unknown');
         await run.recordSecretRead();
         return readUnlockKey(deps, clusterId);
       };
       let fromManager: Promise<string> | null = null;
-      /** Null: it was given to an earlier process, and is not kept. */
-      const keyOf = async (): Promise<string | null> => {
+      /** Returns null if the key was passed to an earlier server process, because it is not stored. */
+      const getKey = async (): Promise<string | null> => {
         if (keyGiven) return run.secrets.unlockKey ?? null;
         fromManager ??= readOnce();
         return fromManager;
       };
-      // All at once: the first of several answers only when there is a leader, which may take the others.
+      // Unlock in parallel: the first manager responds only once there is a leader, which may require the
+      // others.
       await run.forEachTarget(
         async (target) => {
           const member = members.find(({ hostId }) => hostId === target.id);
@@ -142,7 +146,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
           const { hostId, nodeId } = member;
           if (!run.resumed && !isLocked(hosts.find(hostId))) return;
           await run.step('unlock', hostId, async () => {
-            const unlockKey = await keyOf();
+            const unlockKey = await getKey();
             if (unlockKey === null) {
               if (isLocked(hosts.find(hostId)))
                 throw interrupted('the server restarted and does not store the key');
@@ -156,7 +160,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
               workTimeoutMs,
             });
             if (result.failure?.code === 'UNLOCK_KEY_INVALID')
-              throw invalid(keyGiven, result.failure.message);
+              throw invalidKeyFailure(keyGiven, result.failure.message);
             if (result.outcome === 'FAILED' || result.outcome === 'REFUSED') throw toCommandFailure(result);
             run.setUnknown(result.outcome === 'UNKNOWN');
           });

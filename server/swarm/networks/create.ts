@@ -1,4 +1,5 @@
-// createNetwork: docker network create --driver overlay. https://docs.docker.com/engine/network/drivers/overlay/
+// The createNetwork action runs `docker network create --driver overlay`.
+// https://docs.docker.com/engine/network/drivers/overlay/
 
 import * as z from 'zod';
 import type { Network } from '../../../protocol/results/networks.ts';
@@ -30,20 +31,20 @@ import { authorizeHostAccess, requiredAllowances } from '../clusters/object-rule
 import { objectNameRule } from '../clusters/object-rules/object-name.ts';
 import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
 import { labelsInput } from '../nodes/labels.ts';
-import { judgeKernels } from './kernels.ts';
+import { validateKernelSupport } from './kernels.ts';
 import { readNetworks } from './network.ts';
 
-const flag = optional(z.boolean(), false);
-const cidr = z
+const flagSchema = optional(z.boolean(), false);
+const cidrSchema = z
   .string()
   .trim()
   .refine(isCidr, 'must be a subnet as a CIDR, such as 10.20.0.0/24')
-  // What the engine answers is compared with it.
+  // Normalized, because it is compared with the engine's response.
   .transform(normalizeSubnet);
-const address = z.union([z.ipv4(), z.ipv6()], 'must be an IP address').transform(normalizeAddress);
+const addressSchema = z.union([z.ipv4(), z.ipv6()], 'must be an IP address').transform(normalizeAddress);
 
-const subnetInput = z
-  .object({ subnet: cidr, gateway: optional(address), ipRange: optional(cidr) })
+const subnetInputSchema = z
+  .object({ subnet: cidrSchema, gateway: optional(addressSchema), ipRange: optional(cidrSchema) })
   .refine(({ subnet, gateway }) => gateway === null || subnetContains(subnet, gateway), {
     message: 'is not in the subnet',
     path: ['gateway'],
@@ -53,25 +54,27 @@ const subnetInput = z
     path: ['ipRange'],
   });
 
-/** All that a network is made of. */
-export const createNetworkParts = z.object({
+/** The options that define a network. */
+export const networkOptionsSchema = z.object({
   // swarmkit manager/controlapi/common.go, isValidDNSName.
   name: z
     .string()
     .trim()
     .max(63, 'is longer than 63 characters')
     .regex(...objectNameRule),
-  attachable: flag,
-  encrypted: flag,
-  internal: flag,
-  ipv6: flag,
+  attachable: flagSchema,
+  encrypted: flagSchema,
+  internal: flagSchema,
+  ipv6: flagSchema,
   subnets: optional(
     z
-      .array(subnetInput)
+      .array(subnetInputSchema)
       .max(20)
       .refine(
-        (all) =>
-          !all.some((one, at) => all.slice(at + 1).some((other) => subnetsOverlap(one.subnet, other.subnet))),
+        (subnets) =>
+          !subnets.some((entry, index) =>
+            subnets.slice(index + 1).some((other) => subnetsOverlap(entry.subnet, other.subnet)),
+          ),
         {
           message: 'overlap each other',
         },
@@ -79,15 +82,15 @@ export const createNetworkParts = z.object({
   ).transform((list) => list ?? []),
   labels: labelsInput,
 });
-const input = createNetworkParts.extend({
+const inputSchema = networkOptionsSchema.extend({
   cluster: z.string().min(1),
   spec: optional(createSpecInputSchema(networkFields)),
 });
-/** `spec`: absent in plans of earlier versions. */
-type Plan = Omit<z.infer<typeof input>, 'spec'> & { spec?: Json | null; mayControlEngine?: boolean };
+/** `spec` is absent in plans from earlier versions. */
+type Plan = Omit<z.infer<typeof inputSchema>, 'spec'> & { spec?: Json | null; mayControlEngine?: boolean };
 
-/** Each engine has networks of these names of its own, or takes them for a mode. */
-const predefined: ReadonlySet<string> = new Set([
+/** Every engine has built-in networks with these names, or treats the name as a network mode. */
+const predefinedNames: ReadonlySet<string> = new Set([
   'bridge',
   'host',
   'none',
@@ -96,10 +99,10 @@ const predefined: ReadonlySet<string> = new Set([
   'docker_gwbridge',
 ]);
 
-/** @throws Failure NAME_TAKEN, SUBNET_TAKEN: it cannot be made beside the networks that there are. */
-const checkFree = ({ name, subnets, spec }: Plan, networks: readonly Network[]): void => {
-  // An ingress network may have the name of the one before it.
-  if ((predefined.has(name) && !spec?.Ingress) || networks.some((network) => network.name === name))
+/** @throws Failure NAME_TAKEN, SUBNET_TAKEN if the network conflicts with an existing one. */
+const checkNoConflict = ({ name, subnets, spec }: Plan, networks: readonly Network[]): void => {
+  // An ingress network may reuse the name of the previous one.
+  if ((predefinedNames.has(name) && !spec?.Ingress) || networks.some((network) => network.name === name))
     throw nameTaken(name, 'network');
   for (const { subnet } of subnets)
     for (const network of networks) {
@@ -113,34 +116,42 @@ const checkFree = ({ name, subnets, spec }: Plan, networks: readonly Network[]):
     }
 };
 
-/** The engine takes a subnet that hosts are in, and they lose traffic to each other. */
-const ofHosts = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Plan): Warning[] =>
+/**
+ * The engine accepts a subnet that contains the hosts' own addresses, and traffic between them is then lost.
+ */
+const getHostSubnetWarnings = (
+  { hosts }: Pick<NetworkDeps, 'hosts'>,
+  { cluster, subnets }: Plan,
+): Warning[] =>
   subnets.flatMap(({ subnet }) => {
-    const within = describeHostsInSubnet(
+    const overlappingHosts = describeHostsInSubnet(
       hosts.list().filter((host) => getHostClusterId(host) === cluster),
       subnet,
     );
-    return within === null
+    return overlappingHosts === null
       ? []
       : [
           {
             code: 'SUBNET_OF_HOSTS',
-            message: `hosts of the cluster have addresses in ${subnet}: ${within}. Containers on this network could not reach them. Choose another subnet`,
+            message: `hosts of the cluster have addresses in ${subnet}: ${overlappingHosts}. Containers on this network could not reach them. Choose another subnet`,
             target: null,
           },
         ];
   });
 
-/** Newer managers cannot allocate it, and the network never gets addresses: https://github.com/moby/moby/issues/52469 */
-const ofIpv6 = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Plan): Warning[] => {
-  const subnet = subnets.find((each) => each.subnet.includes(':'))?.subnet;
-  const isNew = hosts
+/**
+ * Newer managers cannot allocate an IPv6 subnet, so the network never gets addresses:
+ * https://github.com/moby/moby/issues/52469
+ */
+const getIpv6Warnings = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Plan): Warning[] => {
+  const subnet = subnets.find((entry) => entry.subnet.includes(':'))?.subnet;
+  const hasAffectedEngine = hosts
     .list()
     .some(
       (host) =>
         getHostClusterId(host) === cluster && Number.parseInt(host.report?.engine?.version ?? '', 10) >= 28,
     );
-  return subnet === undefined || !isNew
+  return subnet === undefined || !hasAffectedEngine
     ? []
     : [
         {
@@ -151,26 +162,26 @@ const ofIpv6 = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Pla
       ];
 };
 
-/** Has its addresses, and is what was asked for. */
-const isAsWanted = (network: Network, wanted: Plan): boolean =>
+/** Whether the network has its addresses and matches the plan. */
+const matchesPlan = (network: Network, desired: Plan): boolean =>
   network.driver !== '' &&
   network.subnets.length > 0 &&
   (['attachable', 'encrypted', 'internal', 'ipv6'] as const).every(
-    (each) => network[each] === wanted[each],
+    (flag) => network[flag] === desired[flag],
   ) &&
-  wanted.subnets.every(({ subnet }) => network.subnets.some((other) => other.subnet === subnet));
+  desired.subnets.every(({ subnet }) => network.subnets.some((other) => other.subnet === subnet));
 
-/** As Docker's API takes it. */
-const requestOf = (wanted: Omit<Plan, 'cluster' | 'spec'>): Json => ({
+/** Builds the request body for Docker's API. */
+const toCreateRequest = (desired: Omit<Plan, 'cluster' | 'spec'>): Json => ({
   Driver: 'overlay',
-  Attachable: wanted.attachable,
-  Internal: wanted.internal,
-  EnableIPv6: wanted.ipv6,
-  Labels: Object.fromEntries(wanted.labels.map(({ key, value }) => [key, value])),
-  Options: wanted.encrypted ? { encrypted: '' } : {},
+  Attachable: desired.attachable,
+  Internal: desired.internal,
+  EnableIPv6: desired.ipv6,
+  Labels: Object.fromEntries(desired.labels.map(({ key, value }) => [key, value])),
+  Options: desired.encrypted ? { encrypted: '' } : {},
   IPAM: {
     Driver: 'default',
-    Config: wanted.subnets.map(({ subnet, gateway, ipRange }) => ({
+    Config: desired.subnets.map(({ subnet, gateway, ipRange }) => ({
       Subnet: subnet,
       ...(gateway && { Gateway: gateway }),
       ...(ipRange && { IPRange: ipRange }),
@@ -180,20 +191,20 @@ const requestOf = (wanted: Omit<Plan, 'cluster' | 'spec'>): Json => ({
 
 export type NetworkDeps = ObjectDeps & { hosts: Hosts; authorize: Authorize };
 
-const unknownFieldsOf = ({ spec }: Plan): Finding[] => classifyUnknownFields(networkFields, spec ?? {});
+const findUnknownFields = ({ spec }: Plan): Finding[] => classifyUnknownFields(networkFields, spec ?? {});
 
 export const createNetworkAction = (deps: NetworkDeps) => {
   const { clusters, scopeOf } = deps;
 
   const observe = async (run: Run, plan: Plan, networkId: string | null): Promise<Network> => {
-    const seen = await waitUntilObserved(
+    const observed = await waitUntilObserved(
       run,
       async () => {
         const { networks } = await readNetworks(deps, plan.cluster, true);
-        const made = networks.find(({ id, name }) =>
+        const created = networks.find(({ id, name }) =>
           networkId === null ? name === plan.name : id === networkId,
         );
-        return made && isAsWanted(made, plan) && made;
+        return created && matchesPlan(created, plan) && created;
       },
       () =>
         networkId === null
@@ -204,60 +215,63 @@ export const createNetworkAction = (deps: NetworkDeps) => {
               `run: skep network rm ${plan.name}. Then choose another subnet or none`,
             ),
     );
-    run.changed(seen.id, diffValues(null, { network: seen }));
-    return seen;
+    run.changed(observed.id, diffValues(null, { network: observed }));
+    return observed;
   };
 
   return defineAction({
     name: 'createNetwork',
     permission: 'network:write',
-    input,
+    input: inputSchema,
     namedTargets: ({ name }) => [{ kind: 'NETWORK', name }],
-    resolve: async (asked, requester) => {
-      findCluster(clusters, asked.cluster, scopeOf, requester);
+    resolve: async (requested, requester) => {
+      findCluster(clusters, requested.cluster, scopeOf, requester);
       return {
-        clusterId: asked.cluster,
+        clusterId: requested.cluster,
         plan: {
-          ...asked,
-          mayControlEngine: deps.authorize(requester.actor, 'service:engine', asked.cluster),
+          ...requested,
+          mayControlEngine: deps.authorize(requester.actor, 'service:engine', requested.cluster),
         },
-        targets: [{ kind: 'NETWORK', id: null, name: asked.name }],
-        // One after the other: of two with the same subnet the engine would take both.
-        locks: [`networks:${asked.cluster}`],
+        targets: [{ kind: 'NETWORK', id: null, name: requested.name }],
+        // Creations are serialized, because the engine would accept two networks with the same subnet.
+        locks: [`networks:${requested.cluster}`],
       };
     },
     isReachable: ({ cluster }) => canQueryManager(deps, cluster),
     validate: async (plan) => {
       const cluster = getWritableCluster(deps, plan.cluster);
-      const allowances = authorizeHostAccess(unknownFieldsOf(plan), { ...plan, mayPrivileged: false });
+      const allowances = authorizeHostAccess(findUnknownFields(plan), { ...plan, mayPrivileged: false });
       if (plan.spec)
         findSuitableManagers(deps.managers, cluster, ['CreateNetwork', 'ReplaceService', ...allowances]);
-      checkFree(plan, (await readNetworks(deps, plan.cluster, true)).networks);
-      const { guards, warnings } = judgeKernels(deps, plan);
-      return { guards, warnings: [...warnings, ...ofHosts(deps, plan), ...ofIpv6(deps, plan)] };
+      checkNoConflict(plan, (await readNetworks(deps, plan.cluster, true)).networks);
+      const { guards, warnings } = validateKernelSupport(deps, plan);
+      return {
+        guards,
+        warnings: [...warnings, ...getHostSubnetWarnings(deps, plan), ...getIpv6Warnings(deps, plan)],
+      };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {
-        const { cluster, spec: more, mayControlEngine: _, ...wanted } = plan;
-        const spec = more ? { ...requestOf(wanted), ...more } : null;
-        const { outcome, result } = await run.step('create', null, (tell) =>
+        const { cluster, spec: extraSpec, mayControlEngine: _, ...desired } = plan;
+        const spec = extraSpec ? { ...toCreateRequest(desired), ...extraSpec } : null;
+        const { outcome, result } = await run.step('create', null, (setDetail) =>
           changeThroughManager(
             deps,
             run,
             cluster,
             {
               step: 'create',
-              body: { kind: 'CreateNetwork', ...wanted, spec },
-              // Earlier agents would leave it out.
-              needs: spec ? ['ReplaceService', ...requiredAllowances(unknownFieldsOf(plan))] : [],
+              body: { kind: 'CreateNetwork', ...desired, spec },
+              // Older agents would ignore `spec`.
+              needs: spec ? ['ReplaceService', ...requiredAllowances(findUnknownFields(plan))] : [],
             },
-            tell,
+            setDetail,
           ),
         );
         const made = outcome === 'DONE' ? result.networkId : null;
         target.id = made;
-        const seen = await run.step('observe', made, () => observe(run, plan, made));
-        target.id = seen.id;
+        const observed = await run.step('observe', made, () => observe(run, plan, made));
+        target.id = observed.id;
       }),
   });
 };

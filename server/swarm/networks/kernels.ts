@@ -1,16 +1,17 @@
-// What the kernels of a cluster's hosts cannot do with a network: said before it is made, since it would fail in silence.
+// Checks that the hosts' kernels support a network before it is created, because it would otherwise fail
+// silently.
 
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { findKernelSupportGaps } from '../clusters/object-rules/kernel-support.ts';
 import type { Clusters } from '../clusters/registry.ts';
 
-export const judgeKernels = (
-  parts: { clusters: Clusters; hosts: Hosts },
+export const validateKernelSupport = (
+  deps: { clusters: Clusters; hosts: Hosts },
   { cluster, encrypted }: { cluster: string; encrypted: boolean },
 ) => {
-  const esp = findKernelSupportGaps(parts, cluster, 'encryption');
-  const vxlan = findKernelSupportGaps(parts, cluster, 'overlay');
+  const esp = findKernelSupportGaps(deps, cluster, 'encryption');
+  const vxlan = findKernelSupportGaps(deps, cluster, 'overlay');
   const guards: Guard[] =
     encrypted && esp.missing.length > 0
       ? [

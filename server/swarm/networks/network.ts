@@ -6,7 +6,10 @@ import { type ManagerDeps, queryManager } from '../clusters/managers/query-manag
 
 export type Networks = ResultOf<'ReadNetworks'>;
 
-/** A read begun now. @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's. */
+/**
+ * Starts a new read.
+ * @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's error.
+ */
 export const readNetworks = async (
   deps: ManagerDeps,
   clusterId: string,
@@ -14,31 +17,37 @@ export const readNetworks = async (
 ): Promise<Networks> => {
   const body = { kind: 'ReadNetworks', withoutServices } as const;
   const { networks, services } = await queryManager(deps, clusterId, body);
-  // A targets list may name a network by its name, as whoever made the service wrote it.
-  const idOf = (ref: string): string =>
+  // A service may refer to a network by name instead of id, as its creator wrote it.
+  const resolveId = (ref: string): string =>
     networks.some(({ id }) => id === ref) ? ref : (networks.find(({ name }) => name === ref)?.id ?? ref);
   return {
     networks,
     services: services.map((service) => ({
       ...service,
-      networks: service.networks.map((each) => ({ ...each, id: idOf(each.id) })),
+      networks: service.networks.map((attachment) => ({ ...attachment, id: resolveId(attachment.id) })),
     })),
   };
 };
 
-/** For whoever only wants their names: where they could not be read, there are none. */
-export const noNetworks = (error: unknown): Networks => {
+/** A catch handler for callers that only need names: it treats a failed read as no networks. */
+export const emptyNetworksOnFailure = (error: unknown): Networks => {
   if (error instanceof Failure) return { networks: [], services: [] };
   throw error;
 };
 
-/** Those that are attached to it, by name. */
-export const attachedTo = (services: readonly AttachedService[], networkId: string): AttachedService[] =>
+/** Returns the services that are attached to the network, sorted by name. */
+export const listAttachedServices = (
+  services: readonly AttachedService[],
+  networkId: string,
+): AttachedService[] =>
   services
     .filter(({ networks }) => networks.some(({ id }) => id === networkId))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
-/** By full id or exact name, as Docker does. @throws Failure NOT_FOUND */
+/**
+ * Finds a network by full id or exact name, as Docker does.
+ * @throws Failure NOT_FOUND
+ */
 export const findNetwork = (networks: readonly Network[], ref: string): Network => {
   const found = networks.find(({ id }) => id === ref) ?? networks.find(({ name }) => name === ref);
   if (!found) throw new Failure('NOT_FOUND', `no network ${ref}`, 'list networks');

@@ -8,7 +8,7 @@ import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
-import { attachedTo, findNetwork, readNetworks } from './network.ts';
+import { findNetwork, listAttachedServices, readNetworks } from './network.ts';
 
 const input = z.object({ cluster: z.string().min(1), network: z.string().trim().min(1) });
 
@@ -42,7 +42,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
           `${name} is the ingress network; without it, no published port works`,
           'keep it, or replace it by hand with docker network rm and docker network create --ingress',
         );
-      const users = attachedTo(services, networkId);
+      const users = listAttachedServices(services, networkId);
       if (users.length > 0)
         throw new Failure(
           'IN_USE',

@@ -6,7 +6,7 @@ import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Authorize } from '../../operations/action.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
-import { noNetworks, readNetworks } from '../networks/network.ts';
+import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import type { Given } from './options.ts';
 
 /** Whether the tasks become other ones: not so by labels, replicas and policies alone. */
@@ -56,7 +56,7 @@ export const findHostAccess = async (
   // If the networks cannot be read here, the agent still recognizes the host network. All versions do.
   const networks = listSpecNetworks(spec).every((target) => known.has(target))
     ? []
-    : (await readNetworks(parts, clusterId, true).catch(noNetworks)).networks;
+    : (await readNetworks(parts, clusterId, true).catch(emptyNetworksOnFailure)).networks;
   const hostNetworks = new Set([...(stored?.hostNetworks ?? []), ...hostNetworksIn(networks)]);
   return classifyWrite(spec, stored?.spec, { hostNetworks });
 };

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
-import { noNetworks, readNetworks } from '../networks/network.ts';
+import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { assertMayRollBack } from './authorize-rollback.ts';
 import { changeService } from './change.ts';
 import { changedByRollback } from './differences.ts';
@@ -61,7 +61,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
           `update it instead: skep service update ${service.name}`,
         );
       assertMayRollBack(deps, clusterId, read, rights);
-      const { networks } = await readNetworks(deps, clusterId, true).catch(noNetworks);
+      const { networks } = await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure);
       const warnings = [
         ...changedByRollback(service, networks),
         ...allAtOnce(service, 'rollbackConfig'),

@@ -13,7 +13,7 @@ import { Failure, interrupted } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
-import { noNetworks, readNetworks } from '../networks/network.ts';
+import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputs } from '../registries/credentials.ts';
 import { changeService } from './change.ts';
 import { removedBy } from './differences.ts';
@@ -177,7 +177,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         ports: wanted.ports ?? service.ports,
       };
       const networks = wanted.networks
-        ? (await readNetworks(deps, clusterId, true).catch(noNetworks)).networks
+        ? (await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure)).networks
         : [];
       const warnings = [
         ...(plan.pinned?.warnings ?? []),

@@ -65,7 +65,7 @@ export const createClusterWatcher = ({
     );
   };
 
-  const hint = (clusterId: string | null | undefined): void => {
+  const wake = (clusterId: string | null | undefined): void => {
     if (!clusterId) return;
     delayedWakes.get(clusterId)?.();
     delayedWakes.delete(clusterId);
@@ -75,7 +75,7 @@ export const createClusterWatcher = ({
     if (!delayedWakes.has(clusterId))
       delayedWakes.set(
         clusterId,
-        clock.after(followUpDelayMs, () => hint(clusterId)),
+        clock.after(followUpDelayMs, () => wake(clusterId)),
       );
   };
 
@@ -86,8 +86,8 @@ export const createClusterWatcher = ({
     // A worker's agent connecting or disconnecting does not change the cluster, and a thousand of them would
     // trigger constant reads.
     if (isSame && !host.report?.swarm?.controlAvailable) return;
-    hint(host.report?.swarm?.clusterId);
-    hint(host.membership?.clusterId);
+    wake(host.report?.swarm?.clusterId);
+    wake(host.membership?.clusterId);
   });
   return {
     /**
@@ -102,7 +102,7 @@ export const createClusterWatcher = ({
       const isPublished =
         !gap && seen && seen.length > 0 && (await read.publishReportedNodes(clusterId, hostId, seen));
       if (isPublished) wakeLater(clusterId);
-      else hint(clusterId);
+      else wake(clusterId);
     },
     stop: (): void => {
       stopping.abort();

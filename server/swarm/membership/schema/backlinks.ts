@@ -1,4 +1,4 @@
-// The field that leads from a cluster to what is left over in it.
+// The Cluster.cleanup field, which lists leftover nodes and hosts.
 
 import { builder } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';

@@ -1,4 +1,4 @@
-// What is left over in a cluster.
+// The CleanupAdvice type: a leftover node or host in a cluster.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { isHostInScope } from '../../../hosts/actions.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';

@@ -9,8 +9,8 @@ import { HostRef } from '../../../hosts/schema/host.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
-import { type Discovery, type discoveryKinds, discoveryOf } from '../discovery.ts';
-import { attachedTo } from '../network.ts';
+import { type DiscoveryName, type discoveryKinds, listDiscoveryNames } from '../discovery.ts';
+import { listAttachedServices } from '../network.ts';
 
 /** With what was read beside it, so that who is attached is told of the same moment. */
 export type NetworkView = Network & { clusterId: string; services: readonly AttachedService[] };
@@ -38,7 +38,7 @@ const DiscoveryKindEnum = builder.enumType('DiscoveryKind', {
   } satisfies Record<(typeof discoveryKinds)[number], { description: string }>,
 });
 
-const DiscoveryRef = builder.objectRef<Discovery & { clusterId: string }>('ServiceDiscovery').implement({
+const DiscoveryRef = builder.objectRef<DiscoveryName & { clusterId: string }>('ServiceDiscovery').implement({
   description: 'A DNS name of a service. Works only in this network.',
   fields: (t) => ({
     name: t.exposeString('name', {
@@ -83,7 +83,7 @@ const NetworkServiceRef = builder
         type: [DiscoveryRef],
         description: 'Empty on the ingress network, which has no service discovery.',
         resolve: ({ service, network, clusterId }) =>
-          discoveryOf(service, network).map((found) => ({ ...found, clusterId })),
+          listDiscoveryNames(service, network).map((found) => ({ ...found, clusterId })),
       }),
     }),
   });
@@ -120,7 +120,7 @@ export const NetworkRef = builder.objectRef<NetworkView>('Network').implement({
       type: [NetworkServiceRef],
       description: 'Attached services, sorted by name.',
       resolve: ({ services, ...network }) =>
-        attachedTo(services, network.id).map((service) => ({
+        listAttachedServices(services, network.id).map((service) => ({
           service,
           network,
           clusterId: network.clusterId,
