@@ -64,7 +64,7 @@ export const wireAgentEndpoint = ({
       log,
     }),
     notice: swarm.notice,
-    usage: features.usage.heard,
+    usage: features.usage.record,
     generation,
     term: db.term,
     traces: telemetry.isTracing,

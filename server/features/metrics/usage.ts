@@ -4,22 +4,26 @@ import type { Hosts } from '../../hosts/registry.ts';
 import type { Usage } from '../usage/usage.ts';
 import { createGaugeFactory, type MetricSource } from './family.ts';
 
-export type UsageReader = Pick<Usage, 'ofHost' | 'ofServices'>;
+export type UsageReader = Pick<Usage, 'getHostUsage' | 'listServiceUsage'>;
 
 export const createUsageMetrics = (
   hosts: Pick<Hosts, 'list'>,
-  { ofHost, ofServices }: UsageReader,
+  { getHostUsage, listServiceUsage }: UsageReader,
 ): readonly MetricSource[] => {
   const hostGauge = createGaugeFactory(
     ['cluster', 'host'],
     () =>
       hosts.list().flatMap((host) => {
-        const usage = ofHost(host.id);
+        const usage = getHostUsage(host.id);
         return usage ? [{ host, usage }] : [];
       }),
     ({ host }) => ({ cluster: getHostClusterId(host) ?? '', host: host.id }),
   );
-  const serviceGauge = createGaugeFactory(['cluster', 'service', 'name'], ofServices, ({ labels }) => labels);
+  const serviceGauge = createGaugeFactory(
+    ['cluster', 'service', 'name'],
+    listServiceUsage,
+    ({ labels }) => labels,
+  );
   return [
     hostGauge(
       'skep_host_cpu_ratio',

@@ -5,7 +5,7 @@ import { sh } from '../../../shared/shell-word.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
-import type { ToldTask } from '../usage/usage.ts';
+import type { ReportedTask } from '../usage/usage.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 
 /** The managers and the host learn that a container has ended at slightly different times. */
@@ -26,7 +26,7 @@ const getActiveTaskIds = (tasks: readonly Task[]): ReadonlySet<string> => {
  */
 export const detectContainerProblems = (
   host: Host,
-  reportedTasks: ReadonlyMap<string, ToldTask>,
+  reportedTasks: ReadonlyMap<string, ReportedTask>,
   getServiceTasks: (clusterId: string, serviceId: string) => readonly Task[] | null,
   pauseGraceMs: number,
 ): Finding[] =>

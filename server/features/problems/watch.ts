@@ -110,16 +110,16 @@ export const createProblems = async ({
         : null;
     for (const host of hosts.list()) {
       const hostUsage = {
-        usage: usage.ofHost(host.id),
+        usage: usage.getHostUsage(host.id),
         clockAheadMs: usage.clockAheadMs(host.id),
-        unreadableDisk: usage.unreadableDiskOf(host.id),
+        unreadableDisk: usage.getUnreadableDisk(host.id),
       };
       findings.push(
         ...detectHostProblems(host, hostUsage, connectionGraceMs),
         ...detectFailoverProblems(host, agentUrls),
       );
       findings.push(
-        ...detectContainerProblems(host, usage.tasksOn(host.id), getServiceTasks, connectionGraceMs),
+        ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
       );
     }
     return findings;

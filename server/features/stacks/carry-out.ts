@@ -95,7 +95,7 @@ const ensureSecretOrConfig = async (
   const { listKey, singular: runningTarget } = fileKinds[kind];
   const value = Buffer.from(data ?? []).toString('base64');
   if (target.id === null) {
-    const body = { kind: `Create${runningTarget}` as const, name, value, labels: [], spec };
+    const body = { kind: `Create${typeName}` as const, name, value, labels: [], spec };
     target.id = (await sendDeployCommand(context, target, body)).id;
     context.run.changed(target.id, [{ path: 'name', old: replaces ?? null, new: name }]);
     context.plan.done.push({ kind, id: target.id, name, did: 'CREATE' });
@@ -104,7 +104,7 @@ const ensureSecretOrConfig = async (
   const { id } = target;
   const labels = context.current[listKey].find((existing) => existing.id === id)?.labels ?? {};
   if (isDeepStrictEqual(labels, spec.Labels)) return context.run.skip('send', id, 'nothing differs');
-  await sendDeployCommand(context, target, { kind: `Update${runningTarget}` as const, id, value, spec });
+  await sendDeployCommand(context, target, { kind: `Update${typeName}` as const, id, value, spec });
   context.plan.done.push({ kind, id, name, did: 'UPDATE' });
 };
 
@@ -233,7 +233,7 @@ const removeOldVersions = async (
 ): Promise<void> => {
   const versionedStack = input.validated?.stack ?? input.stack;
   if (findUnusedVersions(input.stack, versionedStack, current, []).length === 0) return;
-  const services = await deps.services.listKey(plan.clusterId).catch(ignoreFailure);
+  const services = await deps.services.all(plan.clusterId).catch(ignoreFailure);
   const unused = services ? findUnusedVersions(input.stack, versionedStack, current, services) : [];
   for (const version of unused.filter(({ kind }) => input.mayWrite[kind]))
     await removeStackObject(deps, run, plan.clusterId, version).catch((error: unknown) => {
@@ -267,26 +267,26 @@ const deploy = async (context: DeployContext, stack: Stack): Promise<void> => {
     const object = desiredByKind[kind]?.get(target.name);
     if (!object) continue;
     target.id = currentByKind[kind].get(target.name)?.id ?? null;
-    await run.runTarget(target, (current) =>
+    await run.runTarget(target, (currentServices) =>
       withSourceLocation(object, () =>
         kind === 'NETWORK'
-          ? ensureNetwork(context, current, object)
-          : ensureSecretOrConfig(context, current, object as DesiredSecretOrConfig),
+          ? ensureNetwork(context, currentServices, object)
+          : ensureSecretOrConfig(context, currentServices, object as DesiredSecretOrConfig),
       ),
     );
   }
   if (hasFailedTarget(run.operation)) return skipPendingTargets(run);
   const services = targets.filter(({ kind }) => kind === 'SERVICE');
-  const [desired, current] = [indexByName(stack.services), indexByName(present.services)];
+  const [desired, currentServices] = [indexByName(stack.services), indexByName(present.services)];
   const steps = indexByName(context.steps.filter(({ kind }) => kind === 'SERVICE'));
   const isDesired = ({ name }: Target): boolean => desired.has(name);
   // Remove services first, as Docker does, because another service may take over their ports.
   await startInSlices(
     services.filter((target) => !isDesired(target)),
     (target) =>
-      run.runTarget(target, async (current) => {
-        const { id, name } = current;
-        await sendDeployCommand(context, current, { kind: 'RemoveService', service: id ?? '' });
+      run.runTarget(target, async (currentServices) => {
+        const { id, name } = currentServices;
+        await sendDeployCommand(context, currentServices, { kind: 'RemoveService', service: id ?? '' });
         context.plan.done.push({ kind: 'SERVICE', id: id ?? '', name, did: 'REMOVE' });
       }),
   );
@@ -298,7 +298,7 @@ const deploy = async (context: DeployContext, stack: Stack): Promise<void> => {
       if (!service) return;
       const deployment = {
         service,
-        found: current.get(runningTarget.name) ?? null,
+        found: currentServices.get(runningTarget.name) ?? null,
         changes: steps.get(runningTarget.name)?.changes ?? [],
         findings: classify(service),
       };

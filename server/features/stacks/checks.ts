@@ -55,10 +55,10 @@ export const normalizeStack = async (stack: Stack): Promise<Stack> => ({
 /** Classifies the services of a stack, whose networks may exist already or be created with it. */
 export const createClassifier = (
   stack: Stack,
-  present: StackState,
+  current: StackState,
 ): ((service: DesiredObject) => Finding[]) => {
   const created = stack.networks.filter(({ spec }) => spec.Driver === 'host').map(({ name }) => name);
-  const hostNetworks = new Set([...hostNetworksIn(present.networks), ...created]);
+  const hostNetworks = new Set([...hostNetworksIn(current.networks), ...created]);
   return ({ spec }) => classifyWrite(spec, undefined, { hostNetworks });
 };
 

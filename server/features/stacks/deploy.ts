@@ -142,7 +142,7 @@ export const deployStackAction = (
       inputsByPlan.set(plan, deployInput);
       const observedServices = deps.services.isCurrent(clusterId)
         ? deps.state.services(clusterId)
-        : await deps.services.listKey(clusterId);
+        : await deps.services.all(clusterId);
       const targets = listIntendedTargets(stack, observedServices, prune);
       return {
         clusterId,

@@ -99,7 +99,7 @@ export const withDigests = async (
   const firstUsers = new Map(stack.services.toReversed().map((service) => [getImage(service), service]));
   const warnings = [...stack.warnings];
   const resolved = new Map<string, RegistryImage>();
-  await Promise.listKey(
+  await Promise.all(
     images.map(async (image) => {
       const service = firstUsers.get(image) as DesiredObject;
       const after = pulledOf(service.spec);

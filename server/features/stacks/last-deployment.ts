@@ -102,7 +102,7 @@ export const findServicesChangedSince = async (
   { id: deploymentId, endedAt, done }: LastDeployment,
 ): Promise<string[]> => {
   const updated = done.filter(({ kind, did }) => kind === 'SERVICE' && did === 'UPDATE');
-  const names = await Promise.listKey(
+  const names = await Promise.all(
     updated.map(async ({ id, name, isChanged = false }) => {
       if (isChanged) return [name];
       const events = await readPastEvents(sql, { topic: 'SERVICE', subjectId: id, first: maxEvents });

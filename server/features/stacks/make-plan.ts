@@ -59,9 +59,9 @@ export const planStack = async (
   parsedStack: Stack,
   options: PlanStackOptions,
 ): Promise<StackPlan> => {
-  const [clusterObjects, allServices] = await Promise.listKey([
+  const [clusterObjects, allServices] = await Promise.all([
     readStackState(deps, clusterId, parsedStack.name),
-    deps.services.listKey(clusterId),
+    deps.services.all(clusterId),
   ]);
   const current = filterUsableObjects(clusterObjects, options.stackScope);
   // Comparing a value with another stack's secret would let the caller guess it.
@@ -96,7 +96,7 @@ export const planStack = async (
     const desiredService = stackServiceIds.has(service.id) ? desired.get(service.name) : undefined;
     return desiredService ? { ...service, ...seenOf(desiredService.spec, 'ports') } : service;
   });
-  const projectedDeps = { ...deps, services: { ...deps.services, listKey: async () => projected } };
+  const projectedDeps = { ...deps, services: { ...deps.services, all: async () => projected } };
   const serviceSteps = indexByName(steps.filter(({ kind }) => kind === 'SERVICE'));
   const knownById = new Map(allServices.map((service) => [service.id, service]));
   const orphans = findOrphanedServices(stack, current);

@@ -66,7 +66,7 @@ export const readStackState = async (
   clusterId: string,
   stack: string,
 ): Promise<StackState> => {
-  const [services, { networks }, { kept: secrets }, { kept: configs }] = await Promise.listKey([
+  const [services, { networks }, { kept: secrets }, { kept: configs }] = await Promise.all([
     readStackServices(deps, clusterId, stack),
     readNetworks(deps, clusterId, true),
     readKept(deps, 'SECRET', clusterId, true),

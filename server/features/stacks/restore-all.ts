@@ -46,7 +46,7 @@ export const rollBackDeployment = async (
   };
   const isService = ({ kind }: AppliedChange): boolean => kind === 'SERVICE';
   const done = [...plan.done];
-  await Promise.listKey(done.filter(isService).map(restore));
+  await Promise.all(done.filter(isService).map(restore));
   for (const item of done.filter((change) => !isService(change)).reverse()) await restore(item);
   plan.restored = true;
 };

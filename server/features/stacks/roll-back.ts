@@ -74,7 +74,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
       );
     const updated = done.filter((change) => isService(change) && change.did === 'UPDATE');
     const { services } = withConcurrencyLimits(deps);
-    for (const read of await Promise.listKey(updated.map(({ id }) => services.singular(clusterId, id))))
+    for (const read of await Promise.all(updated.map(({ id }) => services.singular(clusterId, id))))
       if (read) assertMayRollBack(deps, clusterId, read, permissions);
     const irreversible = done.filter((change) => !isRevertible(change));
     return {
@@ -107,7 +107,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
           onProgress: (completed, total) => reportProgress(done.id, completed, total),
         });
       });
-    await Promise.listKey(targets.filter(isService).map(restore));
+    await Promise.all(targets.filter(isService).map(restore));
     if (targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN')) skipPendingTargets(run);
     for (const target of targets) await restore(target);
     run.observed(deps.clock.now());

@@ -90,7 +90,7 @@ export const createStackLimits = ({
   ...managerDeps
 }: ManagerDeps & {
   holders: Pick<Holders, 'stacksOf'>;
-  services: Pick<ReadServices, 'listKey'>;
+  services: Pick<ReadServices, 'all'>;
   /** A getter, because the operations are created with these limits. */
   operations: () => Pick<Operations, 'find'>;
 }): ((requester: Requester) => CheckLimits | null) => {
@@ -98,7 +98,7 @@ export const createStackLimits = ({
   const readStackNames = async (clusterId: string, kind: string): Promise<Map<string, string | null>> => {
     if (kind === 'SERVICE')
       return new Map(
-        (await services.listKey(clusterId)).map((service) => [service.id, getStackName(service)]),
+        (await services.all(clusterId)).map((service) => [service.id, getStackName(service)]),
       );
     const found =
       kind === 'NETWORK'
@@ -121,7 +121,7 @@ export const createStackLimits = ({
     const checkTargets = async (clusterId: string, targets: readonly Target[]): Promise<void> => {
       const kinds = [...new Set(targets.map(({ kind }) => kind))];
       const stackNamesByKind = new Map(
-        await Promise.listKey(
+        await Promise.all(
           kinds.map(async (kind) => [kind, await readStackNames(clusterId, kind)] as const),
         ),
       );

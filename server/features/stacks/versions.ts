@@ -145,10 +145,10 @@ export const withVersions = async (
   current: StackState,
 ): Promise<Stack> => {
   const resolveAll = (kind: KeptKind): Promise<DesiredSecretOrConfig[]> =>
-    Promise.listKey(
+    Promise.all(
       stack[fileKinds[kind].listKey].map((file) => resolveVersion(context, kind, file, stack.name, current)),
     );
-  const [secrets, configs] = await Promise.listKey([resolveAll('SECRET'), resolveAll('CONFIG')]);
+  const [secrets, configs] = await Promise.all([resolveAll('SECRET'), resolveAll('CONFIG')]);
   const getRenames = (
     before: readonly DesiredSecretOrConfig[],
     after: readonly DesiredSecretOrConfig[],

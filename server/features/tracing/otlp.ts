@@ -1,5 +1,6 @@
-// Spans by OpenTelemetry's SDK, sent as OTLP over HTTP. Loaded only where somebody traces.
-// Beside the address the SDK reads its own variables: OTEL_EXPORTER_OTLP_HEADERS, OTEL_TRACES_SAMPLER, OTEL_BSP_…
+// Creates spans with the OpenTelemetry SDK and exports them as OTLP over HTTP. This module is loaded only if
+// tracing is enabled. Apart from the URL, the SDK reads its own variables, such as
+// OTEL_EXPORTER_OTLP_HEADERS, OTEL_TRACES_SAMPLER and OTEL_BSP_*.
 import {
   type Attributes,
   createTraceState,
@@ -17,32 +18,32 @@ import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@ope
 import type { Log } from '../../platform/log.ts';
 import type { TraceHeaders } from '../../platform/trace.ts';
 
-export type Kind = 'INTERNAL' | 'SERVER' | 'CLIENT';
-export type Begun = { attributes: Attributes; start: number; kind: Kind };
+export type SpanKindName = 'INTERNAL' | 'SERVER' | 'CLIENT';
+export type SpanStartOptions = { attributes: Attributes; start: number; kind: SpanKindName };
 
-/** A span, and what goes on below it. */
+/** A span that has started and can have children. */
 export type OpenSpan = {
-  /** Whether it is sent: the sampler, or the caller's traceparent, may say no. */
+  /** Whether the span is exported. The sampler or the caller's traceparent may disable it. */
   isRecording: boolean;
   rename(name: string): void;
   set(attributes: Attributes): void;
   fail(code: string): void;
   end(at: number): void;
-  below(name: string, begun: Begun): OpenSpan;
-  /** On behalf of an agent, which sends no spans by itself. */
-  ofAgent(name: string, begun: Begun): OpenSpan;
+  startChild(name: string, options: SpanStartOptions): OpenSpan;
+  /** Starts a child span on behalf of an agent, which exports no spans itself. */
+  startAgentChild(name: string, options: SpanStartOptions): OpenSpan;
 };
 
-const stopWithinMs = 2_000;
-/** Of failures to send, one in so long is worth a line. */
-const sayAgainMs = 60_000;
+const shutdownTimeoutMs = 2_000;
+/** Export failures are logged at most once per interval. */
+const errorLogIntervalMs = 60_000;
 
-/** https://www.w3.org/TR/trace-context/#traceparent-header; whatever does not fit begins a trace of its own. */
-const parentOf = ({ traceparent, tracestate }: TraceHeaders) => {
+/** Parses https://www.w3.org/TR/trace-context/#traceparent-header. An invalid header starts a new trace. */
+const extractParentContext = ({ traceparent, tracestate }: TraceHeaders) => {
   const text = typeof traceparent === 'string' ? traceparent : '';
-  const [, version, traceId = '', spanId = '', flags = '', more] =
+  const [, version, traceId = '', spanId = '', flags = '', extraFields] =
     /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/.exec(text) ?? [];
-  if (version === undefined || version === 'ff' || (version === '00' && more !== undefined))
+  if (version === undefined || version === 'ff' || (version === '00' && extraFields !== undefined))
     return ROOT_CONTEXT;
   const parent = {
     traceId,
@@ -54,15 +55,15 @@ const parentOf = ({ traceparent, tracestate }: TraceHeaders) => {
   return isSpanContextValid(parent) ? trace.setSpanContext(ROOT_CONTEXT, parent) : ROOT_CONTEXT;
 };
 
-/** An exporter says to nobody that it cannot send: here the log hears of it. */
-const telling = (exporter: SpanExporter, log: Log): SpanExporter => {
-  let saidAt = Number.NEGATIVE_INFINITY;
+/** Logs export failures, which the exporter does not report by itself. */
+const withErrorLogging = (exporter: SpanExporter, log: Log): SpanExporter => {
+  let lastLoggedAt = Number.NEGATIVE_INFINITY;
   return {
     export: (spans, done) =>
       exporter.export(spans, (result) => {
         const now = performance.now();
-        if (result.error !== undefined && now - saidAt > sayAgainMs) {
-          saidAt = now;
+        if (result.error !== undefined && now - lastLoggedAt > errorLogIntervalMs) {
+          lastLoggedAt = now;
           log.warn({ err: result.error, spans: spans.length }, 'traces could not be sent');
         }
         done(result);
@@ -72,21 +73,21 @@ const telling = (exporter: SpanExporter, log: Log): SpanExporter => {
   };
 };
 
-/** @param url where OTLP is taken, without `/v1/traces`. */
+/** @param url the OTLP endpoint, without `/v1/traces`. */
 export const createExporter = ({ url, version, log }: { url: string; version: string; log: Log }) => {
   const exporter = new OTLPTraceExporter({ url: `${url.replace(/\/$/, '')}/v1/traces` });
-  const processor = new BatchSpanProcessor(telling(exporter, log));
-  const said = detectResources({ detectors: [envDetector] });
-  const named = (name: string) =>
+  const processor = new BatchSpanProcessor(withErrorLogging(exporter, log));
+  const envResource = detectResources({ detectors: [envDetector] });
+  const createResource = (name: string) =>
     resourceFromAttributes({ 'service.name': name, 'service.version': version });
   const providers = {
-    // What OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES say is of the server.
+    // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES describe the server.
     server: new BasicTracerProvider({
-      resource: named('skep-server').merge(said),
+      resource: createResource('skep-server').merge(envResource),
       spanProcessors: [processor],
     }),
     agent: new BasicTracerProvider({
-      resource: said.merge(resourceFromAttributes({ 'service.name': 'skep-agent' })),
+      resource: envResource.merge(resourceFromAttributes({ 'service.name': 'skep-agent' })),
       spanProcessors: [processor],
     }),
   };
@@ -95,12 +96,12 @@ export const createExporter = ({ url, version, log }: { url: string; version: st
     agent: providers.agent.getTracer('skep'),
   };
 
-  const open = (span: Span): OpenSpan => {
-    const below =
-      (of: keyof typeof tracers) =>
-      (name: string, { attributes, start, kind }: Begun): OpenSpan =>
-        open(
-          tracers[of].startSpan(
+  const wrapSpan = (span: Span): OpenSpan => {
+    const createChildStarter =
+      (tracer: keyof typeof tracers) =>
+      (name: string, { attributes, start, kind }: SpanStartOptions): OpenSpan =>
+        wrapSpan(
+          tracers[tracer].startSpan(
             name,
             { attributes, startTime: new Date(start), kind: SpanKind[kind] },
             trace.setSpan(ROOT_CONTEXT, span),
@@ -113,29 +114,33 @@ export const createExporter = ({ url, version, log }: { url: string; version: st
       fail: (code) =>
         void span.setStatus({ code: SpanStatusCode.ERROR, message: code }).setAttribute('error.type', code),
       end: (at) => span.end(new Date(at)),
-      below: below('server'),
-      ofAgent: below('agent'),
+      startChild: createChildStarter('server'),
+      startAgentChild: createChildStarter('agent'),
     };
   };
 
   return {
-    /** The beginning of a trace, or where another one goes on here. */
-    root: (name: string, headers: TraceHeaders, { attributes, start, kind }: Begun): OpenSpan =>
-      open(
+    /** Starts a trace, or continues the caller's trace from its headers. */
+    startRoot: (
+      name: string,
+      headers: TraceHeaders,
+      { attributes, start, kind }: SpanStartOptions,
+    ): OpenSpan =>
+      wrapSpan(
         tracers.server.startSpan(
           name,
           { attributes, startTime: new Date(start), kind: SpanKind[kind] },
-          parentOf(headers),
+          extractParentContext(headers),
         ),
       ),
-    /** Sends what is left, for two seconds at most. */
+    /** Flushes the remaining spans, for at most two seconds. */
     stop: async (): Promise<void> => {
       let timer: NodeJS.Timeout | undefined;
-      const late = new Promise<void>((resolve) => {
-        timer = setTimeout(resolve, stopWithinMs);
+      const timeout = new Promise<void>((resolve) => {
+        timer = setTimeout(resolve, shutdownTimeoutMs);
       });
-      // Both have the one processor.
-      await Promise.race([processor.shutdown().catch(() => undefined), late]);
+      // Both providers share this processor.
+      await Promise.race([processor.shutdown().catch(() => undefined), timeout]);
       clearTimeout(timer);
     },
   };

@@ -1,11 +1,11 @@
-// Where an agent's calls of its engine stand within the command that they were made for. The agent's clock is its own:
-// it tells how long after the beginning each call was, and nothing of when that was.
+// Places an agent's engine calls on the timeline of their command. The agent has its own clock, so it reports
+// only offsets from its start, not absolute times.
 import type { EngineTimes } from '../../../protocol/messages.ts';
 
 export type PlacedCall = { method: string; path: string; status: number | null; start: number; end: number };
 
-/** An agent may be broken, or in other hands: what does not look like a call of the engine is left out. */
-const isCall = ({ method, path, status, offsetMs, durationMs }: EngineTimes['calls'][number]): boolean =>
+/** An agent may be faulty or compromised, so anything that does not look like an engine call is dropped. */
+const isValidCall = ({ method, path, status, offsetMs, durationMs }: EngineTimes['calls'][number]): boolean =>
   /^(GET|POST|PUT|DELETE|HEAD)$/.test(method) &&
   /^(\/([a-z_]{1,40}|\{id\})){1,4}$/.test(path) &&
   (status === null || status === undefined || (status >= 100 && status <= 599)) &&
@@ -15,20 +15,25 @@ const isCall = ({ method, path, status, offsetMs, durationMs }: EngineTimes['cal
 const maxCalls = 100;
 
 /**
- * In the middle of the command's time, as if the ways there and back took the same; never beyond its ends.
- * @param start of the command, milliseconds, as `end` and what is returned.
+ * Centers the calls within the command, assuming equal latency in both directions, and clamps them to its
+ * bounds.
+ * @param start the start of the command. All times are in milliseconds.
  */
-export const placeCalls = ({ tookMs, calls }: EngineTimes, start: number, end: number): PlacedCall[] => {
-  const within = (at: number): number => Math.min(Math.max(at, start), end);
-  const begun = start + Math.max(0, end - start - Math.max(0, tookMs)) / 2;
+export const placeEngineCalls = (
+  { tookMs, calls }: EngineTimes,
+  start: number,
+  end: number,
+): PlacedCall[] => {
+  const clamp = (at: number): number => Math.min(Math.max(at, start), end);
+  const agentStart = start + Math.max(0, end - start - Math.max(0, tookMs)) / 2;
   return calls
     .slice(0, maxCalls)
-    .filter(isCall)
+    .filter(isValidCall)
     .map(({ method, path, status, offsetMs, durationMs }) => ({
       method,
       path,
       status: status ?? null,
-      start: within(begun + offsetMs),
-      end: within(begun + offsetMs + durationMs),
+      start: clamp(agentStart + offsetMs),
+      end: clamp(agentStart + offsetMs + durationMs),
     }));
 };

@@ -1,15 +1,15 @@
-// Tracing put together: which span is the current one, and what becomes a span. Off unless it is asked for: then nothing
-// of it is loaded, and nothing is watched.
+// Sets up tracing: tracks the current span and decides what becomes a span. Tracing is off by default, and
+// then none of its code is loaded or run.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { OnCommandSent } from '../../hosts/agents/commands.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
 import { noopTrace, type RequestTrace, type Trace } from '../../platform/trace.ts';
-import type { Begun, OpenSpan } from './otlp.ts';
-import { placeCalls } from './place-calls.ts';
+import type { OpenSpan, SpanStartOptions } from './otlp.ts';
+import { placeEngineCalls } from './place-calls.ts';
 
 export type Tracing = {
-  /** Whether agents may be asked for the calls of their engines. */
+  /** Whether agents may be requested to report their engine calls. */
   isOn: boolean;
   trace: Trace;
   requests: RequestTrace;
@@ -25,18 +25,18 @@ export const noTracing: Tracing = {
   stop: async () => undefined,
 };
 
-/** `clock`: milliseconds since 1970 by a clock that never goes back, the same one for a whole trace. */
-type Current = { span: OpenSpan; clock: () => number; isOver: boolean; isDropped: boolean };
+/** `clock` returns monotonic milliseconds since the epoch. All spans of a trace share it. */
+type ActiveSpan = { span: OpenSpan; clock: () => number; hasEnded: boolean; isDropped: boolean };
 
-/** Begins at the system's time, and goes on evenly. */
-const evenClock = (): (() => number) => {
-  const [at, began] = [Date.now(), performance.now()];
-  return () => at + (performance.now() - began);
+/** Starts at the system time and then advances monotonically. */
+const createMonotonicClock = (): (() => number) => {
+  const [wallStart, monotonicStart] = [Date.now(), performance.now()];
+  return () => wallStart + (performance.now() - monotonicStart);
 };
 
-const codeOf = (error: unknown): string => (error instanceof Failure ? error.code : 'INTERNAL');
+const getErrorCode = (error: unknown): string => (error instanceof Failure ? error.code : 'INTERNAL');
 
-/** @param url where OTLP is taken, without `/v1/traces`; null: nobody traces. */
+/** @param url the OTLP endpoint, without `/v1/traces`, or null to disable tracing. */
 export const createTracing = async ({
   url,
   version,
@@ -49,86 +49,90 @@ export const createTracing = async ({
   if (url === null) return noTracing;
   const { createExporter } = await import('./otlp.ts');
   const exporter = createExporter({ url, version, log });
-  const store = new AsyncLocalStorage<Current>();
+  const store = new AsyncLocalStorage<ActiveSpan>();
 
-  /** Timers and watchers go on in what they were begun in: nothing is put below a span that has ended. */
-  const current = (): Current | null => {
-    const found = store.getStore();
-    return found && !found.isOver ? found : null;
+  /**
+   * Timers and watchers inherit the context in which they started, so an ended span must not become a parent.
+   */
+  const getActiveSpan = (): ActiveSpan | null => {
+    const active = store.getStore();
+    return active && !active.hasEnded ? active : null;
   };
 
-  const within = async <T>(opened: Current, work: () => Promise<T>): Promise<T> => {
+  const runInSpan = async <T>(active: ActiveSpan, work: () => Promise<T>): Promise<T> => {
     try {
-      return await store.run(opened, work);
+      return await store.run(active, work);
     } catch (error) {
-      opened.span.fail(codeOf(error));
+      active.span.fail(getErrorCode(error));
       throw error;
     } finally {
-      opened.isOver = true;
-      if (!opened.isDropped) opened.span.end(opened.clock());
+      active.hasEnded = true;
+      if (!active.isDropped) active.span.end(active.clock());
     }
   };
 
-  const begin = (
-    open: (begun: Omit<Begun, 'attributes' | 'kind'>) => OpenSpan,
+  const startSpan = (
+    open: (options: Omit<SpanStartOptions, 'attributes' | 'kind'>) => OpenSpan,
     clock: () => number,
-  ): Current => ({
+  ): ActiveSpan => ({
     span: open({ start: clock() }),
     clock,
-    isOver: false,
+    hasEnded: false,
     isDropped: false,
   });
 
   return {
     isOn: true,
     trace: (name, attributes, work) => {
-      const parent = current();
-      const opened = begin(
-        (begun) =>
+      const parent = getActiveSpan();
+      const active = startSpan(
+        (options) =>
           parent
-            ? parent.span.below(name, { ...begun, attributes, kind: 'INTERNAL' })
-            : exporter.root(name, {}, { ...begun, attributes, kind: 'INTERNAL' }),
-        parent?.clock ?? evenClock(),
+            ? parent.span.startChild(name, { ...options, attributes, kind: 'INTERNAL' })
+            : exporter.startRoot(name, {}, { ...options, attributes, kind: 'INTERNAL' }),
+        parent?.clock ?? createMonotonicClock(),
       );
-      return within(opened, () => work(opened.span));
+      return runInSpan(active, () => work(active.span));
     },
     requests: {
       during: (headers, work) =>
-        within(
+        runInSpan(
           {
-            ...begin(
-              (begun) => exporter.root('graphql', headers, { ...begun, attributes: {}, kind: 'SERVER' }),
-              evenClock(),
+            ...startSpan(
+              (options) =>
+                exporter.startRoot('graphql', headers, { ...options, attributes: {}, kind: 'SERVER' }),
+              createMonotonicClock(),
             ),
-            // Until it is let in: strangers write into nobody's trace.
+            // The span is dropped unless the request is authenticated, so that anonymous callers cannot write
+            // to traces.
             isDropped: true,
           },
           work,
         ),
       setOperation: (kind, field, requestId) => {
-        const found = current();
-        if (!found) return;
-        found.isDropped = kind === 'subscription';
-        found.span.rename(`${kind} ${field}`);
-        found.span.set({ 'graphql.operation.type': kind, 'skep.request': requestId });
+        const active = getActiveSpan();
+        if (!active) return;
+        active.isDropped = kind === 'subscription';
+        active.span.rename(`${kind} ${field}`);
+        active.span.set({ 'graphql.operation.type': kind, 'skep.request': requestId });
       },
     },
     sent: ({ hostId, id, kind }) => {
-      const parent = current();
-      // The watchers' own reads are of no trace.
+      const parent = getActiveSpan();
+      // Reads by the watchers belong to no trace.
       if (!parent) return { trace: false, ended: () => undefined };
       const { clock } = parent;
       const start = clock();
       const attributes = { 'skep.host': hostId, 'skep.command': id, 'skep.command.kind': kind };
-      const span = parent.span.below(`command ${kind}`, { attributes, start, kind: 'CLIENT' });
+      const span = parent.span.startChild(`command ${kind}`, { attributes, start, kind: 'CLIENT' });
       return {
         trace: span.isRecording,
         ended: ({ outcome, failure, engine }) => {
           const end = clock();
           span.set({ 'skep.command.outcome': outcome });
           if (outcome !== 'DONE') span.fail(failure?.code ?? outcome);
-          for (const call of engine ? placeCalls(engine, start, end) : []) {
-            const made = span.ofAgent(`${call.method} ${call.path}`, {
+          for (const call of engine ? placeEngineCalls(engine, start, end) : []) {
+            const callSpan = span.startAgentChild(`${call.method} ${call.path}`, {
               attributes: {
                 'skep.host': hostId,
                 'http.request.method': call.method,
@@ -138,8 +142,8 @@ export const createTracing = async ({
               start: call.start,
               kind: 'CLIENT',
             });
-            if (call.status === null || call.status >= 400) made.fail(String(call.status ?? 'no answer'));
-            made.end(call.end);
+            if (call.status === null || call.status >= 400) callSpan.fail(String(call.status ?? 'no answer'));
+            callSpan.end(call.end);
           }
           span.end(end);
         },

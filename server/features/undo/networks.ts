@@ -1,14 +1,17 @@
-// A network that was created or removed.
+// Plans the undo of a network's creation or removal.
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { StoredEvent } from '../../platform/events/event.ts';
-import type { Recorded } from './recorded.ts';
-import type { Restoring } from './restore.ts';
+import type { ChangedObject } from './recorded.ts';
+import type { UndoSteps } from './restore.ts';
 
-/** @param events of the network, newest first: for one that was removed by an earlier version, which kept less. */
-export const restoreNetwork = (
-  { id, name, clusterId, operations }: Recorded,
+/**
+ * @param events the network's events, newest first. They are needed if an older Skep removed the network and
+ * did not store it in the plan.
+ */
+export const planNetworkUndo = (
+  { id, name, clusterId, operations }: ChangedObject,
   events: readonly StoredEvent[],
-): Restoring => {
+): UndoSteps => {
   const common = { kind: 'NETWORK' as const, things: [{ id, name }] };
   const wasRemoved = operations.at(-1)?.action === 'removeNetwork';
   const wasCreated = operations[0]?.action === 'createNetwork';
@@ -26,9 +29,9 @@ export const restoreNetwork = (
       left: [],
       since: [],
     };
-  const [last] = events;
-  const kept = operations.at(-1)?.plan as { before?: Network } | null | undefined;
-  const before = kept?.before ?? ((last?.before ?? last?.after) as Network | undefined);
+  const [latestEvent] = events;
+  const storedPlan = operations.at(-1)?.plan as { before?: Network } | null | undefined;
+  const before = storedPlan?.before ?? ((latestEvent?.before ?? latestEvent?.after) as Network | undefined);
   if (!before)
     return {
       restores: [],

@@ -1,4 +1,5 @@
-// Plans an undo on what is so now: what is restored by which mutation, what cannot be, and what others changed since.
+// Plans an undo against the current state: which mutations restore what, what cannot be restored, and what
+// others have changed since.
 import type { Actor } from '../../audit/actor.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
@@ -7,12 +8,12 @@ import { readPastEvents } from '../../platform/events/past-events.ts';
 import type { ChangeNode } from '../../swarm/nodes/change.ts';
 import { isSetByPeople } from '../../swarm/objects/compare.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
-import { restoreNetwork } from './networks.ts';
-import { restoreNode } from './nodes.ts';
-import { type Recorded, recordedOf } from './recorded.ts';
-import { type Describe, grouped, joined, type Restoring } from './restore.ts';
-import { restoreService } from './services.ts';
-import { restoreStack } from './stacks.ts';
+import { planNetworkUndo } from './networks.ts';
+import { planNodeUndo } from './nodes.ts';
+import { type ChangedObject, collectChangedObjects } from './recorded.ts';
+import { type DescribeLaterChange, groupNodeSteps, mergeUndoSteps, type UndoSteps } from './restore.ts';
+import { planServiceUndo } from './services.ts';
+import { planStackUndo } from './stacks.ts';
 
 export type UndoDeps = {
   db: Database;
@@ -22,63 +23,63 @@ export type UndoDeps = {
 
 const maxEvents = 200;
 
-export const createPlanUndo = ({ db, change, services }: UndoDeps) => {
-  const find = async (id: string): Promise<{ actor: Actor; reason: string | null } | null> => {
+export const createUndoPlanner = ({ db, change, services }: UndoDeps) => {
+  const findAuthor = async (id: string): Promise<{ actor: Actor; reason: string | null } | null> => {
     const row = await db.read.operation.findUnique({
       where: { id },
       select: { actorJson: true, reason: true },
     });
     return row && { actor: JSON.parse(row.actorJson), reason: row.reason };
   };
-  const eventsAfter = async (topic: Topic, subjectId: string, after: Date): Promise<StoredEvent[]> =>
+  const readEventsAfter = async (topic: Topic, subjectId: string, after: Date): Promise<StoredEvent[]> =>
     (await readPastEvents(db.sql, { topic, subjectId, first: maxEvents })).filter(({ at }) => at > after);
 
-  const describe: Describe = async (topic, id, path, after) => {
-    const last = (await eventsAfter(topic, id, after)).find(({ changes }) =>
-      changes.some((one) => one.path === path || one.path.startsWith(`${path}.`)),
+  const describe: DescribeLaterChange = async (topic, id, path, after) => {
+    const lastEvent = (await readEventsAfter(topic, id, after)).find(({ changes }) =>
+      changes.some((item) => item.path === path || item.path.startsWith(`${path}.`)),
     );
-    if (!last) return 'it is not known who changed it';
-    const by = last.operationId === null ? null : await find(last.operationId);
-    const time = `${last.at.toISOString().replace('T', ' ').slice(0, 16)} UTC`;
-    return by
-      ? `${by.actor.name} changed it at ${time}${by.reason ? `: ${by.reason}` : ''}`
+    if (!lastEvent) return 'it is not known who changed it';
+    const author = lastEvent.operationId === null ? null : await findAuthor(lastEvent.operationId);
+    const time = `${lastEvent.at.toISOString().replace('T', ' ').slice(0, 16)} UTC`;
+    return author
+      ? `${author.actor.name} changed it at ${time}${author.reason ? `: ${author.reason}` : ''}`
       : `someone changed it without Skep at ${time}`;
   };
 
-  const restoreOne = async (thing: Recorded): Promise<Restoring> => {
-    const own = new Set(thing.operations.map(({ id }) => id));
-    switch (thing.kind) {
+  const planObjectUndo = async (object: ChangedObject): Promise<UndoSteps> => {
+    const operationIds = new Set(object.operations.map(({ id }) => id));
+    switch (object.kind) {
       case 'NODE':
-        return restoreNode(thing, (await change.readForChange(thing.clusterId)).nodes, describe);
+        return planNodeUndo(object, (await change.readForChange(object.clusterId)).nodes, describe);
       case 'SERVICE':
-        return restoreService(thing, services, describe, async (id, after) =>
-          (await eventsAfter('SERVICE', id, after)).some(
+        return planServiceUndo(object, services, describe, async (id, after) =>
+          (await readEventsAfter('SERVICE', id, after)).some(
             ({ operationId, changes }) =>
-              !(operationId !== null && own.has(operationId)) &&
-              changes.some((one) => isSetByPeople('SERVICE', one)),
+              !(operationId !== null && operationIds.has(operationId)) &&
+              changes.some((item) => isSetByPeople('SERVICE', item)),
           ),
         );
       case 'NETWORK':
-        return restoreNetwork(
-          thing,
-          await readPastEvents(db.sql, { topic: 'NETWORK', subjectId: thing.id, first: 1 }),
+        return planNetworkUndo(
+          object,
+          await readPastEvents(db.sql, { topic: 'NETWORK', subjectId: object.id, first: 1 }),
         );
       default:
         return {
           restores: [],
-          left: [`${thing.operations[0]?.action} of ${thing.name} cannot be undone`],
+          left: [`${object.operations[0]?.action} of ${object.name} cannot be undone`],
           since: [],
         };
     }
   };
 
   return async (operation: Operation, findOperation: (id: string) => Promise<Operation | null>) => {
-    if (operation.action === 'deployStack') return restoreStack(db, operation);
-    const things = await recordedOf(operation, findOperation);
-    const found: Restoring[] = [];
-    // The last change is taken back first.
-    for (const thing of things.toReversed()) found.push(await restoreOne(thing));
-    const { restores, ...rest } = joined(found);
-    return { ...rest, restores: grouped(restores) };
+    if (operation.action === 'deployStack') return planStackUndo(db, operation);
+    const objects = await collectChangedObjects(operation, findOperation);
+    const results: UndoSteps[] = [];
+    // The last change is reverted first.
+    for (const object of objects.toReversed()) results.push(await planObjectUndo(object));
+    const { restores, ...rest } = mergeUndoSteps(results);
+    return { ...rest, restores: groupNodeSteps(restores) };
   };
 };

@@ -1,36 +1,37 @@
-// What an undo does, and what it leaves: in words, and as mutations that are there already.
+// Describes an undo: the existing mutations that it runs, and what it leaves unchanged. These types are
+// stored in the operation's plan.
 import { isDeepStrictEqual } from 'node:util';
 import type { Change } from '../../platform/events/event.ts';
 
-export type Restore = {
+export type UndoStep = {
   mutation: string;
   input: Record<string, unknown>;
   kind: 'NODE' | 'SERVICE' | 'NETWORK';
-  /** One mutation may be for many nodes. */
+  /** The affected objects. One mutation may cover many nodes. */
   things: { id: string; name: string }[];
-  /** What is so afterwards: `w-8 has the label disk=ssd again`. */
+  /** Describes the result, for example `w-8 has the label disk=ssd again`. */
   text: string;
 };
 
-export type Restoring = {
-  restores: Restore[];
-  /** What stays as it is, and why. */
+export type UndoSteps = {
+  restores: UndoStep[];
+  /** Messages about what is not restored, and why. */
   left: string[];
-  /** What others changed since, and who: to be overridden. */
+  /** Messages about what others have changed since, and who. Each trips the guard CHANGED_SINCE. */
   since: string[];
 };
 
-export const nothing: Restoring = { restores: [], left: [], since: [] };
+export const emptyUndo: UndoSteps = { restores: [], left: [], since: [] };
 
-export const joined = (all: readonly Restoring[]): Restoring => ({
+export const mergeUndoSteps = (all: readonly UndoSteps[]): UndoSteps => ({
   restores: all.flatMap(({ restores }) => restores),
   left: all.flatMap(({ left }) => left),
   since: all.flatMap(({ since }) => since),
 });
 
-/** The same for several nodes is one mutation. */
-export const grouped = (restores: readonly Restore[]): Restore[] => {
-  const groups = new Map<string, Restore>();
+/** Combines identical steps for several nodes into one mutation. */
+export const groupNodeSteps = (restores: readonly UndoStep[]): UndoStep[] => {
+  const groups = new Map<string, UndoStep>();
   for (const restore of restores) {
     const { nodes, ...input } = restore.input;
     const key = JSON.stringify([restore.mutation, input, Array.isArray(nodes) ? '' : restore.things]);
@@ -50,12 +51,23 @@ export const grouped = (restores: readonly Restore[]): Restore[] => {
   return [...groups.values()];
 };
 
-/** Who changed a value of a thing after the operation; a sentence. */
-export type Describe = (topic: 'NODE' | 'SERVICE', id: string, path: string, after: Date) => Promise<string>;
+/** Returns a sentence about who changed an object's value after the operation. */
+export type DescribeLaterChange = (
+  topic: 'NODE' | 'SERVICE',
+  id: string,
+  path: string,
+  after: Date,
+) => Promise<string>;
 
-/** BACK: it is as before the operation already. */
-export const standingOf = ({ old, new: made }: Change, now: unknown): 'BACK' | 'AS_MADE' | 'OTHER' =>
-  isDeepStrictEqual(now, old) ? 'BACK' : isDeepStrictEqual(now, made) ? 'AS_MADE' : 'OTHER';
+/**
+ * BACK: the value is already as before the operation. AS_MADE: it is as the operation left it. OTHER: it was
+ * changed since.
+ */
+export const compareWithChange = (
+  { old, new: changed }: Change,
+  current: unknown,
+): 'BACK' | 'AS_MADE' | 'OTHER' =>
+  isDeepStrictEqual(current, old) ? 'BACK' : isDeepStrictEqual(current, changed) ? 'AS_MADE' : 'OTHER';
 
-export const shown = (value: unknown): string =>
+export const formatUndoValue = (value: unknown): string =>
   value === null || value === '' ? 'none' : typeof value === 'string' ? value : JSON.stringify(value);

@@ -1,2 +1,2 @@
-// The slice's schema.
+// The GraphQL schema for undo.
 import './schema/undo.ts';

@@ -1,4 +1,5 @@
-// undoOperation: puts back what an operation changed, by the mutations that anybody would use, each an operation of its own.
+// The undoOperation action: reverts an operation's changes with the regular mutations, each as a child
+// operation.
 import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Authorize, Run } from '../../operations/action.ts';
@@ -15,22 +16,22 @@ import {
 } from '../fleet/child.ts';
 import type { FleetStep } from '../fleet/fleet-plan.ts';
 import { validateSteps } from '../fleet/judge.ts';
-import { createPlanUndo, type UndoDeps } from './plan.ts';
-import type { Restore, Restoring } from './restore.ts';
+import { createUndoPlanner, type UndoDeps } from './plan.ts';
+import type { UndoStep, UndoSteps } from './restore.ts';
 
 const permission = 'operation:undo';
 
-export type UndoPlan = Restoring & {
-  /** Of what is undone. */
+export type UndoPlan = UndoSteps & {
+  /** The id of the operation that is undone. */
   id: string;
   clusterId: string | null;
-  /** By the number of the restore: those that a child was asked for, or was about to be. */
+  /** The steps whose child operation was requested or was about to be, by step index. */
   begun: Record<string, ChildRecord>;
 };
 
-const stepOf = ({ mutation, input, kind, things }: Restore, index: number): FleetStep => ({
+const toFleetStep = ({ mutation, input, kind, things }: UndoStep, index: number): FleetStep => ({
   key: String(index),
-  // All are judged on what is now.
+  // All steps share one stage, so that all are validated against the current state.
   stage: 0,
   mutation,
   permission,
@@ -45,37 +46,37 @@ const stepOf = ({ mutation, input, kind, things }: Restore, index: number): Flee
 export const undoOperationAction = ({
   operations,
   authorize,
-  ...parts
+  ...deps
 }: UndoDeps & {
-  /** Late, for the door is built with its actions. */
+  /** A getter, because the operations are created from their actions, including this one. */
   operations: () => Operations;
   authorize: Authorize;
 }) => {
-  const planUndo = createPlanUndo(parts);
+  const planUndo = createUndoPlanner(deps);
   const find = (id: string): Promise<Operation | null> => operations().find(id);
 
-  const carry = async (run: Run, plan: UndoPlan, index: number): Promise<void> => {
+  const executeStep = async (run: Run, plan: UndoPlan, index: number): Promise<void> => {
     const restore = plan.restores[index];
     if (!restore) return;
     const key = String(index);
-    const earlier = plan.begun[key];
-    let child = earlier ? await findExistingChild(operations(), run.operation, key, earlier) : null;
+    const recorded = plan.begun[key];
+    let child = recorded ? await findExistingChild(operations(), run.operation, key, recorded) : null;
     if (!child) {
       plan.begun[key] = { mutation: restore.mutation, id: null };
       await run.persist();
-      child = await startChild(operations(), run, stepOf(restore, index));
+      child = await startChild(operations(), run, toFleetStep(restore, index));
     }
     const { id } = child;
     plan.begun[key] = { mutation: restore.mutation, id };
     await run.step(
       restore.mutation,
       restore.things.length === 1 ? (restore.things[0]?.id ?? null) : null,
-      async (tell) => {
-        tell(`operation ${id}`, { childOperationId: id });
-        const ended = await waitForChild(operations(), run, id);
-        const failure = toChildFailure(ended);
+      async (report) => {
+        report(`operation ${id}`, { childOperationId: id });
+        const finished = await waitForChild(operations(), run, id);
+        const failure = toChildFailure(finished);
         if (failure) throw failure;
-        if (ended.observedAt) run.observed(ended.observedAt);
+        if (finished.observedAt) run.observed(finished.observedAt);
       },
     );
   };
@@ -95,41 +96,40 @@ export const undoOperationAction = ({
           `operation ${id} has not ended`,
           'wait for it, or cancel it: skep op cancel',
         );
-      const found = await planUndo(operation, find);
-      if (found.restores.length === 0)
+      const planned = await planUndo(operation, find);
+      if (planned.restores.length === 0)
         throw new Failure(
           'NOT_UNDOABLE',
-          `${operation.action} ${id} has nothing to restore${found.left.length === 0 ? '' : `: ${found.left.join('; ')}`}`,
+          `${operation.action} ${id} has nothing to restore${planned.left.length === 0 ? '' : `: ${planned.left.join('; ')}`}`,
         );
-      const plan: UndoPlan = { id, clusterId: operation.clusterId, begun: {}, ...found };
+      const plan: UndoPlan = { id, clusterId: operation.clusterId, begun: {}, ...planned };
       return {
         clusterId: operation.clusterId,
         plan,
-        targets: found.restores.flatMap(({ kind, things }) => things.map((thing) => ({ kind, ...thing }))),
+        targets: planned.restores.flatMap(({ kind, things }) =>
+          things.map((object) => ({ kind, ...object })),
+        ),
         locks: [`undo:${id}`],
       };
     },
-    isReachable: async ({ clusterId }) => clusterId === null || parts.change.reachable(clusterId),
+    isReachable: async ({ clusterId }) => clusterId === null || deps.change.reachable(clusterId),
     validate: async ({ id, clusterId, restores, left }, operation) => {
       const undone = await find(id);
       const { since } = undone ? await planUndo(undone, find) : { since: [] };
       const steps = {
         clusterId,
         differences: [],
-        steps: restores.map(stepOf),
+        steps: restores.map(toFleetStep),
         undeclared: [],
         unchangeable: [],
       };
-      const verdict = await validateSteps(operations(), steps, operation);
+      const result = await validateSteps(operations(), steps, operation);
       return {
-        ...verdict,
-        guards: [
-          ...since.map((message) => ({ guard: 'CHANGED_SINCE' as const, message })),
-          ...verdict.guards,
-        ],
+        ...result,
+        guards: [...since.map((message) => ({ guard: 'CHANGED_SINCE' as const, message })), ...result.guards],
         warnings: [
           ...left.map((message) => ({ code: 'NOT_RESTORED', message, target: null })),
-          ...verdict.warnings,
+          ...result.warnings,
         ],
       };
     },
@@ -137,11 +137,13 @@ export const undoOperationAction = ({
       const targets = [...run.operation.targets];
       for (const [index, { things }] of plan.restores.entries()) {
         let work: Promise<void> | undefined;
-        const once = (): Promise<void> => {
-          work ??= carry(run, plan, index);
+        const executeOnce = (): Promise<void> => {
+          work ??= executeStep(run, plan, index);
           return work;
         };
-        await Promise.all(targets.splice(0, things.length).map((target) => run.runTarget(target, once)));
+        await Promise.all(
+          targets.splice(0, things.length).map((target) => run.runTarget(target, executeOnce)),
+        );
       }
     },
   });

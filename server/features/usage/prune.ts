@@ -1,4 +1,5 @@
-// pruneHosts: frees the disks of hosts. What is removed is chosen first, and a dry run shows it; nothing else is removed.
+// The pruneHosts action: frees disk space on hosts. The items are selected first and shown by a dry run;
+// nothing else is removed.
 
 import * as z from 'zod';
 import { findHost } from '../../hosts/actions.ts';
@@ -10,130 +11,144 @@ import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { ReadWorkload } from '../../swarm/nodes/workload.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
-import { whyNotDisk } from './disk.ts';
-import { type Chosen, chooseRemovable, type Needed, readRemovable } from './removable.ts';
+import { checkDiskCommandAllowed } from './disk.ts';
+import { type NeededResources, type PruneSelection, readRemovable, selectRemovable } from './removable.ts';
 
 export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
   workload: Pick<ReadWorkload, 'ofNode'>;
   services: Pick<ReadServices, 'all'>;
 };
 
-const input = z.object({
+const inputSchema = z.object({
   hosts: z.array(z.string().min(1)).min(1).max(100),
   allImages: optional(z.boolean(), false),
   volumes: optional(z.array(z.string().min(1).max(255)).max(1_000), []),
 });
-type Input = z.infer<typeof input>;
+type Input = z.infer<typeof inputSchema>;
 
-/** What is removed of one host. */
-export type HostPrune = Chosen & {
+/** The items to remove from one host. */
+export type HostPrune = PruneSelection & {
   host: string;
   volumes: string[];
-  /** Those that no container has, and nobody named: they stay. */
+  /** Unused volumes that the caller did not name. They are not removed. */
   unusedVolumes: string[];
-  /** Null: the engine cannot tell it. */
+  /** Null if the engine does not report it. */
   buildCacheBytes: number | null;
-  /** Why more stays than has to; null: it does not. */
+  /** Explains why more than necessary is retained, or null. */
   note: string | null;
 };
 export type PrunePlan = { allImages: boolean; hosts: HostPrune[] };
 
-/** The engine deletes file by file; other changes of the host wait for one command at most. */
-const atOnce = 10;
+/**
+ * Items are removed in batches, because the engine deletes file by file. Other changes on the host wait for
+ * at most one batch.
+ */
+const batchSize = 10;
 const workTimeoutMs = 900_000;
 
-const whyNot = ({ links }: PruneDeps, host: Host): Failure | null =>
-  getUnreachableFailure(host, links.get(host.id) !== null) ?? whyNotDisk(links, host, 'FreeDisk');
+const checkCanPrune = ({ links }: PruneDeps, host: Host): Failure | null =>
+  getUnreachableFailure(host, links.get(host.id) !== null) ??
+  checkDiskCommandAllowed(links, host, 'FreeDisk');
 
-const neededOn = async ({ workload, services }: PruneDeps, host: Host): Promise<Needed> => {
+const readNeededResources = async (
+  { workload, services }: PruneDeps,
+  host: Host,
+): Promise<NeededResources> => {
   const cluster = getHostClusterId(host);
   const nodeId = host.report?.swarm?.nodeId;
   if (cluster === null || !nodeId) return { tasks: new Set(), images: [] };
-  const [tasks, all] = await Promise.all([workload.ofNode(cluster, nodeId), services.all(cluster)]);
+  const [tasks, allServices] = await Promise.all([workload.ofNode(cluster, nodeId), services.all(cluster)]);
   return {
     tasks: new Set(tasks.map(({ id }) => id)),
-    // The previous one too: a rollback needs it.
-    images: [...all, ...all.map(({ previous }) => previous), ...tasks].flatMap((one) => one?.image ?? []),
+    // Include the previous image, because a rollback needs it.
+    images: [...allServices, ...allServices.map(({ previous }) => previous), ...tasks].flatMap(
+      (item) => item?.image ?? [],
+    ),
   };
 };
 
-const choose = async (deps: PruneDeps, host: Host, { allImages, volumes }: Input): Promise<HostPrune> => {
-  const refusal = whyNot(deps, host);
+const planHostPrune = async (
+  deps: PruneDeps,
+  host: Host,
+  { allImages, volumes }: Input,
+): Promise<HostPrune> => {
+  const refusal = checkCanPrune(deps, host);
   if (refusal) throw refusal;
-  // First the disk: the container of a task that begins now is not in it yet.
-  const found = await readRemovable(deps.commands, host.id);
+  // Read the disk first, so that the container of a task that starts now is not listed as removable.
+  const removable = await readRemovable(deps.commands, host.id);
   let note: string | null = null;
-  const needed = await neededOn(deps, host).catch((error: unknown) => {
+  const needed = await readNeededResources(deps, host).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     note = `containers of tasks and images with a name stay, because the cluster does not answer: ${error.message}`;
     return null;
   });
-  const { containers, images } = chooseRemovable(found, needed, allImages);
+  const { containers, images } = selectRemovable(removable, needed, allImages);
   // Only the containerd image store has this driver. Its shared sizes can leave out the compressed layers.
   const hasContainerdStore = host.report?.engine?.storageDriver === 'overlayfs';
   return {
     host: host.id,
     containers,
     images: hasContainerdStore ? images.map((image) => ({ ...image, includesSharedLayers: true })) : images,
-    volumes: found.volumes.filter((name) => volumes.includes(name)),
-    unusedVolumes: found.volumes.filter((name) => !volumes.includes(name)),
-    buildCacheBytes: found.buildCacheBytes,
+    volumes: removable.volumes.filter((name) => volumes.includes(name)),
+    unusedVolumes: removable.volumes.filter((name) => !volumes.includes(name)),
+    buildCacheBytes: removable.buildCacheBytes,
     note,
   };
 };
 
-const free = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: boolean): Promise<void> => {
+const pruneHost = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: boolean): Promise<void> => {
   const { host, containers, images, volumes } = plan;
-  const things = [
+  const items = [
     ...containers.map(({ id, name }) => ({ kind: 'containers' as const, ref: id, name })),
     ...images.flatMap(({ refs, name }) => refs.map((ref) => ({ kind: 'images' as const, ref, name }))),
     ...volumes.map((name) => ({ kind: 'volumes' as const, ref: name, name })),
   ];
-  const kept = new Set<string>();
-  for (let at = 0; at === 0 || at < things.length; at += atOnce) {
+  const retained = new Set<string>();
+  for (let offset = 0; offset === 0 || offset < items.length; offset += batchSize) {
     if (run.cancel.aborted) break;
-    const part = things.slice(at, at + atOnce);
-    const of = (kind: string): string[] => part.filter((one) => one.kind === kind).map(({ ref }) => ref);
-    const isLast = at + atOnce >= things.length;
-    const step = `free ${at / atOnce + 1}`;
+    const batch = items.slice(offset, offset + batchSize);
+    const getRefs = (kind: string): string[] =>
+      batch.filter((item) => item.kind === kind).map(({ ref }) => ref);
+    const isLast = offset + batchSize >= items.length;
+    const step = `free ${offset / batchSize + 1}`;
     await run.step(step, host, async () => {
-      const ended = await deps.commands.execute({
+      const response = await deps.commands.execute({
         run,
         hostId: host,
         step: `${host} ${step}`,
         body: {
           kind: 'FreeDisk',
-          containers: of('containers'),
-          images: of('images'),
-          volumes: of('volumes'),
+          containers: getRefs('containers'),
+          images: getRefs('images'),
+          volumes: getRefs('volumes'),
           buildCache: !isLast ? 'none' : allImages ? 'all' : 'unused',
         },
         workTimeoutMs,
       });
-      if (ended.outcome !== 'DONE') throw toCommandFailure(ended);
-      for (const { name, reason } of ended.result.kept) {
-        kept.add(name);
+      if (response.outcome !== 'DONE') throw toCommandFailure(response);
+      for (const { name, reason } of response.result.kept) {
+        retained.add(name);
         run.warn({ code: 'STAYS', message: `${name} stays: ${reason}`, target: host });
       }
     });
   }
-  const began = run.clock.now();
-  const left = await readRemovable(deps.commands, host);
-  const still = new Set([...left.containers.map(({ id }) => id), ...left.volumes]);
-  for (const { tags, digests, id } of left.images)
-    for (const ref of [...tags, ...digests, id]) still.add(ref);
-  const unexpected = things.filter(({ ref }) => still.has(ref) && !kept.has(ref));
+  const startedAt = run.clock.now();
+  const remaining = await readRemovable(deps.commands, host);
+  const remainingRefs = new Set([...remaining.containers.map(({ id }) => id), ...remaining.volumes]);
+  for (const { tags, digests, id } of remaining.images)
+    for (const ref of [...tags, ...digests, id]) remainingRefs.add(ref);
+  const unexpected = items.filter(({ ref }) => remainingRefs.has(ref) && !retained.has(ref));
   if (unexpected.length > 0 && !run.cancel.aborted)
     throw new Failure(
       'NOT_OBSERVED',
       `still there: ${unexpected.map(({ name }) => name).join(', ')}`,
       'run it again',
     );
-  run.observed(began);
+  run.observed(startedAt);
   run.changed(
     host,
-    things
-      .filter(({ ref }) => !still.has(ref))
+    items
+      .filter(({ ref }) => !remainingRefs.has(ref))
       .map(({ kind, name }) => ({ path: `${kind}.${name}`, old: true, new: false })),
   );
 };
@@ -141,13 +156,13 @@ const free = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: boole
 export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => ({
   name: 'pruneHosts',
   permission: 'host:prune',
-  input: input as z.ZodType<Input>,
+  input: inputSchema as z.ZodType<Input>,
   namedTargets: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
-  resolve: async (asked, requester) => {
+  resolve: async (input, requester) => {
     const scope = deps.scopeOf(requester);
-    const found = [...new Set(asked.hosts)].map((id) => findHost(deps.hosts, id, scope));
-    const hosts = await Promise.all(found.map((host) => choose(deps, host, asked)));
-    const missing = asked.volumes.filter((name) => !hosts.some(({ volumes }) => volumes.includes(name)));
+    const found = [...new Set(input.hosts)].map((id) => findHost(deps.hosts, id, scope));
+    const hosts = await Promise.all(found.map((host) => planHostPrune(deps, host, input)));
+    const missing = input.volumes.filter((name) => !hosts.some(({ volumes }) => volumes.includes(name)));
     if (missing.length > 0)
       throw new Failure(
         'NOT_FOUND',
@@ -157,7 +172,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
     const clusters = new Set(found.map(getHostClusterId));
     return {
       clusterId: clusters.size === 1 ? ([...clusters][0] ?? null) : null,
-      plan: { allImages: asked.allImages, hosts },
+      plan: { allImages: input.allImages, hosts },
       targets: found.map(({ id, name }) => ({ kind: 'HOST', id, name })),
       locks: found.map(({ id }) => `disk:${id}`),
     };
@@ -166,7 +181,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
   validate: async ({ hosts }) => {
     for (const { host: id } of hosts) {
       const host = deps.hosts.find(id);
-      const refusal = host ? whyNot(deps, host) : new Failure('NOT_FOUND', `no host ${id}`);
+      const refusal = host ? checkCanPrune(deps, host) : new Failure('NOT_FOUND', `no host ${id}`);
       if (refusal) throw refusal;
     }
     const warnings = hosts.flatMap(({ host, note }) =>
@@ -177,8 +192,8 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
   execute: (run, plan) =>
     run.forEachTarget(
       async ({ id }) => {
-        const own = plan.hosts.find(({ host }) => host === id);
-        if (own) await free(deps, run, own, plan.allImages);
+        const hostPlan = plan.hosts.find(({ host }) => host === id);
+        if (hostPlan) await pruneHost(deps, run, hostPlan, plan.allImages);
       },
       { parallel: true },
     ),

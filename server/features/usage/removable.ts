@@ -1,4 +1,5 @@
-// What of a host's disk can be freed: as docker prunes, but nothing that the swarm still needs.
+// Selects what can be removed from a host's disk: what Docker would prune, except anything that the swarm
+// still needs.
 
 import type { DiskContainer, DiskImage } from '../../../protocol/results/disk.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
@@ -19,56 +20,62 @@ export const readRemovable = async (
   return { ...result, images: result.images.map(normalizeImage) };
 };
 
-/** What the swarm needs on a host; null: it could not be asked, so all that may be needed stays. */
-export type Needed = { tasks: ReadonlySet<string>; images: readonly string[] } | null;
+/**
+ * What the swarm needs on a host. Null if the cluster could not be read, in which case anything that may be
+ * needed is retained.
+ */
+export type NeededResources = { tasks: ReadonlySet<string>; images: readonly string[] } | null;
 
-export type Chosen = {
+export type PruneSelection = {
   containers: { id: string; name: string }[];
-  /** `refs`: names, or the id of one without any. */
+  /** `refs` are the image's names, or its id if it has none. */
   images: { name: string; refs: string[]; bytes: number; includesSharedLayers?: boolean }[];
 };
 
 const isRunning = ({ state }: DiskContainer): boolean =>
   state === null || ['running', 'paused', 'restarting', 'removing'].includes(state);
 
-const plainName = (ref: string): string =>
+const stripDefaultRegistry = (ref: string): string =>
   ref.replace(/^(?:index\.)?docker\.io\//, '').replace(/^library\//, '');
 /** A reference without `@` is returned as it is, because it may be a bare digest. */
-const digestOf = (ref: string): string => ref.slice(ref.indexOf('@') + 1);
-const tagOf = (ref: string): string => {
-  const name = plainName(ref).replace(/@.*/, '');
+const getDigest = (ref: string): string => ref.slice(ref.indexOf('@') + 1);
+const getTag = (ref: string): string => {
+  const name = stripDefaultRegistry(ref).replace(/@.*/, '');
   return /:[^/]+$/.test(name) ? name : `${name}:latest`;
 };
 
-/** Images of Skep itself: an agent or server that is being updated starts from them again. */
-const isSkep = ({ tags, digests }: DiskImage): boolean =>
+/** Skep's own images are retained, because an agent or server that is being updated restarts from them. */
+const isSkepImage = ({ tags, digests }: DiskImage): boolean =>
   [...tags, ...digests].some((ref) => /(?:^|\/)skep(?:-[a-z-]+)?[:@]/.test(ref));
 
-/** @param allImages false: only those without a tag, as `docker image prune` */
-export const chooseRemovable = (
+/** @param allImages if false, only untagged images are selected, as with `docker image prune`. */
+export const selectRemovable = (
   { images, containers }: Pick<ResultOf<'ReadRemovable'>, 'images' | 'containers'>,
-  needed: Needed,
+  needed: NeededResources,
   allImages: boolean,
-): Chosen => {
-  const ofSkep = new Set(images.filter(isSkep).map(({ id }) => id));
-  const isHistory = ({ task }: DiskContainer): boolean =>
+): PruneSelection => {
+  const skepImageIds = new Set(images.filter(isSkepImage).map(({ id }) => id));
+  const isInTaskHistory = ({ task }: DiskContainer): boolean =>
     task !== null && (needed === null || needed.tasks.has(task));
-  const goes = (one: DiskContainer): boolean =>
-    !isRunning(one) && !isHistory(one) && !(one.image !== null && ofSkep.has(one.image));
-  const used = new Set(containers.filter((one) => !goes(one)).map((one) => one.image));
-  const wanted = new Set(needed?.images.flatMap((ref) => [digestOf(ref), tagOf(ref)]));
+  const isRemovable = (item: DiskContainer): boolean =>
+    !isRunning(item) && !isInTaskHistory(item) && !(item.image !== null && skepImageIds.has(item.image));
+  const used = new Set(containers.filter((item) => !isRemovable(item)).map((item) => item.image));
+  const neededRefs = new Set(needed?.images.flatMap((ref) => [getDigest(ref), getTag(ref)]));
   const isNeeded = ({ id, tags, digests }: DiskImage): boolean =>
     needed === null
       ? tags.length + digests.length > 0
-      : wanted.has(id) ||
-        tags.some((tag) => wanted.has(plainName(tag))) ||
-        digests.some((digest) => wanted.has(digestOf(digest)));
+      : neededRefs.has(id) ||
+        tags.some((tag) => neededRefs.has(stripDefaultRegistry(tag))) ||
+        digests.some((digest) => neededRefs.has(getDigest(digest)));
   return {
-    containers: containers.filter(goes).map(({ id, name }) => ({ id, name })),
+    containers: containers.filter(isRemovable).map(({ id, name }) => ({ id, name })),
     images: images
       .filter(
-        (one) =>
-          !used.has(one.id) && !ofSkep.has(one.id) && !isNeeded(one) && (allImages || one.tags.length === 0),
+        (item) =>
+          !used.has(item.id) &&
+          !skepImageIds.has(item.id) &&
+          !isNeeded(item) &&
+          (allImages || item.tags.length === 0),
       )
       .map(({ id, tags, digests, bytes: size, sharedBytes }) => ({
         name: tags[0] ?? digests[0] ?? id.replace('sha256:', '').slice(0, 12),

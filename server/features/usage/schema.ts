@@ -1,3 +1,3 @@
-// The slice's schema.
+// The GraphQL schema for resource usage and pruning.
 import './schema/disk.ts';
 import './schema/usage.ts';

@@ -1,4 +1,5 @@
-// How full hosts, tasks and services are, as the agents tell it: now, and over the last day.
+// Tracks the resource usage of hosts, tasks and services that agents report: the current values and the last
+// day.
 import type {
   HostAmounts,
   TaskAmounts,
@@ -8,9 +9,9 @@ import type {
 import type { Clock } from '../../../shared/clock.ts';
 import { getHostClusterId } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { type Point, type Ring, ringsOf } from './series.ts';
+import { createSeries, type RingBuffer, type SeriesPoint } from './series.ts';
 
-const hostNames = [
+const hostMetricNames = [
   'cpuPercent',
   'memoryUsedBytes',
   'memoryTotalBytes',
@@ -21,83 +22,83 @@ const hostNames = [
   'receivedBytesPerSecond',
   'sentBytesPerSecond',
 ] as const satisfies readonly (keyof HostAmounts)[];
-const taskNames = [
+const taskMetricNames = [
   'cpuPercent',
   'memoryUsedBytes',
   'memoryLimitBytes',
 ] as const satisfies readonly (keyof TaskAmounts)[];
-type HostName = (typeof hostNames)[number];
-type TaskName = (typeof taskNames)[number];
+type HostMetricName = (typeof hostMetricNames)[number];
+type TaskMetricName = (typeof taskMetricNames)[number];
 
-export type HostUsage = Point<HostName>;
-export type TaskUsage = Point<TaskName>;
+export type HostUsage = SeriesPoint<HostMetricName>;
+export type TaskUsage = SeriesPoint<TaskMetricName>;
 export type ServiceUsage = TaskUsage & { readonly tasks: number };
 
-/** Between two messages of an agent. */
-const usualMs = 10_000;
-/** The same, while people look. */
-const watchedMs = 2_000;
+/** The interval between an agent's reports. */
+const defaultIntervalMs = 10_000;
+/** The interval while a user is watching. */
+const watchedIntervalMs = 2_000;
 const watchedForMs = 15_000;
-/** Older amounts are not those of now. */
-const freshMs = 45_000;
-const totalsMs = 1_000;
-const maxClocks = 3;
-/** 5 KB for a host, 0.3 KB for a task or service. */
-const ofHosts = ringsOf(hostNames, 600_000);
-const ofTasks = ringsOf(taskNames, 3_600_000);
+/** Older measurements no longer count as current. */
+const maxAgeMs = 45_000;
+const totalsCacheMs = 1_000;
+const maxClockSamples = 3;
+/** A series takes 5 KB per host and 0.3 KB per task or service. */
+const hostSeries = createSeries(hostMetricNames, 600_000);
+const taskSeries = createSeries(taskMetricNames, 3_600_000);
 
-type Kept = {
+type HostRecord = {
   at: Date;
-  heardMs: number;
-  lookedMs: number;
-  told: HostAmounts;
+  receivedAtMs: number;
+  watchedAtMs: number;
+  measurements: HostAmounts;
   unreadableDisk: UnreadableDisk | null;
-  day: Ring;
-  /** By how much its clock was ahead, less the way of the message; the newest last. */
-  clocks: readonly number[];
-  tasks: Map<string, ToldTask & { usage: TaskUsage; day: Ring }>;
+  day: RingBuffer;
+  /** How far the host's clock was ahead, minus the message latency; newest last. */
+  clockOffsets: readonly number[];
+  tasks: Map<string, ReportedTask & { usage: TaskUsage; day: RingBuffer }>;
 };
-/** Of a task whose container runs on a host, as its agent says. */
-export type ToldTask = { service: string; serviceName: string; isPaused: boolean };
+/** A task whose container runs on a host, as its agent reports it. */
+export type ReportedTask = { service: string; serviceName: string; isPaused: boolean };
 
 type ServiceLabels = { cluster: string; service: string; name: string };
 
-const addUp = (left: number | null, right: number | null): number | null =>
+const addNullable = (left: number | null, right: number | null): number | null =>
   left === null ? right : right === null ? left : left + right;
 
 export type Usage = ReturnType<typeof createUsage>;
 
 export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; clock: Clock }) => {
-  const kept = new Map<string, Kept>();
-  const services = new Map<string, Ring>();
-  const isFresh = ({ heardMs }: Kept): boolean => clock.monotonicMs() - heardMs < freshMs;
-  const fresh = (hostId: string): Kept | null => {
-    const found = kept.get(hostId);
+  const records = new Map<string, HostRecord>();
+  const services = new Map<string, RingBuffer>();
+  const isFresh = ({ receivedAtMs }: HostRecord): boolean => clock.monotonicMs() - receivedAtMs < maxAgeMs;
+  const getFreshRecord = (hostId: string): HostRecord | null => {
+    const found = records.get(hostId);
     return found && isFresh(found) ? found : null;
   };
 
   type Total = { usage: ServiceUsage; hosts: string[]; labels: ServiceLabels };
   let totals: { atMs: number; byService: Map<string, Total> } | null = null;
-  const keyOf = (clusterId: string, serviceId: string): string => `${clusterId} ${serviceId}`;
-  /** All tasks are added up at once, and not again for each service that is asked for. */
-  const total = (): Map<string, Total> => {
+  const toServiceKey = (clusterId: string, serviceId: string): string => `${clusterId} ${serviceId}`;
+  /** Sums all tasks in one pass and caches the result, instead of summing for each requested service. */
+  const getServiceTotals = (): Map<string, Total> => {
     const atMs = clock.monotonicMs();
-    if (totals && atMs - totals.atMs < totalsMs) return totals.byService;
+    if (totals && atMs - totals.atMs < totalsCacheMs) return totals.byService;
     const byService = new Map<string, Total>();
-    for (const [hostId, host] of kept) {
-      const known = isFresh(host) ? hosts.find(hostId) : null;
-      const cluster = known && getHostClusterId(known);
+    for (const [hostId, host] of records) {
+      const freshHost = isFresh(host) ? hosts.find(hostId) : null;
+      const cluster = freshHost && getHostClusterId(freshHost);
       if (!cluster) continue;
       for (const { usage, service, serviceName: name } of host.tasks.values()) {
-        const key = keyOf(cluster, service);
+        const key = toServiceKey(cluster, service);
         const before = byService.get(key);
         byService.set(key, {
           usage: {
             at: usage.at,
             tasks: (before?.usage.tasks ?? 0) + 1,
-            cpuPercent: addUp(before?.usage.cpuPercent ?? null, usage.cpuPercent),
-            memoryUsedBytes: addUp(before?.usage.memoryUsedBytes ?? null, usage.memoryUsedBytes),
-            // One task without a limit has none for the whole service.
+            cpuPercent: addNullable(before?.usage.cpuPercent ?? null, usage.cpuPercent),
+            memoryUsedBytes: addNullable(before?.usage.memoryUsedBytes ?? null, usage.memoryUsedBytes),
+            // If one task has no limit, the service has none.
             memoryLimitBytes:
               before?.usage.memoryLimitBytes === null || usage.memoryLimitBytes === null
                 ? null
@@ -112,77 +113,96 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
     return byService;
   };
 
-  /** Adds a point for each service, and forgets hosts that are gone. */
+  /** Adds a point for each service, and drops removed hosts. */
   const sweep = (): void => {
-    for (const hostId of kept.keys()) if (!hosts.find(hostId)) kept.delete(hostId);
+    for (const hostId of records.keys()) if (!hosts.find(hostId)) records.delete(hostId);
     const now = clock.now();
-    for (const [key, { usage }] of total()) {
-      services.set(key, ofTasks.add(services.get(key), usage, now));
+    for (const [key, { usage }] of getServiceTotals()) {
+      services.set(key, taskSeries.add(services.get(key), usage, now));
     }
-    for (const [key, day] of services) if (ofTasks.lastDay(day, now).length === 0) services.delete(key);
+    for (const [key, day] of services) if (taskSeries.lastDay(day, now).length === 0) services.delete(key);
   };
   const stop = clock.every(60_000, sweep);
 
-  const look = (hostIds: readonly string[]): void => {
+  const markWatched = (hostIds: readonly string[]): void => {
     for (const id of hostIds) {
-      const host = kept.get(id);
-      if (host) host.lookedMs = clock.monotonicMs();
+      const host = records.get(id);
+      if (host) host.watchedAtMs = clock.monotonicMs();
     }
   };
 
   return {
-    /** An agent told it. @returns milliseconds until it tells it again. */
-    heard: (hostId: string, told: ToldUsage): number => {
-      const [at, heardMs, before] = [clock.now(), clock.monotonicMs(), kept.get(hostId)];
-      const day = ofHosts.add(before?.day, told.host, at);
-      const tasks: Kept['tasks'] = new Map();
-      for (const { id, service, serviceName, isPaused = false, ...amounts } of told.tasks) {
-        const known = before?.tasks.get(id);
+    /**
+     * Stores an agent's report.
+     * @returns the milliseconds until its next report.
+     */
+    record: (hostId: string, report: ToldUsage): number => {
+      const [at, heardMs, before] = [clock.now(), clock.monotonicMs(), records.get(hostId)];
+      const day = hostSeries.add(before?.day, report.host, at);
+      const tasks: HostRecord['tasks'] = new Map();
+      for (const { id, service, serviceName, isPaused = false, ...amounts } of report.tasks) {
+        const previous = before?.tasks.get(id);
         const usage = { at, ...amounts };
-        const ofTask = ofTasks.add(known?.day, amounts, at);
-        // The texts of before: they stay the same, and are many.
-        tasks.set(id, { service, serviceName, ...known, isPaused, usage, day: ofTask });
+        const taskRing = taskSeries.add(previous?.day, amounts, at);
+        // Reuse the previous strings, because they do not change and there are many.
+        tasks.set(id, { service, serviceName, ...previous, isPaused, usage, day: taskRing });
       }
-      const lookedMs = before?.lookedMs ?? Number.NEGATIVE_INFINITY;
-      const ahead = told.clockMs === undefined ? [] : [told.clockMs - at.getTime()];
-      const clocks = [...(before?.clocks ?? []), ...ahead].slice(-maxClocks);
-      const unreadableDisk = told.unreadableDisk ?? null;
-      kept.set(hostId, { at, heardMs, lookedMs, told: told.host, unreadableDisk, day, clocks, tasks });
+      const lookedMs = before?.watchedAtMs ?? Number.NEGATIVE_INFINITY;
+      const clockOffset = report.clockMs === undefined ? [] : [report.clockMs - at.getTime()];
+      const clocks = [...(before?.clockOffsets ?? []), ...clockOffset].slice(-maxClockSamples);
+      const unreadableDisk = report.unreadableDisk ?? null;
+      records.set(hostId, {
+        at,
+        receivedAtMs: heardMs,
+        watchedAtMs: lookedMs,
+        measurements: report.host,
+        unreadableDisk,
+        day,
+        clockOffsets: clocks,
+        tasks,
+      });
       // Rates need a second reading.
-      return !before || heardMs - lookedMs < watchedForMs ? watchedMs : usualMs;
+      return !before || heardMs - lookedMs < watchedForMs ? watchedIntervalMs : defaultIntervalMs;
     },
-    /** People look at it: agents tell it more often for a while. */
-    look,
-    /** Null: its agent has not told it for a while. */
-    ofHost: (hostId: string): HostUsage | null => {
-      const host = fresh(hostId);
-      return host && { at: host.at, ...host.told };
+    /** Marks hosts as watched, so that their agents report more often for a while. */
+    markWatched,
+    /** Returns null if the agent has not reported recently. */
+    getHostUsage: (hostId: string): HostUsage | null => {
+      const host = getFreshRecord(hostId);
+      return host && { at: host.at, ...host.measurements };
     },
-    unreadableDiskOf: (hostId: string): UnreadableDisk | null => fresh(hostId)?.unreadableDisk ?? null,
-    /** By id. */
-    tasksOn: (hostId: string): ReadonlyMap<string, ToldTask> => fresh(hostId)?.tasks ?? new Map(),
-    /** Milliseconds that its clock is ahead of this one; null: not known. A message that was slow says too little. */
+    getUnreadableDisk: (hostId: string): UnreadableDisk | null =>
+      getFreshRecord(hostId)?.unreadableDisk ?? null,
+    /** Returns the host's tasks by id. */
+    getHostTasks: (hostId: string): ReadonlyMap<string, ReportedTask> =>
+      getFreshRecord(hostId)?.tasks ?? new Map(),
+    /**
+     * Returns how many milliseconds the host's clock is ahead of the server's, or null if unknown. It uses
+     * the maximum, because a slow message underestimates the offset.
+     */
     clockAheadMs: (hostId: string): number | null => {
-      const clocks = fresh(hostId)?.clocks ?? [];
-      return clocks.length < maxClocks ? null : Math.max(...clocks);
+      const clocks = getFreshRecord(hostId)?.clockOffsets ?? [];
+      return clocks.length < maxClockSamples ? null : Math.max(...clocks);
     },
-    ofTask: (hostId: string, taskId: string): TaskUsage | null =>
-      fresh(hostId)?.tasks.get(taskId)?.usage ?? null,
-    /** All tasks together, as far as agents tell of them. */
-    ofService: (
+    getTaskUsage: (hostId: string, taskId: string): TaskUsage | null =>
+      getFreshRecord(hostId)?.tasks.get(taskId)?.usage ?? null,
+    /** Returns the total of all the service's tasks that agents report. */
+    getServiceUsage: (
       clusterId: string,
       serviceId: string,
     ): (ServiceUsage & { hosts: readonly string[] }) | null => {
-      const found = total().get(keyOf(clusterId, serviceId));
+      const found = getServiceTotals().get(toServiceKey(clusterId, serviceId));
       return found ? { ...found.usage, hosts: found.hosts } : null;
     },
-    /** The same of all services that run. */
-    ofServices: (): Iterable<{ usage: ServiceUsage; labels: ServiceLabels }> => total().values(),
-    lastDayOfHost: (hostId: string): HostUsage[] => ofHosts.lastDay(kept.get(hostId)?.day, clock.now()),
-    lastDayOfTask: (hostId: string, taskId: string): TaskUsage[] =>
-      ofTasks.lastDay(kept.get(hostId)?.tasks.get(taskId)?.day, clock.now()),
-    lastDayOfService: (clusterId: string, serviceId: string): TaskUsage[] =>
-      ofTasks.lastDay(services.get(keyOf(clusterId, serviceId)), clock.now()),
+    /** Returns the totals of all running services. */
+    listServiceUsage: (): Iterable<{ usage: ServiceUsage; labels: ServiceLabels }> =>
+      getServiceTotals().values(),
+    getHostHistory: (hostId: string): HostUsage[] =>
+      hostSeries.lastDay(records.get(hostId)?.day, clock.now()),
+    getTaskHistory: (hostId: string, taskId: string): TaskUsage[] =>
+      taskSeries.lastDay(records.get(hostId)?.tasks.get(taskId)?.day, clock.now()),
+    getServiceHistory: (clusterId: string, serviceId: string): TaskUsage[] =>
+      taskSeries.lastDay(services.get(toServiceKey(clusterId, serviceId)), clock.now()),
     stop: async (): Promise<void> => stop(),
   };
 };

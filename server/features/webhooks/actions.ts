@@ -1,4 +1,4 @@
-// Making, changing and deleting webhooks. Their addresses and secrets stand in no record.
+// The actions that create, update and delete webhooks. Their URLs and secrets never appear in audit records.
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
@@ -25,13 +25,13 @@ export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & 
   linkLocalAllowed: boolean;
 };
 
-/** The secret of a webhook, for its payload: shown once. */
-export type Shown = { id: string; secret: string };
+/** A webhook's secret, which the mutation's payload returns only once. */
+export type WebhookSecretResult = { id: string; secret: string };
 
-const target = ({ id, name }: { id: string; name: string }) => ({ kind: 'WEBHOOK', id, name });
-export const hostOf = (url: string): string => new URL(url).host;
+const toTarget = ({ id, name }: { id: string; name: string }) => ({ kind: 'WEBHOOK', id, name });
+export const getUrlHost = (url: string): string => new URL(url).host;
 
-/** @throws Failure NOT_FOUND, also where it is out of scope. */
+/** @throws Failure NOT_FOUND, also if the webhook is out of scope. */
 export const findWebhook = (
   { webhooks, scopeOf }: Pick<WebhookDeps, 'webhooks' | 'scopeOf'>,
   id: string,
@@ -43,28 +43,38 @@ export const findWebhook = (
   return webhook;
 };
 
-/** Where an act on it is authorised: a cluster of it, for who holds the permission for clusters alone. */
-export const placed = (webhook: Webhook, scope: readonly string[] | null, locks: readonly string[] = []) => ({
+/**
+ * Returns the target and locks of an action on a webhook. For a caller who is limited to clusters, the action
+ * is authorized against one of the webhook's clusters.
+ */
+export const resolveWebhookTarget = (
+  webhook: Webhook,
+  scope: readonly string[] | null,
+  locks: readonly string[] = [],
+) => ({
   clusterId: scope === null ? null : (webhook.clusters?.[0] ?? null),
-  targets: [target(webhook)],
+  targets: [toTarget(webhook)],
   locks: [`webhook:${webhook.id}`, ...locks],
 });
 
-/** @throws Failure NOT_FOUND of a cluster that is not there or not seen; FORBIDDEN when all are asked for by who sees some. */
+/**
+ * @throws Failure NOT_FOUND for a cluster that does not exist or is out of scope; FORBIDDEN if a limited
+ * caller requests all clusters.
+ */
 const checkClusters = (
   { clusters, scopeOf }: WebhookDeps,
-  wanted: readonly string[] | null,
+  clusterIds: readonly string[] | null,
   requester: Parameters<GetClusterScope>[0],
 ): void => {
   const scope = scopeOf(requester);
-  if (wanted === null && scope !== null)
+  if (clusterIds === null && scope !== null)
     throw new Failure('FORBIDDEN', 'your key is limited to some clusters', 'name those in input.clusters');
-  const missing = wanted?.find((id) => !clusters.find(id) || (scope !== null && !scope.includes(id)));
+  const missing = clusterIds?.find((id) => !clusters.find(id) || (scope !== null && !scope.includes(id)));
   if (missing !== undefined) throw new Failure('NOT_FOUND', `no cluster ${missing}`, hints.listClusters.api);
 };
 
 /**
- * Plain HTTP leads to the server's own machine, where an engine may listen that asks nobody who it is.
+ * Plain HTTP reaches the server's own machine, where an engine may listen without authentication.
  * @throws Failure FORBIDDEN
  */
 const checkAddress = (
@@ -80,16 +90,19 @@ const checkAddress = (
     );
 };
 
-/** More would be a mistake: each is told of each alarm. */
+/** More would indicate a mistake, because every alarm is sent to each webhook. */
 const maxWebhooks = 100;
 
-/** One lock for all names: two of the same are refused, whoever comes first. */
+/** One lock covers all names, so that concurrent operations cannot create duplicates. */
 const nameLock = 'webhooks';
 const checkName = ({ webhooks }: WebhookDeps, name: string | null, id: string): void => {
   if (name !== null && (webhooks.ofName(name)?.id ?? id) !== id) throw nameTaken(name, 'webhook');
 };
 
-/** Addresses and secrets are sealed in plans, which stand in the database. @throws Failure INTERRUPTED */
+/**
+ * URLs and secrets are sealed in plans, because plans are stored in the database.
+ * @throws Failure INTERRUPTED
+ */
 const unseal = ({ seal }: WebhookDeps, sealed: string, id: string): string => {
   const text = seal.decrypt(sealed, `plan ${id}`);
   if (text !== null) return text;
@@ -113,11 +126,11 @@ export const createWebhookAction = (deps: WebhookDeps) =>
       checkAddress(deps, url, requester);
       checkClusters(deps, input.clusters, requester);
       const id = uuidv7();
-      const plan = { ...input, id, host: hostOf(url), sealed: deps.seal.encrypt(url, `plan ${id}`) };
+      const plan = { ...input, id, host: getUrlHost(url), sealed: deps.seal.encrypt(url, `plan ${id}`) };
       return {
         clusterId: deps.scopeOf(requester) === null ? null : (input.clusters?.[0] ?? null),
         plan,
-        targets: [target(plan)],
+        targets: [toTarget(plan)],
         locks: [nameLock],
       };
     },
@@ -131,9 +144,10 @@ export const createWebhookAction = (deps: WebhookDeps) =>
       checkName(deps, name, id);
     },
     execute: (run, { sealed, id, name, host, alarms, clusters }) =>
-      runSingleTarget<Shown>(run, async () => {
+      runSingleTarget<WebhookSecretResult>(run, async () => {
         const changes = [{ path: 'host', old: null, new: host }];
-        // Made by an earlier process: nobody has its secret, and rotateWebhookSecret gives another.
+        // An earlier process created the webhook, so its secret was never returned. rotateWebhookSecret
+        // issues a new one.
         if (deps.webhooks.find(id)) {
           run.changed(id, changes);
           return null;
@@ -189,12 +203,12 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
       if (url !== null) checkAddress(deps, url, requester);
       if (input.clusters || input.allClusters) checkClusters(deps, input.clusters, requester);
       return {
-        ...placed(webhook, deps.scopeOf(requester), [nameLock]),
+        ...resolveWebhookTarget(webhook, deps.scopeOf(requester), [nameLock]),
         plan: {
           ...input,
-          host: url === null ? null : hostOf(url),
+          host: url === null ? null : getUrlHost(url),
           sealed: url === null ? null : deps.seal.encrypt(url, `plan ${input.id}`),
-          /** As judged: a restart finds the new one. */
+          /** The host at validation time. After a restart, the webhook may already have the new one. */
           hostBefore: webhook.host,
         },
       };
@@ -220,7 +234,8 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
           }),
           async (tx, _, after) => {
             if (after.disabled) deps.deliveries.giveUp(tx, id, now);
-            // Whoever sees these clusters alone may give another address from now on.
+            // From now on, a caller who is limited to these clusters may change the URL, so deliveries about
+            // other clusters are dropped.
             else if (clusters) deps.deliveries.giveUpBeyond(tx, id, clusters, now);
           },
         );
@@ -228,7 +243,7 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
       }),
   });
 
-/** Secrets that sign at once: each makes every header longer. */
+/** Limits the secrets that sign concurrently, because each makes the signature header longer. */
 const maxSecrets = 5;
 const hourMs = 3_600_000;
 
@@ -243,12 +258,13 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
     }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async (input, requester) => ({
-      ...placed(findWebhook(deps, input.id, requester), deps.scopeOf(requester)),
-      // In the plan, so that a server that goes on does not take away the one before by making another.
+      ...resolveWebhookTarget(findWebhook(deps, input.id, requester), deps.scopeOf(requester)),
+      // The secret is stored in the plan, so that a resumed operation does not generate another one and
+      // displace the previous secret.
       plan: { ...input, sealed: deps.seal.encrypt(newSecret(), `plan ${input.id}`) },
     }),
     execute: (run, { id, overlapHours, sealed }) =>
-      runSingleTarget<Shown>(run, async () => {
+      runSingleTarget<WebhookSecretResult>(run, async () => {
         const secret = unseal(deps, sealed, id);
         const now = deps.clock.now();
         const until = new Date(now.getTime() + overlapHours * hourMs);
@@ -281,7 +297,7 @@ export const deleteWebhookAction = (deps: WebhookDeps) =>
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
-      ...placed(findWebhook(deps, id, requester), deps.scopeOf(requester)),
+      ...resolveWebhookTarget(findWebhook(deps, id, requester), deps.scopeOf(requester)),
       plan: { id },
     }),
     execute: (run, { id }) => run.forEachTarget(() => deps.webhooks.remove(id)),

@@ -62,7 +62,10 @@ export const alarms = {
     means: string;
     begins: string;
     ends: string | null;
-    /** Whether it has to hold for a while before it is told: what comes and goes by itself. */
+    /**
+     * Whether the condition must persist for a grace period before it is reported, because it often resolves
+     * by itself.
+     */
     waits: boolean;
   }
 >;
@@ -71,7 +74,7 @@ export type AlarmKind = keyof typeof alarms;
 export const isAlarmKind = (name: string): name is AlarmKind => name in alarms;
 export const alarmKinds = Object.keys(alarms).filter(isAlarmKind);
 
-/** What an alarm was about is gone, which is neither its end nor its going on. */
-export const withdrawn = 'alarm.withdrawn';
-/** Sent by testWebhook alone. */
-export const testType = 'webhook.test';
+/** Sent when the subject of an alarm no longer exists, so that the alarm has neither ended nor continues. */
+export const withdrawnMessageType = 'alarm.withdrawn';
+/** Sent only by testWebhook. */
+export const testMessageType = 'webhook.test';

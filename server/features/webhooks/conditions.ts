@@ -1,7 +1,7 @@
 // What holds now and is worth an alarm. Pure: what a step makes of it, and which messages follow.
 import type { AlarmCondition as Row } from '../../../prisma/generated/client.ts';
 import { uuidv7 } from '../../platform/ids.ts';
-import { type AlarmKind, alarms, withdrawn } from './alarms.ts';
+import { type AlarmKind, alarms, withdrawnMessageType } from './alarms.ts';
 import type { Message, Told } from './message.ts';
 
 /**
@@ -79,7 +79,14 @@ export const applySteps = (
     const alarm = { id, since };
     const { ends } = alarms[kind];
     if (step.do === 'drop')
-      messages.push({ kind, type: withdrawn, clusterId, alarm, told: known.told, reason: step.reason });
+      messages.push({
+        kind,
+        type: withdrawnMessageType,
+        clusterId,
+        alarm,
+        told: known.told,
+        reason: step.reason,
+      });
     else if (ends) messages.push({ kind, type: ends, clusterId, alarm, told: step.told });
   }
   return { after, messages };

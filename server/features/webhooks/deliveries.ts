@@ -4,7 +4,7 @@ import type { Transaction } from '../../platform/database/database.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { testType } from './alarms.ts';
+import { testMessageType } from './alarms.ts';
 import { attemptsJson, type Delivery, type DeliveryState, deliveryOf } from './delivery.ts';
 import { bodyOf, type Message } from './message.ts';
 import type { Webhooks } from './registry.ts';
@@ -18,7 +18,7 @@ const dayMs = 24 * 3_600_000;
 
 /** A webhook may have been told of more clusters before it was changed. @param scope clusters; null: all. */
 export const isSeen = ({ clusterId, type }: Delivery, scope: readonly string[] | null): boolean =>
-  scope === null || type === testType || (clusterId !== null && scope.includes(clusterId));
+  scope === null || type === testMessageType || (clusterId !== null && scope.includes(clusterId));
 
 export const newId = (): string => `msg_${uuidv7().replaceAll('-', '')}`;
 
@@ -118,7 +118,7 @@ export const createDeliveries = ({
             webhookId,
             id: { ...(above === null ? {} : { gt: above }), ...(below === null ? {} : { lt: below }) },
             ...(states === null ? {} : { state: { in: [...states] } }),
-            ...(scope === null ? {} : { OR: [{ clusterId: { in: [...scope] } }, { type: testType }] }),
+            ...(scope === null ? {} : { OR: [{ clusterId: { in: [...scope] } }, { type: testMessageType }] }),
           },
           orderBy: { id: order },
           take,
@@ -164,7 +164,7 @@ export const createDeliveries = ({
     giveUpBeyond: (tx: Transaction, webhookId: string, clusters: readonly string[], now: Date): void =>
       void tx.$sql.run(
         `UPDATE "WebhookDelivery" SET "state" = 'FAILED', "nextAttemptAt" = NULL, "endedAt" = ? WHERE "webhookId" = ? AND "state" = 'PENDING' AND "type" <> ? AND ("clusterId" IS NULL OR "clusterId" NOT IN (${clusters.map(() => '?').join(', ')}))`,
-        [now, webhookId, testType, ...clusters],
+        [now, webhookId, testMessageType, ...clusters],
       ),
     /**
      * Takes those away that are no longer kept.

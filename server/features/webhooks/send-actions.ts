@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { within } from '../../access/rights.ts';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
-import { findWebhook, placed, type WebhookDeps } from './actions.ts';
-import { testType } from './alarms.ts';
+import { findWebhook, resolveWebhookTarget, type WebhookDeps } from './actions.ts';
+import { testMessageType } from './alarms.ts';
 import { isSeen, newId } from './deliveries.ts';
 import { isTaken } from './delivery.ts';
 import { postErrors } from './post.ts';
@@ -17,7 +17,7 @@ export const testWebhookAction = (deps: WebhookDeps) =>
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
-      ...placed(findWebhook(deps, id, requester), deps.scopeOf(requester)),
+      ...resolveWebhookTarget(findWebhook(deps, id, requester), deps.scopeOf(requester)),
       plan: { id, delivery: newId() },
     }),
     execute: async (run, { id, delivery }) => {
@@ -26,7 +26,7 @@ export const testWebhookAction = (deps: WebhookDeps) =>
         if (!known)
           await deps.deliveries.addAlone(delivery, id, {
             kind: null,
-            type: testType,
+            type: testMessageType,
             clusterId: null,
             alarm: null,
             told: { page: '/' },
@@ -58,7 +58,7 @@ export const redeliverAction = (deps: WebhookDeps) =>
       const webhook = found && deps.webhooks.find(found.webhookId);
       if (!found || !webhook || !isSeen(found, scope) || !within(webhook.clusters, scope))
         throw new Failure('NOT_FOUND', `no delivery ${delivery}`, 'list the deliveries of the webhook');
-      const { clusterId, targets, locks } = placed(webhook, scope);
+      const { clusterId, targets, locks } = resolveWebhookTarget(webhook, scope);
       return {
         clusterId,
         plan: { delivery, webhook: webhook.id },

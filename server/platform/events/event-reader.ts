@@ -109,7 +109,7 @@ export const createEventReader = async ({ db, generation }: { db: Database; gene
      */
     onCommitted: (listener: (rows: readonly EventRow[]) => void): void => void listeners.push(listener),
     /** Called by the writer with newly committed events. */
-    notify: (rows: readonly EventRow[]): void => {
+    publish: (rows: readonly EventRow[]): void => {
       headSeq = rows.at(-1)?.seq ?? headSeq;
       recent.push(rows);
       followers.notify();

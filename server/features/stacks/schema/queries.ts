@@ -1,4 +1,4 @@
-// Queries of stacks.
+// GraphQL queries for stacks.
 import * as z from 'zod';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -13,7 +13,7 @@ import { PlanStackInput } from './inputs.ts';
 import { StackRef } from './stack.ts';
 import { StackPlanRef } from './stack-plan.ts';
 
-const source = z.object({ ...stackSourceFields, stack: stackNameSchema });
+const sourceSchema = z.object({ ...stackSourceFields, stack: stackNameSchema });
 
 builder.queryFields((t) => ({
   stacks: t.field({
@@ -30,11 +30,11 @@ builder.queryFields((t) => ({
         ({ id }) => id === String(cluster),
       );
       if (!found) return null;
-      const all = await services.listKey(found.id);
-      const seen = holders.stacksOf(requester.actor);
+      const allServices = await services.all(found.id);
+      const stackScope = holders.stacksOf(requester.actor);
       return groupByStack(
-        all
-          .filter((service) => isInStacks(seen, service))
+        allServices
+          .filter((service) => isInStacks(stackScope, service))
           .map((service) => ({ ...service, clusterId: found.id })),
       );
     },
@@ -55,23 +55,24 @@ builder.queryFields((t) => ({
       );
       const stackScope = holders.stacksOf(requester.actor);
       if (!found || stackScope?.includes(input.stack) === false) return null;
-      const given = source.safeParse(input);
-      if (!given.success)
+      const parsed = sourceSchema.safeParse(input);
+      if (!parsed.success)
         throw new Failure(
           'BAD_USER_INPUT',
-          given.error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
+          parsed.error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
-      const parts = { ...context, authorize: holders.authorize };
-      const stack = await loadStack(parts, found.id, given.data.stack, given.data);
-      const may = (permission: string): boolean => holders.authorize(requester.actor, permission, found.id);
-      const plan = await planStack(parts, found.id, stack, {
+      const deps = { ...context, authorize: holders.authorize };
+      const stack = await loadStack(deps, found.id, parsed.data.stack, parsed.data);
+      const hasPermission = (permission: string): boolean =>
+        holders.authorize(requester.actor, permission, found.id);
+      const plan = await planStack(deps, found.id, stack, {
         prune: input.prune ?? false,
-        mayWrite: getWritableKinds(may),
+        mayWrite: getWritableKinds(hasPermission),
         stackScope,
-        ...rightsOf(parts, requester, found.id),
+        ...rightsOf(deps, requester, found.id),
       });
       for (const step of plan.steps)
-        for (const permission of findMissingPermissions([step], may))
+        for (const permission of findMissingPermissions([step], hasPermission))
           step.problems.push(`${step.name} needs the permission ${permission}; ask an admin`);
       return plan;
     },

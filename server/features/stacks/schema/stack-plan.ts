@@ -1,4 +1,4 @@
-// What a deployment would do.
+// GraphQL types for the plan of a deployment.
 
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';

@@ -1,4 +1,4 @@
-// A stack: the services with docker's label of one name, whoever made them.
+// The GraphQL type for a stack: the services that share a Docker namespace label, whoever created them.
 import { builder } from '../../../graphql/builder.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';

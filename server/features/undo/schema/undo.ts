@@ -1,9 +1,9 @@
-// The mutation undoOperation.
+// The undoOperation mutation.
 import type { Operation } from '../../../operations/operation.ts';
 import { payloadMutation } from '../../../operations/schema/operation-mutation.ts';
 import type { UndoPlan } from '../undo.ts';
 
-const planOf = ({ plan }: Operation): UndoPlan | null => plan as UndoPlan | null;
+const getUndoPlan = ({ plan }: Operation): UndoPlan | null => plan as UndoPlan | null;
 
 payloadMutation('undoOperation', {
   permission: 'operation:undo',
@@ -13,11 +13,11 @@ payloadMutation('undoOperation', {
   payload: (t) => ({
     restored: t.stringList({
       description: 'What is restored, or would be in a dry run. Empty if refused.',
-      resolve: ({ operation }) => planOf(operation)?.restores.map(({ text }) => text) ?? [],
+      resolve: ({ operation }) => getUndoPlan(operation)?.restores.map(({ text }) => text) ?? [],
     }),
     notRestored: t.stringList({
       description: 'What stays as it is, and why.',
-      resolve: ({ operation }) => planOf(operation)?.left ?? [],
+      resolve: ({ operation }) => getUndoPlan(operation)?.left ?? [],
     }),
   }),
 });

@@ -1,11 +1,11 @@
-// What lies on the disks of hosts, and the mutation that frees them.
+// GraphQL types for the disk usage of hosts, and the pruneHosts mutation.
 import { builder } from '../../../graphql/builder.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { payloadMutation } from '../../../operations/schema/operation-mutation.ts';
-import { type DiskPart, type HostDisk, readHostDisk } from '../disk.ts';
+import { type DiskCategory, type HostDisk, readHostDisk } from '../disk.ts';
 import type { HostPrune, PrunePlan } from '../prune.ts';
 
-const DiskPartRef = builder.objectRef<DiskPart>('DiskPart').implement({
+const DiskPartRef = builder.objectRef<DiskCategory>('DiskPart').implement({
   description: 'A row of `docker system df`.',
   fields: (t) => ({
     total: t.exposeInt('total'),

@@ -1,4 +1,4 @@
-// How full hosts, nodes, services and tasks are.
+// GraphQL fields for the resource usage of hosts, nodes, services and tasks.
 import { builder } from '../../../graphql/builder.ts';
 import { dependsOn, ofProjection } from '../../../graphql/projection.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
@@ -41,12 +41,12 @@ const HostUsageRef = builder.objectRef<HostUsage>('HostUsage').implement({
   }),
 });
 
-const cpuOfTasks = 'As in `docker stats`: 100 is one core.';
+const taskCpuDescription = 'As in `docker stats`: 100 is one core.';
 const TaskUsageRef = builder.objectRef<TaskUsage>('TaskUsage').implement({
   description: 'CPU and memory of a task. Null: the agent cannot tell.',
   fields: (t) => ({
     at: t.expose('at', { type: 'DateTime', description: 'In a history: the begin of the hour.' }),
-    cpuPercent: t.exposeFloat('cpuPercent', { ...nullable, description: cpuOfTasks }),
+    cpuPercent: t.exposeFloat('cpuPercent', { ...nullable, description: taskCpuDescription }),
     memoryUsedBytes: t.exposeFloat('memoryUsedBytes', { ...nullable, description: 'Without caches.' }),
     memoryLimitBytes: t.exposeFloat('memoryLimitBytes', { ...nullable, description: 'Null: no limit.' }),
   }),
@@ -61,7 +61,7 @@ const ServiceUsageRef = builder.objectRef<ServiceUsage>('ServiceUsage').implemen
     tasks: t.exposeInt('tasks', {
       description: 'Number of tasks that are included. Tasks on nodes without a connected agent are not.',
     }),
-    cpuPercent: t.exposeFloat('cpuPercent', { ...nullable, description: cpuOfTasks }),
+    cpuPercent: t.exposeFloat('cpuPercent', { ...nullable, description: taskCpuDescription }),
     memoryUsedBytes: t.exposeFloat('memoryUsedBytes', { ...nullable, description: 'Without caches.' }),
     memoryLimitBytes: t.exposeFloat('memoryLimitBytes', {
       ...nullable,
@@ -70,28 +70,28 @@ const ServiceUsageRef = builder.objectRef<ServiceUsage>('ServiceUsage').implemen
   }),
 });
 
-const now = 'Null if the agent has not reported it in the last minute.';
-const lastDay =
+const currentDescription = 'Null if the agent has not reported it in the last minute.';
+const historyDescription =
   'Averages of the last 24 hours, oldest first. Kept in memory: a new start of the server empties it.';
-const costOfDay = { extensions: { cost: 100 } };
+const historyCost = { extensions: { cost: 100 } };
 
 builder.objectField(HostRef, 'usage', (t) =>
   t.field({
     type: HostUsageRef,
     nullable: true,
-    description: now,
+    description: currentDescription,
     resolve: ({ id }, _, { usage }) => {
-      usage.look([id]);
-      return usage.ofHost(id);
+      usage.markWatched([id]);
+      return usage.getHostUsage(id);
     },
   }),
 );
 builder.objectField(HostRef, 'usageHistory', (t) =>
   t.field({
     type: [HostUsageRef],
-    description: lastDay,
-    ...costOfDay,
-    resolve: ({ id }, _, { usage }) => usage.lastDayOfHost(id),
+    description: historyDescription,
+    ...historyCost,
+    resolve: ({ id }, _, { usage }) => usage.getHostHistory(id),
   }),
 );
 
@@ -99,21 +99,21 @@ builder.objectField(NodeRef, 'usage', (t) =>
   t.field({
     type: HostUsageRef,
     nullable: true,
-    description: `${now} Null also for a node without an agent.`,
+    description: `${currentDescription} Null also for a node without an agent.`,
     resolve: ({ id }, _, { usage, hosts }) => {
       const host = hosts.findByNode(id);
       if (!host) return null;
-      usage.look([host.id]);
-      return usage.ofHost(host.id);
+      usage.markWatched([host.id]);
+      return usage.getHostUsage(host.id);
     },
   }),
 );
 builder.objectField(NodeRef, 'usageHistory', (t) =>
   t.field({
     type: [HostUsageRef],
-    description: lastDay,
-    ...costOfDay,
-    resolve: ({ id }, _, { usage, hosts }) => usage.lastDayOfHost(hosts.findByNode(id)?.id ?? ''),
+    description: historyDescription,
+    ...historyCost,
+    resolve: ({ id }, _, { usage, hosts }) => usage.getHostHistory(hosts.findByNode(id)?.id ?? ''),
   }),
 );
 
@@ -121,22 +121,22 @@ builder.objectField(TaskRef, 'usage', (t) =>
   t.field({
     type: TaskUsageRef,
     nullable: true,
-    description: `${now} Null also for a task that does not run.`,
+    description: `${currentDescription} Null also for a task that does not run.`,
     resolve: ({ id, nodeId }, _, { usage, hosts }) => {
       const host = nodeId === null ? null : hosts.findByNode(nodeId);
       if (!host) return null;
-      usage.look([host.id]);
-      return usage.ofTask(host.id, id);
+      usage.markWatched([host.id]);
+      return usage.getTaskUsage(host.id, id);
     },
   }),
 );
 builder.objectField(TaskRef, 'usageHistory', (t) =>
   t.field({
     type: [TaskUsageRef],
-    description: lastDay,
-    ...costOfDay,
+    description: historyDescription,
+    ...historyCost,
     resolve: ({ id, nodeId }, _, { usage, hosts }) =>
-      usage.lastDayOfTask(hosts.findByNode(nodeId ?? '')?.id ?? '', id),
+      usage.getTaskHistory(hosts.findByNode(nodeId ?? '')?.id ?? '', id),
   }),
 );
 
@@ -147,8 +147,8 @@ builder.objectField(ServiceRef, 'usage', (t) =>
     ...dependsOn('now'),
     description: 'Null if no agent has reported a running task in the last minute.',
     resolve: ({ id, clusterId }, _, { usage }) => {
-      const found = usage.ofService(clusterId, id);
-      usage.look(found?.hosts ?? []);
+      const found = usage.getServiceUsage(clusterId, id);
+      usage.markWatched(found?.hosts ?? []);
       return found;
     },
   }),
@@ -156,8 +156,8 @@ builder.objectField(ServiceRef, 'usage', (t) =>
 builder.objectField(ServiceRef, 'usageHistory', (t) =>
   t.field({
     type: [TaskUsageRef],
-    description: lastDay,
-    ...costOfDay,
-    resolve: ({ id, clusterId }, _, { usage }) => usage.lastDayOfService(clusterId, id),
+    description: historyDescription,
+    ...historyCost,
+    resolve: ({ id, clusterId }, _, { usage }) => usage.getServiceHistory(clusterId, id),
   }),
 );

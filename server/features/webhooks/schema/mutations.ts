@@ -6,14 +6,14 @@ import {
   operationMutation,
   payloadMutation,
 } from '../../../operations/schema/operation-mutation.ts';
-import type { Shown } from '../actions.ts';
+import type { WebhookSecretResult } from '../actions.ts';
 import { WebhookDeliveryRef } from './delivery.ts';
 import { AlarmKindEnum } from './enums.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
 type PayloadFields = PothosSchemaTypes.ObjectFieldBuilder<
   typeof builder.$inferSchemaTypes,
-  MutationResult<Shown>
+  MutationResult<WebhookSecretResult>
 >;
 
 const shown = (t: PayloadFields) => ({
@@ -30,7 +30,7 @@ const shown = (t: PayloadFields) => ({
   }),
 });
 
-payloadMutation<Shown>('createWebhook', {
+payloadMutation<WebhookSecretResult>('createWebhook', {
   permission: 'webhook:write',
   description:
     'Creates a webhook. It reports problems that begin from now on, and the end of existing ones. Codes: NAME_TAKEN, TOO_MANY, NOT_FOUND (a cluster), FORBIDDEN (your key is limited to some clusters, but the webhook is for all or for this machine).',
@@ -64,7 +64,7 @@ operationMutation('updateWebhook', {
   }),
 });
 
-payloadMutation<Shown>('rotateWebhookSecret', {
+payloadMutation<WebhookSecretResult>('rotateWebhookSecret', {
   permission: 'webhook:write',
   description:
     'Creates a new signing secret. Messages carry both signatures for a while, so that you can update the receiver. NOT_FOUND.',

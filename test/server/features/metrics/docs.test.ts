@@ -20,7 +20,7 @@ const { families, scrape } = createMetrics({
   declarations: { list: none },
   operations: { listOpen: none },
   heads: { newest: () => null },
-  usage: { ofHost: () => null, ofServices: none },
+  usage: { getHostUsage: () => null, listServiceUsage: none },
   problems: { list: none },
 });
 

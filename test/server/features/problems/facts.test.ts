@@ -186,7 +186,7 @@ const node = (id: string, state: string, hostId: string | null = null) =>
   }) as ObservedNode;
 const cluster = (...nodes: ObservedNode[]) =>
   ({ id: 'c', nodes: new Map(nodes.map((one) => [one.id, one])) }) as unknown as Cluster;
-const noHosts = { ofMember: () => null };
+const noHosts = { findByMember: () => null };
 
 // https://github.com/moby/moby/issues/33862
 it('containers: one that docker restart started again beside its successor', () => {
@@ -273,7 +273,7 @@ it('clusters: most managers are lost long before they say that they have no lead
       unlockKey: {},
       tokens: {},
     } as unknown as Cluster;
-    const hosts = { ofMember: () => null, ofNode: () => null, list: () => [] } as unknown as Hosts;
+    const hosts = { findByMember: () => null, findByNode: () => null, list: () => [] } as unknown as Hosts;
     return detectClusterProblems(lost, hosts, null, now, 30_000).map(({ what, graceMs }) => [what, graceMs]);
   };
   const silent = { code: 'CLUSTER_UNREACHABLE', message: '', since: now, leaderlessSince: null };

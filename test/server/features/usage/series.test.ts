@@ -1,10 +1,10 @@
 // The last day of an amount: averages, gaps that stay gaps, and nothing older.
 import { expect, it } from 'vitest';
-import { ringsOf } from '../../../../server/features/usage/series.ts';
+import { createSeries } from '../../../../server/features/usage/series.ts';
 
 const hour = 3_600_000;
 const at = (hours: number): Date => new Date(hours * hour);
-const { add, lastDay } = ringsOf(['cpu', 'memory'], hour);
+const { add, lastDay } = createSeries(['cpu', 'memory'], hour);
 
 it('averages what it is told in an hour, and leaves out what is not known', () => {
   const ring = add(undefined, { cpu: 10, memory: null }, at(100));

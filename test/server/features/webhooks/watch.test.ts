@@ -67,7 +67,7 @@ const problem = (kind: string, id: string, since = new Date()): Listed => ({
 const world = {
   problems: { all: () => problems, onChange: (listener: () => void) => void listeners.add(listener) },
   hosts: {
-    ofMember: () => null,
+    findByMember: () => null,
     find: (id: string) => hosts.get(id) ?? null,
     list: () => [...hosts.values()],
   },

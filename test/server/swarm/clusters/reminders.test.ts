@@ -13,7 +13,7 @@ const later = ({ months = 0, days = 0, years = 0 }): Date => {
   date.setUTCFullYear(date.getUTCFullYear() + years, date.getUTCMonth() + months, date.getUTCDate() + days);
   return date;
 };
-const noHosts = { ofMember: () => null } as unknown as Hosts;
+const noHosts = { findByMember: () => null } as unknown as Hosts;
 const { trustRoot, issuerPublicKey } = createCertificateAuthority();
 
 const node = (id: string, more: Partial<ObservedNode> = {}): [string, ObservedNode] => [
@@ -134,7 +134,7 @@ it('managers that tolerate no failure, and one that is locked', () => {
   expect(codes({ nodes: new Map([node('a')]) }, start)).toEqual(['SINGLE_MANAGER']);
   expect(codes({ nodes: new Map([node('a'), node('b')]) }, start)).toEqual(['EVEN_MANAGERS']);
   const host = { id: 'h', name: 'c', status: 'CONNECTED', report: { swarm: { localState: 'LOCKED' } } };
-  const hosts = { ofMember: (id: string) => (id === 'c' ? host : null) } as unknown as Hosts;
+  const hosts = { findByMember: (id: string) => (id === 'c' ? host : null) } as unknown as Hosts;
   expect(getReminders(cluster, hosts, start)).toMatchObject([
     {
       code: 'MANAGER_LOCKED',
