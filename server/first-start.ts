@@ -1,7 +1,7 @@
 // Gives the operator access: the first admin key of a new database, sign-in links and password resets.
 import * as z from 'zod';
 import { quoteForShell } from '../shared/shell-word.ts';
-import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
+import { type ApiKeys, firstAdminKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
 import { system } from './audit/actor.ts';
@@ -55,7 +55,7 @@ const createSignInLink = ({ tickets, consoleUrl }: Deps, keyId: string, lifetime
 const ensureFirstKey = async (deps: Deps): Promise<void> => {
   const { apiKeys, consoleUrl, pin, showFirstStart } = deps;
   if (apiKeys.list().length > 0) return;
-  const { key, secret } = await apiKeys.create(newKeyId(), firstKey);
+  const { key, secret } = await apiKeys.create(newKeyId(), firstAdminKey);
   const link = createSignInLink(deps, key.id, firstLinkLifetimeMs);
   showFirstStart({ console: consoleUrl, key: secret, link, pin });
   await recordKeyCreation(deps, 'firstStart', key);
@@ -69,7 +69,7 @@ const createAdminLink = async (deps: Deps): Promise<{ link: string }> => {
   const { apiKeys, config, clock } = deps;
   const expiresAt = new Date(clock.now().getTime() + config.sessionHours * 3_600_000);
   const name = 'skep-server sign-in-link';
-  const { key } = await apiKeys.create(newKeyId(), { ...firstKey, name, expiresAt });
+  const { key } = await apiKeys.create(newKeyId(), { ...firstAdminKey, name, expiresAt });
   await recordKeyCreation(deps, 'createSignInLink', key);
   return { link: createSignInLink(deps, key.id) };
 };

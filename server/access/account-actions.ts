@@ -1,4 +1,4 @@
-// Creating, changing and deleting accounts, and setting their passwords.
+// The actions that create, update and delete accounts and set their passwords.
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import type { Actor } from '../audit/actor.ts';
@@ -6,13 +6,13 @@ import { defineAction, type Run } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
 import { Failure, interrupted, nameTaken, needsPermission } from '../platform/failure.ts';
 import { type Account, type Accounts, newAccountId } from './accounts.ts';
-import type { Holders } from './holders.ts';
+import type { Principals } from './holders.ts';
 import type { CheckPassword } from './password-sign-in.ts';
 import type { Passwords } from './passwords.ts';
 import { roleNames } from './permissions.ts';
-import type { Persons } from './persons.ts';
-import type { Rights } from './rights.ts';
-import { checkGiven, clustersInput, permissionsInput, within } from './rights.ts';
+import type { Users } from './persons.ts';
+import type { Grants } from './rights.ts';
+import { assertCanGrant, clustersSchema, isWithinScope, permissionsSchema } from './rights.ts';
 import type { Sessions } from './sessions.ts';
 import type { Tickets } from './tickets.ts';
 
@@ -20,8 +20,8 @@ export type AccountDeps = {
   accounts: Accounts;
   passwords: Passwords;
   checkPassword: CheckPassword;
-  holders: Holders;
-  persons: Persons;
+  holders: Principals;
+  persons: Users;
   sessions: Sessions;
   tickets: Tickets;
   clock: Clock;
@@ -35,41 +35,41 @@ const name = z
     /^[\p{L}\p{N}][\p{L}\p{N}._@+-]{0,99}$/u,
     'must have only letters, digits and . _ @ + -, at most 100',
   );
-const newPassword = z
+const newPasswordSchema = z
   .string()
   .min(12, 'must have at least 12 characters')
   .max(200, 'must have at most 200 characters');
 const account = z.string().trim().min(1).max(200);
 
-/** @throws Failure NOT_FOUND, also for one outside the scope of who asks. */
+/** @throws Failure NOT_FOUND, also if the account is outside the actor's scope. */
 const findAccount = ({ accounts, holders }: AccountDeps, ref: string, actor: Actor): Account => {
   const found = accounts.find(ref);
-  if (found && within(found.clusters, holders.clustersOf(actor))) return found;
+  if (found && isWithinScope(found.clusters, holders.getClusterScope(actor))) return found;
   throw new Failure('NOT_FOUND', `no account ${ref}`, 'list accounts');
 };
 
-const resolved = <Plan>(
+const toResolution = <Plan>(
   { holders }: AccountDeps,
   actor: Actor,
-  { id, name: called, clusters }: Pick<Account, 'id' | 'name' | 'clusters'>,
+  { id, name: accountName, clusters }: Pick<Account, 'id' | 'name' | 'clusters'>,
   plan: Plan,
 ) => ({
-  clusterId: holders.clustersOf(actor) === null ? null : (clusters?.[0] ?? null),
+  clusterId: holders.getClusterScope(actor) === null ? null : (clusters?.[0] ?? null),
   plan,
-  targets: [{ kind: 'PERSON', id, name: called }],
-  locks: [`account:${called}`],
+  targets: [{ kind: 'PERSON', id, name: accountName }],
+  locks: [`account:${accountName}`],
 });
 
-/** Signs the person out everywhere. Again is as good as once. */
+/** Signs the user out everywhere. This is idempotent. */
 const endAccess = async ({ persons, sessions, tickets }: AccountDeps, id: string): Promise<void> => {
-  tickets.forget(id);
+  tickets.revokeAll(id);
   for (const session of sessions.list().filter(({ holderId }) => holderId === id))
     await sessions.end(session.id);
   await persons.end(id);
 };
 
-/** @throws Failure INTERRUPTED: the password was in the memory of a server that was restarted. */
-const hashGiven = ({ passwords }: AccountDeps, { secrets }: Run): Promise<string> => {
+/** @throws Failure INTERRUPTED if the server restarted, because the password was only in memory. */
+const hashNewPassword = ({ passwords }: AccountDeps, { secrets }: Run): Promise<string> => {
   if (secrets.password !== undefined) return passwords.hash(secrets.password);
   throw interrupted('the server restarted before it could set the password');
 };
@@ -82,16 +82,16 @@ export const createAccountAction = (deps: AccountDeps) =>
     secrets: ['password'],
     input: z.object({
       name,
-      password: newPassword,
+      password: newPasswordSchema,
       role: z.enum(roleNames),
-      permissions: optional(permissionsInput, []),
-      clusters: optional(clustersInput),
+      permissions: optional(permissionsSchema, []),
+      clusters: optional(clustersSchema),
     }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.name }],
     resolve: async ({ password: _, ...input }, { actor }) => {
-      checkGiven(deps.holders, actor, input, 'an account');
+      assertCanGrant(deps.holders, actor, input, 'an account');
       const plan = { id: newAccountId(), ...input };
-      return resolved(deps, actor, plan, plan);
+      return toResolution(deps, actor, plan, plan);
     },
     validate: async (plan) => {
       if ((deps.accounts.find(plan.name)?.id ?? plan.id) !== plan.id) throw nameTaken(plan.name, 'account');
@@ -99,7 +99,7 @@ export const createAccountAction = (deps: AccountDeps) =>
     execute: (run, plan) =>
       run.forEachTarget(async () => {
         if (deps.accounts.find(plan.id)) return;
-        const passwordHash = await hashGiven(deps, run);
+        const passwordHash = await hashNewPassword(deps, run);
         const now = deps.clock.now();
         const createdById = run.operation.actor.id;
         await deps.accounts.create(
@@ -118,8 +118,8 @@ export const updateAccountAction = (deps: AccountDeps) =>
       .object({
         account,
         role: z.enum(roleNames).nullish(),
-        permissions: permissionsInput.nullish(),
-        clusters: clustersInput.nullish(),
+        permissions: permissionsSchema.nullish(),
+        clusters: clustersSchema.nullish(),
         allClusters: z.boolean().nullish(),
         disabled: optional(z.boolean()),
       })
@@ -131,19 +131,19 @@ export const updateAccountAction = (deps: AccountDeps) =>
     resolve: async ({ account: ref, role, permissions, clusters, allClusters, disabled }, { actor }) => {
       const found = findAccount(deps, ref, actor);
       const isChanged = role || permissions || clusters || allClusters;
-      const rights: Rights = {
+      const rights: Grants = {
         role: role ?? found.role,
         permissions: permissions ?? found.permissions,
         clusters: allClusters ? null : (clusters ?? found.clusters),
       };
-      if (isChanged) checkGiven(deps.holders, actor, rights, 'an account');
-      return resolved(deps, actor, found, { id: found.id, rights: isChanged ? rights : null, disabled });
+      if (isChanged) assertCanGrant(deps.holders, actor, rights, 'an account');
+      return toResolution(deps, actor, found, { id: found.id, rights: isChanged ? rights : null, disabled });
     },
     execute: (run, { id, rights, disabled }) =>
       run.forEachTarget(async () => {
         const disabledAt = disabled ? (deps.accounts.find(id)?.disabledAt ?? deps.clock.now()) : null;
         await deps.accounts.change(id, { ...rights, ...(disabled === null ? {} : { disabledAt }) });
-        // What is open was opened with other rights.
+        // Open sessions were created with the old permissions.
         if (rights || disabled) await endAccess(deps, id);
       }),
   });
@@ -157,7 +157,7 @@ export const deleteAccountAction = (deps: AccountDeps) =>
     namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref }, { actor }) => {
       const found = findAccount(deps, ref, actor);
-      return resolved(deps, actor, found, { id: found.id });
+      return toResolution(deps, actor, found, { id: found.id });
     },
     execute: (run, { id }) =>
       run.forEachTarget(async () => {
@@ -166,7 +166,10 @@ export const deleteAccountAction = (deps: AccountDeps) =>
       }),
   });
 
-/** One's own with the password of before; that of another with key:admin, and never of an account with more rights. */
+/**
+ * Users set their own password with the current one. Setting another's requires key:admin and at least that
+ * account's permissions.
+ */
 export const setPasswordAction = (deps: AccountDeps) =>
   defineAction({
     name: 'setPassword',
@@ -175,33 +178,33 @@ export const setPasswordAction = (deps: AccountDeps) =>
     secrets: ['password', 'currentPassword'],
     input: z.object({
       account: account.nullish(),
-      password: newPassword,
+      password: newPasswordSchema,
       currentPassword: z.string().max(200).nullish(),
     }),
     namedTargets: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
     resolve: async ({ account: ref, currentPassword }, { actor, sourceAddress }) => {
       const { holders, accounts } = deps;
-      const own = actor.kind === 'PERSON' ? accounts.find(actor.id) : null;
-      const isOwn = own !== null && (!ref || accounts.find(ref)?.id === own.id);
+      const ownAccount = actor.kind === 'PERSON' ? accounts.find(actor.id) : null;
+      const isOwn = ownAccount !== null && (!ref || accounts.find(ref)?.id === ownAccount.id);
       if (!isOwn && !holders.authorize(actor, 'key:admin'))
         throw needsPermission('setting the password of others', 'key:admin');
       if (!isOwn && !ref)
         throw new Failure('NOT_FOUND', 'you have no account with a password here', 'name the account');
-      const target = isOwn ? own : findAccount(deps, ref ?? '', actor);
-      if (!isOwn) checkGiven(holders, actor, target, 'an account whose password you set');
+      const target = isOwn ? ownAccount : findAccount(deps, ref ?? '', actor);
+      if (!isOwn) assertCanGrant(holders, actor, target, 'an account whose password you set');
       else if (
-        !(await deps.checkPassword({ name: own.name, password: currentPassword ?? '' }, sourceAddress))
+        !(await deps.checkPassword({ name: ownAccount.name, password: currentPassword ?? '' }, sourceAddress))
       )
         throw new Failure(
           'FORBIDDEN',
           'currentPassword is wrong',
           'use the password that you signed in with',
         );
-      const { id, name: called } = target;
-      return resolved(
+      const { id, name: accountName } = target;
+      return toResolution(
         deps,
         actor,
-        { id, name: called, clusters: holders.clustersOf(actor) },
+        { id, name: accountName, clusters: holders.getClusterScope(actor) },
         { id, setBefore: '' },
       );
     },
@@ -210,9 +213,9 @@ export const setPasswordAction = (deps: AccountDeps) =>
     },
     execute: (run, { id, setBefore }) =>
       run.forEachTarget(async () => {
-        // An earlier process may have set it, and not have ended the sessions.
+        // An earlier process may have set the password without ending the sessions.
         const isSet = run.resumed && deps.accounts.find(id)?.passwordSetAt.toISOString() !== setBefore;
-        if (!isSet) await deps.accounts.setPassword(id, await hashGiven(deps, run));
+        if (!isSet) await deps.accounts.setPassword(id, await hashNewPassword(deps, run));
         await endAccess(deps, id);
       }),
   });

@@ -1,18 +1,18 @@
-// Accounts: people who sign in with a name and a password. The few that exist live in memory too.
+// Accounts of users who sign in with a name and a password. There are few, so all are cached in memory.
 import { randomBytes } from 'node:crypto';
 import type { Account as Row } from '../../prisma/generated/client.ts';
 import type { Platform } from '../platform/platform.ts';
-import { personPrefix } from './holders.ts';
-import { type Rights, rightsColumns, withRights } from './rights.ts';
+import { userIdPrefix } from './holders.ts';
+import { type Grants, parseGrantColumns, toGrantColumns } from './rights.ts';
 
-/** `id`: also that of the person who signs in with it. `name`: in small letters. */
-export type Account = Rights & Omit<Row, 'passwordHash' | 'role' | 'permissionsJson' | 'clustersJson'>;
+/** `id` is also the id of the user who signs in with the account. `name` is lowercase. */
+export type Account = Grants & Omit<Row, 'passwordHash' | 'role' | 'permissionsJson' | 'clustersJson'>;
 
 export type Accounts = Awaited<ReturnType<typeof createAccounts>>;
 
-export const newAccountId = (): string => `${personPrefix}${randomBytes(16).toString('base64url')}`;
+export const newAccountId = (): string => `${userIdPrefix}${randomBytes(16).toString('base64url')}`;
 
-const accountOf = ({ passwordHash: _, ...row }: Row): Account => withRights(row);
+const toAccount = ({ passwordHash: _, ...row }: Row): Account => parseGrantColumns(row);
 
 export const createAccounts = async ({ db, events, clock }: Omit<Platform, 'log'>) => {
   const rows = new Map((await db.read.account.findMany()).map((row) => [row.id, row]));
@@ -25,32 +25,32 @@ export const createAccounts = async ({ db, events, clock }: Omit<Platform, 'log'
       },
     );
   return {
-    /** By id or name; letter case does not count. */
+    /** Finds an account by id, or by name ignoring case. */
     find: (idOrName: string): Account | null => {
       const row =
         rows.get(idOrName) ?? [...rows.values()].find(({ name }) => name === idOrName.trim().toLowerCase());
-      return row ? accountOf(row) : null;
+      return row ? toAccount(row) : null;
     },
     list: (): readonly Account[] =>
-      [...rows.values()].map(accountOf).sort((one, other) => (one.name < other.name ? -1 : 1)),
-    /** Null: there is no such account. */
+      [...rows.values()].map(toAccount).sort((a, b) => (a.name < b.name ? -1 : 1)),
+    /** Returns null if the account does not exist. */
     passwordHash: (id: string): string | null => rows.get(id)?.passwordHash ?? null,
     create: ({ role, permissions, clusters, ...rest }: Account, passwordHash: string): Promise<void> => {
-      const data = { ...rest, ...rightsColumns({ role, permissions, clusters }), passwordHash };
+      const data = { ...rest, ...toGrantColumns({ role, permissions, clusters }), passwordHash };
       return events.transact(
         async (tx) => void (await tx.account.create({ data })),
         () => void rows.set(data.id, data),
       );
     },
-    /** One that was deleted meanwhile stays so. */
+    /** Does nothing if the account was deleted meanwhile. */
     change: async (
       id: string,
-      { disabledAt, ...rights }: Partial<Rights & Pick<Account, 'disabledAt'>>,
+      { disabledAt, ...rights }: Partial<Grants & Pick<Account, 'disabledAt'>>,
     ): Promise<void> => {
       const account = rows.get(id);
       if (!account) return;
       await update(id, {
-        ...rightsColumns({ ...accountOf(account), ...rights }),
+        ...toGrantColumns({ ...toAccount(account), ...rights }),
         ...(disabledAt === undefined ? {} : { disabledAt }),
       });
     },

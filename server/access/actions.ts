@@ -1,4 +1,4 @@
-// Creating and revoking API keys, and links that sign in as one.
+// The actions that create and revoke API keys and create sign-in links.
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import { defineAction } from '../operations/action.ts';
@@ -6,15 +6,15 @@ import { assertCallerPresent, runSingleTarget } from '../operations/answer.ts';
 import { optional } from '../operations/input.ts';
 import { Failure } from '../platform/failure.ts';
 import { type ApiKeys, newKeyId } from './api-keys.ts';
-import type { Holders } from './holders.ts';
+import type { Principals } from './holders.ts';
 import { roleNames, stackPermissions } from './permissions.ts';
-import { checkGiven, clustersInput, permissionsInput, stacksInput, within } from './rights.ts';
+import { assertCanGrant, clustersSchema, isWithinScope, permissionsSchema, stacksSchema } from './rights.ts';
 import type { Tickets } from './tickets.ts';
 
-const longestMs = 365 * 24 * 3_600_000;
+const maxKeyLifetimeMs = 365 * 24 * 3_600_000;
 
-/** A key cannot give what its maker does not hold. */
-export const createApiKeyAction = (keys: ApiKeys, holders: Holders, clock: Clock) =>
+/** A key cannot have permissions that its creator lacks. */
+export const createApiKeyAction = (keys: ApiKeys, holders: Principals, clock: Clock) =>
   defineAction({
     name: 'createApiKey',
     permission: 'key:admin',
@@ -22,30 +22,31 @@ export const createApiKeyAction = (keys: ApiKeys, holders: Holders, clock: Clock
     input: z.object({
       name: z.string().trim().min(1).max(100),
       role: z.enum(roleNames),
-      permissions: optional(permissionsInput, []),
-      clusters: optional(clustersInput),
-      stacks: optional(stacksInput),
+      permissions: optional(permissionsSchema, []),
+      clusters: optional(clustersSchema),
+      stacks: optional(stacksSchema),
       expiresAt: z
         .date()
         .nullish()
-        .transform((date) => date ?? new Date(clock.now().getTime() + longestMs))
+        .transform((date) => date ?? new Date(clock.now().getTime() + maxKeyLifetimeMs))
         .refine(
-          (date) => date > clock.now() && date.getTime() <= clock.now().getTime() + longestMs,
+          (date) => date > clock.now() && date.getTime() <= clock.now().getTime() + maxKeyLifetimeMs,
           'must be in the next 365 days',
         ),
     }),
     resolve: async (input, { actor }) => {
-      checkGiven(holders, actor, input, 'a key');
-      const needless = input.stacks && input.permissions.find((each) => !stackPermissions.includes(each));
-      if (needless)
+      assertCanGrant(holders, actor, input, 'a key');
+      const unsupported =
+        input.stacks && input.permissions.find((permission) => !stackPermissions.includes(permission));
+      if (unsupported)
         throw new Failure(
           'BAD_USER_INPUT',
-          `a key for stacks cannot have the permission ${needless}`,
+          `a key for stacks cannot have the permission ${unsupported}`,
           `it can have ${stackPermissions.join(', ')}`,
         );
       const id = newKeyId();
       return {
-        clusterId: holders.clustersOf(actor) === null ? null : (input.clusters?.[0] ?? null),
+        clusterId: holders.getClusterScope(actor) === null ? null : (input.clusters?.[0] ?? null),
         plan: { ...input, id, expiresAt: input.expiresAt.toISOString() },
         targets: [{ kind: 'API_KEY', id, name: input.name }],
       };
@@ -61,7 +62,7 @@ export const createApiKeyAction = (keys: ApiKeys, holders: Holders, clock: Clock
       }),
   });
 
-export const revokeApiKeyAction = (keys: ApiKeys, holders: Holders) =>
+export const revokeApiKeyAction = (keys: ApiKeys, holders: Principals) =>
   defineAction({
     name: 'revokeApiKey',
     permission: 'key:admin',
@@ -70,8 +71,8 @@ export const revokeApiKeyAction = (keys: ApiKeys, holders: Holders) =>
     namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],
     resolve: async ({ id }, { actor }) => {
       const key = keys.find(id);
-      const scope = holders.clustersOf(actor);
-      if (!key || !within(key.clusters, scope))
+      const scope = holders.getClusterScope(actor);
+      if (!key || !isWithinScope(key.clusters, scope))
         throw new Failure('NOT_FOUND', `no API key ${id}`, 'list apiKeys');
       return {
         clusterId: scope === null ? null : (key.clusters?.[0] ?? null),
@@ -83,15 +84,18 @@ export const revokeApiKeyAction = (keys: ApiKeys, holders: Holders) =>
     execute: (run, { id }) => run.forEachTarget(() => keys.revoke(id)),
   });
 
-/** For a browser, which cannot present a key: it acts as the key or person that made the link, and as no other. */
-export const createSignInLinkAction = (holders: Holders, tickets: Tickets) =>
+/**
+ * Creates a link for a browser, which cannot present a key. The browser acts as the key or user that created
+ * the link.
+ */
+export const createSignInLinkAction = (holders: Principals, tickets: Tickets) =>
   defineAction({
     name: 'createSignInLink',
     permission: 'session:create',
     input: z.object({}),
     resolve: async (_, { actor }) => {
       const { kind, id, name } = actor;
-      const clusterId = holders.clustersOf(actor)?.[0] ?? null;
+      const clusterId = holders.getClusterScope(actor)?.[0] ?? null;
       return { clusterId, plan: { keyId: id }, targets: [{ kind, id, name }] };
     },
     execute: (run, { keyId }) =>

@@ -1,54 +1,65 @@
-// How often: a count for a key in a window of time, kept in memory (one process). Wrong secrets, mutations, reveals.
+// Fixed-window rate limits, held in the memory of one process. They apply to wrong secrets, mutations and
+// reveals.
 import { isIPv6 } from 'node:net';
 import { LRUCache } from 'lru-cache';
 import { Failure } from '../platform/failure.ts';
 
-export type Limit = {
-  /** How many in a window. */
-  most: number;
-  /** Length of the window, which begins with the first one. */
+export type RateLimit = {
+  /** The maximum count per window. */
+  max: number;
+  /** The length of the window, which starts with the first hit. */
   seconds: number;
 };
 
-/** @throws Failure RATE_LIMITED for the one after the last that a window has room for. */
-export type Take = (key: string) => Promise<void>;
+/**
+ * Counts a hit.
+ * @throws Failure RATE_LIMITED if it exceeds the limit.
+ */
+export type RateLimiter = (key: string) => Promise<void>;
 
-const limited = (what: string, waitMs: number): Failure => {
+const rateLimited = (message: string, waitMs: number): Failure => {
   const seconds = Math.max(1, Math.ceil(waitMs / 1_000));
-  return new Failure('RATE_LIMITED', what, `wait ${seconds} seconds`, { retryAfterSeconds: seconds });
+  return new Failure('RATE_LIMITED', message, `wait ${seconds} seconds`, { retryAfterSeconds: seconds });
 };
 
-/** Of keys that are counted at a time. Beyond, the one that was counted longest ago is forgotten. */
-export const maxCounted = 10_000;
+/** Beyond this many keys, the least recently used one is evicted. */
+export const maxTrackedKeys = 10_000;
 
-const createCounts = (seconds: number) => {
-  // The first of a window sets its end, and later ones do not put it off.
-  const counts = new LRUCache<string, number>({ max: maxCounted, ttl: seconds * 1_000, noUpdateTTL: true });
-  const of = (key: string): number => counts.get(key) ?? 0;
+const createWindowCounter = (seconds: number) => {
+  // The first hit sets the end of the window, and later ones do not extend it.
+  const counts = new LRUCache<string, number>({
+    max: maxTrackedKeys,
+    ttl: seconds * 1_000,
+    noUpdateTTL: true,
+  });
+  const get = (key: string): number => counts.get(key) ?? 0;
   return {
-    of,
-    /** @returns how many there were in this window, with this one. */
+    get,
+    /** @returns the count in this window, including this hit. */
     add: (key: string): number => {
-      const count = of(key) + 1;
+      const count = get(key) + 1;
       counts.set(key, count);
       return count;
     },
-    leftMs: (key: string): number => counts.getRemainingTTL(key),
+    remainingMs: (key: string): number => counts.getRemainingTTL(key),
   };
 };
 
-/** @param what is too many, in words. */
-export const createTake = ({ what, ...limit }: Limit & { what: string }): Take => {
-  const counts = createCounts(limit.seconds);
+/** @param message the error message for an exceeded limit. */
+export const createRateLimiter = ({ message, ...limit }: RateLimit & { message: string }): RateLimiter => {
+  const counts = createWindowCounter(limit.seconds);
   return async (key) => {
-    if (counts.add(key) > limit.most) throw limited(what, counts.leftMs(key));
+    if (counts.add(key) > limit.max) throw rateLimited(message, counts.remainingMs(key));
   };
 };
 
-export type Attempts = ReturnType<typeof createAttempts>;
+export type FailedAttemptLimiter = ReturnType<typeof createFailedAttemptLimiter>;
 
-/** An IPv6 host has a whole /64 to itself; an IPv4 address may be written as IPv6. Null: the unix socket. */
-export const sourceKey = (address: string | null): string => {
+/**
+ * Groups IPv6 addresses by /64, because a host has an entire /64, and unwraps IPv4-mapped addresses. A null
+ * address is the Unix socket.
+ */
+export const toSourceKey = (address: string | null): string => {
   if (address === null) return 'local';
   if (!isIPv6(address)) return address;
   const mapped = /^::ffff:(\d+(?:\.\d+){3})$/i.exec(address)?.[1];
@@ -59,25 +70,31 @@ export const sourceKey = (address: string | null): string => {
 };
 
 /**
- * Wrong secrets, by the address that they came from. Looking is cheap and a secret has 256 bits, so this is not what
- * keeps guessers out: it keeps them from filling the log and the history.
+ * Limits wrong secrets by source address. Secrets have 256 bits and are cheap to check, so the purpose is not
+ * to prevent guessing but to keep attackers from flooding the log and the audit log.
  */
-export const createAttempts = ({
-  most = 20,
+export const createFailedAttemptLimiter = ({
+  max = 20,
   seconds = 60,
-  what = 'too many wrong keys from this address',
-}: Partial<Limit> & { what?: string } = {}) => {
-  const counts = createCounts(seconds);
+  message = 'too many wrong keys from this address',
+}: Partial<RateLimit> & { message?: string } = {}) => {
+  const counts = createWindowCounter(seconds);
   return {
-    /** Before a secret is looked at that costs something to look at. @throws Failure RATE_LIMITED after too many failures. */
+    /**
+     * Call this before an expensive check of a secret.
+     * @throws Failure RATE_LIMITED after too many failures.
+     */
     check: async (source: string | null): Promise<void> => {
-      const key = sourceKey(source);
-      if (counts.of(key) >= most) throw limited(what, counts.leftMs(key));
+      const key = toSourceKey(source);
+      if (counts.get(key) >= max) throw rateLimited(message, counts.remainingMs(key));
     },
-    /** The secret was wrong. @throws Failure RATE_LIMITED when it was one too many: tell that instead. */
-    failed: async (source: string | null): Promise<void> => {
-      const key = sourceKey(source);
-      if (counts.add(key) > most) throw limited(what, counts.leftMs(key));
+    /**
+     * Counts a wrong secret.
+     * @throws Failure RATE_LIMITED if it exceeds the limit. Report that error instead.
+     */
+    recordFailure: async (source: string | null): Promise<void> => {
+      const key = toSourceKey(source);
+      if (counts.add(key) > max) throw rateLimited(message, counts.remainingMs(key));
     },
   };
 };

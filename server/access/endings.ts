@@ -1,32 +1,35 @@
-// Who is told when something ends, such as a key: at once when it is ended, and by itself when its time has come.
+// Notifies listeners when something such as a key is revoked or expires.
 import type { Clock } from '../../shared/clock.ts';
 
-export type Endings = ReturnType<typeof createEndings>;
+export type ExpiryNotifier = ReturnType<typeof createExpiryNotifier>;
 
-/** @param expiresAt when it ends by itself; null: never. */
-export const createEndings = (clock: Clock, expiresAt: (id: string) => Date | null | undefined) => {
-  const endings = new Map<string, Set<() => void>>();
+/** @param expiresAt returns when the object expires, or null if it never does. */
+export const createExpiryNotifier = (clock: Clock, expiresAt: (id: string) => Date | null | undefined) => {
+  const listenersById = new Map<string, Set<() => void>>();
   return {
-    /** Calls once it has ended. @returns what forgets the call. */
+    /**
+     * Calls the listener once when the object ends.
+     * @returns a function that unsubscribes.
+     */
     onEnd: (id: string, listener: () => void): (() => void) => {
       const at = expiresAt(id);
-      const listening = endings.get(id) ?? new Set();
-      endings.set(id, listening.add(ended));
-      const cancel = at && clock.after(Math.max(0, at.getTime() - clock.now().getTime()), ended);
-      function forget(): void {
+      const listeners = listenersById.get(id) ?? new Set();
+      listenersById.set(id, listeners.add(notify));
+      const cancel = at && clock.after(Math.max(0, at.getTime() - clock.now().getTime()), notify);
+      function unsubscribe(): void {
         cancel?.();
-        listening.delete(ended);
-        if (listening.size === 0 && endings.get(id) === listening) endings.delete(id);
+        listeners.delete(notify);
+        if (listeners.size === 0 && listenersById.get(id) === listeners) listenersById.delete(id);
       }
-      function ended(): void {
-        forget();
+      function notify(): void {
+        unsubscribe();
         listener();
       }
-      return forget;
+      return unsubscribe;
     },
-    /** It was ended before its time: all who listen are told. */
-    ended: (id: string): void => {
-      for (const ended of [...(endings.get(id) ?? [])]) ended();
+    /** Notifies all listeners that the object has ended before its expiry. */
+    notifyEnded: (id: string): void => {
+      for (const notify of [...(listenersById.get(id) ?? [])]) notify();
     },
   };
 };

@@ -1,89 +1,103 @@
-// Whoever holds rights: an API key, or a person who signed in. What asks for rights need not know which of the two.
+// A principal is an API key or a signed-in user. Code that checks permissions need not know which.
 import type { Actor } from '../audit/actor.ts';
 import type { Authorize } from '../operations/action.ts';
-import type { Endings } from './endings.ts';
+import type { ExpiryNotifier } from './endings.ts';
 import { type Permission, type RoleName, roles, stackPermissions } from './permissions.ts';
 
-export type Holder = {
+export type Principal = {
   kind: 'API_KEY' | 'PERSON';
   id: string;
   name: string;
   role: RoleName;
-  /** Beyond the role's. */
+  /** Permissions in addition to those of the role. */
   permissions: readonly Permission[];
-  /** Cluster ids that it is held for; null: all, and what belongs to no cluster. */
+  /** The cluster ids that it is limited to. Null means all clusters, and objects that belong to none. */
   clusters: readonly string[] | null;
-  /** Names of the stacks that it is held for; null or left out: all, and what is in none. */
+  /**
+   * The stack names that it is limited to. Null or undefined means all stacks, and objects that belong to
+   * none.
+   */
   stacks?: readonly string[] | null;
-  /** Null: never. */
+  /** Null if it never expires. */
   expiresAt: Date | null;
 };
 
-/** What knows the holders of one kind. */
-export type Known = Pick<Endings, 'onEnd'> & {
-  find(id: string): Holder | null;
-  /** When it is valid now: for who has proved to act for it. Notes that it was used. */
-  use(id: string): Holder | null;
-  /** Whether it is neither ended nor expired. */
+/** A store of the principals of one kind. */
+export type PrincipalStore = Pick<ExpiryNotifier, 'onEnd'> & {
+  find(id: string): Principal | null;
+  /**
+   * Returns the principal if it is currently valid, and records the use. The caller must already be
+   * authenticated.
+   */
+  use(id: string): Principal | null;
+  /** Whether it is neither revoked nor expired. */
   isValid(id: string): boolean;
 };
 
-export type Holders = Known & {
+export type Principals = PrincipalStore & {
   authorize: Authorize;
-  /** Permissions that it holds, for any cluster. */
-  permissionsOf(holder: Holder): readonly Permission[];
-  /** Clusters that the actor sees; null: all. */
-  clustersOf(actor: Actor): readonly string[] | null;
-  /** Stacks that the actor sees; null: all, and what is in none. */
-  stacksOf(actor: Actor): readonly string[] | null;
+  /** Returns the principal's permissions, regardless of cluster. */
+  getPermissions(principal: Principal): readonly Permission[];
+  /** Returns the clusters that the actor may see, or null for all. */
+  getClusterScope(actor: Actor): readonly string[] | null;
+  /** Returns the stacks that the actor may see, or null for all, including objects in no stack. */
+  getStackScope(actor: Actor): readonly string[] | null;
 };
 
-/** Of a person; no key's id has this form. */
-export const personPrefix = 'person_';
+/** The prefix of user ids. No key id has this form. */
+export const userIdPrefix = 'person_';
 
-export const actorOf = ({ kind, id, name }: Holder): Actor => ({ kind, id, name });
+export const toActor = ({ kind, id, name }: Principal): Actor => ({ kind, id, name });
 
-export const createHolders = ({ apiKeys, persons }: { apiKeys: Known; persons: Known }): Holders => {
-  const knownOf = (id: string): Known => (id.startsWith(personPrefix) ? persons : apiKeys);
-  /** One that changes is another object. */
-  const knownPermissions = new WeakMap<Holder, readonly Permission[]>();
-  /** One for no cluster at all holds nothing anywhere. */
-  const permissionsOf = (holder: Holder): readonly Permission[] => {
-    const known = knownPermissions.get(holder);
-    if (known) return known;
-    const given = [...new Set([...roles[holder.role], ...holder.permissions])];
-    const all = holder.stacks ? given.filter((each) => stackPermissions.includes(each)) : given;
-    const held = holder.clusters?.length === 0 ? [] : all;
-    knownPermissions.set(holder, held);
-    return held;
+export const createPrincipals = ({
+  apiKeys,
+  persons,
+}: {
+  apiKeys: PrincipalStore;
+  persons: PrincipalStore;
+}): Principals => {
+  const getStore = (id: string): PrincipalStore => (id.startsWith(userIdPrefix) ? persons : apiKeys);
+  /** A principal that changes is a new object, so entries never go stale. */
+  const permissionCache = new WeakMap<Principal, readonly Permission[]>();
+  /** A principal with an empty cluster list has no permissions at all. */
+  const getPermissions = (principal: Principal): readonly Permission[] => {
+    const cached = permissionCache.get(principal);
+    if (cached) return cached;
+    const granted = [...new Set([...roles[principal.role], ...principal.permissions])];
+    const applicable = principal.stacks
+      ? granted.filter((permission) => stackPermissions.includes(permission))
+      : granted;
+    const effective = principal.clusters?.length === 0 ? [] : applicable;
+    permissionCache.set(principal, effective);
+    return effective;
   };
-  const holderOf = ({ kind, id }: Actor): Holder | null => {
-    const found = knownOf(id).find(id);
+  const findPrincipal = ({ kind, id }: Actor): Principal | null => {
+    const found = getStore(id).find(id);
     return found?.kind === kind ? found : null;
   };
   return {
-    find: (id) => knownOf(id).find(id),
-    use: (id) => knownOf(id).use(id),
-    isValid: (id) => knownOf(id).isValid(id),
-    onEnd: (id, listener) => knownOf(id).onEnd(id, listener),
-    permissionsOf,
+    find: (id) => getStore(id).find(id),
+    use: (id) => getStore(id).use(id),
+    isValid: (id) => getStore(id).isValid(id),
+    onEnd: (id, listener) => getStore(id).onEnd(id, listener),
+    getPermissions,
     authorize: (actor, permission, clusterId) => {
       if (actor.kind === 'SYSTEM') return true;
-      const holder = holderOf(actor);
-      if (!holder || !knownOf(holder.id).isValid(holder.id)) return false;
-      if (!permissionsOf(holder).some((held) => held === permission)) return false;
-      if (clusterId === undefined || holder.clusters === null) return true;
-      return clusterId !== null && holder.clusters.includes(clusterId);
+      const principal = findPrincipal(actor);
+      if (!principal || !getStore(principal.id).isValid(principal.id)) return false;
+      if (!getPermissions(principal).some((held) => held === permission)) return false;
+      if (clusterId === undefined || principal.clusters === null) return true;
+      return clusterId !== null && principal.clusters.includes(clusterId);
     },
-    clustersOf: (actor) => {
+    getClusterScope: (actor) => {
       if (actor.kind === 'SYSTEM') return null;
-      const holder = holderOf(actor);
-      return holder ? holder.clusters : [];
+      const principal = findPrincipal(actor);
+      return principal ? principal.clusters : [];
     },
-    stacksOf: (actor) => {
+    getStackScope: (actor) => {
       if (actor.kind === 'SYSTEM') return null;
-      const holder = holderOf(actor);
-      return holder ? (holder.stacks ?? null) : [];
+      const principal = findPrincipal(actor);
+      return principal ? (principal.stacks ?? null) : [];
     },
   };
 };

@@ -1,4 +1,4 @@
-// Settings of signing in at an OpenID provider: what belongs together is there together, and its files are read at the start.
+// Validates the OpenID Connect settings as a group, and reads their files at startup.
 import { readFileSync } from 'node:fs';
 import { type GroupRule, readGroupRules } from './oidc-groups.ts';
 import type { OidcClient } from './oidc-provider.ts';
@@ -6,7 +6,7 @@ import type { OidcClient } from './oidc-provider.ts';
 export type OidcConfig = {
   client: OidcClient;
   rules: readonly GroupRule[];
-  /** What the sign-in page calls the provider. */
+  /** The provider's name on the sign-in page. */
   name: string;
 };
 
@@ -20,15 +20,15 @@ export type OidcSettings = {
   SKEP_OIDC_NAME?: string | undefined;
 };
 
-const loopback = ['127.0.0.1', '[::1]', 'localhost'];
+const loopbackHosts = ['127.0.0.1', '[::1]', 'localhost'];
 
-/** @throws Error: no address of an issuer. */
-const issuerOf = (text: string): URL => {
+/** @throws Error if the text is not a valid issuer URL. */
+const parseIssuer = (text: string): URL => {
   const url = URL.parse(text);
   const isSafe =
     url !== null &&
     `${url.username}${url.password}${url.search}${url.hash}` === '' &&
-    (url.protocol === 'https:' || (url.protocol === 'http:' && loopback.includes(url.hostname)));
+    (url.protocol === 'https:' || (url.protocol === 'http:' && loopbackHosts.includes(url.hostname)));
   if (!url || !isSafe)
     throw new Error(
       'SKEP_OIDC_ISSUER: must be an https address without user, query and fragment; http only for this machine',
@@ -36,20 +36,20 @@ const issuerOf = (text: string): URL => {
   return url;
 };
 
-/** @throws Error: it cannot be read, or there is nothing in it. */
-const secretIn = (file: string): string => {
+/** @throws Error if the file is unreadable or empty. */
+const readClientSecret = (file: string): string => {
   let text = '';
   try {
     text = readFileSync(file, 'utf8').trim();
   } catch (error) {
-    const why = error instanceof Error && 'code' in error ? error.code : 'unknown';
-    throw new Error(`SKEP_OIDC_CLIENT_SECRET_FILE: ${file} cannot be read (${why})`);
+    const reason = error instanceof Error && 'code' in error ? error.code : 'unknown';
+    throw new Error(`SKEP_OIDC_CLIENT_SECRET_FILE: ${file} cannot be read (${reason})`);
   }
   if (text === '') throw new Error(`SKEP_OIDC_CLIENT_SECRET_FILE: ${file} is empty`);
   return text;
 };
 
-const rulesIn = (file: string): readonly GroupRule[] => {
+const loadGroupRules = (file: string): readonly GroupRule[] => {
   try {
     return readGroupRules(file);
   } catch (error) {
@@ -59,9 +59,10 @@ const rulesIn = (file: string): readonly GroupRule[] => {
 
 /**
  * @param isReachedElsewhere browsers reach the server at an address that it does not know.
- * @returns null: persons do not sign in in this way. @throws Error with a sentence for who starts the server.
+ * @returns null if OpenID Connect is not configured.
+ * @throws Error with a message for the operator.
  */
-export const oidcOf = (
+export const parseOidcConfig = (
   {
     SKEP_OIDC_ISSUER: issuer,
     SKEP_OIDC_CLIENT_ID: clientId,
@@ -74,17 +75,17 @@ export const oidcOf = (
   { isReachedElsewhere }: { isReachedElsewhere: boolean },
 ): OidcConfig | null => {
   if (issuer === undefined) {
-    const alone = Object.entries({
+    const orphaned = Object.entries({
       SKEP_OIDC_CLIENT_ID: clientId,
       SKEP_OIDC_CLIENT_SECRET_FILE: secretFile,
       SKEP_OIDC_SCOPES: scopes,
       SKEP_OIDC_GROUPS: groups,
       SKEP_OIDC_NAME: name,
     }).find(([, value]) => value !== undefined);
-    if (alone) throw new Error(`${alone[0]}: requires SKEP_OIDC_ISSUER`);
+    if (orphaned) throw new Error(`${orphaned[0]}: requires SKEP_OIDC_ISSUER`);
     return null;
   }
-  const url = issuerOf(issuer);
+  const url = parseIssuer(issuer);
   if (clientId === undefined)
     throw new Error('SKEP_OIDC_CLIENT_ID: required with SKEP_OIDC_ISSUER; your provider shows it');
   if (groups === undefined)
@@ -101,11 +102,11 @@ export const oidcOf = (
     client: {
       issuer: url.href,
       clientId,
-      clientSecret: secretFile === undefined ? null : secretIn(secretFile),
+      clientSecret: secretFile === undefined ? null : readClientSecret(secretFile),
       scopes: scopes ?? 'openid profile email',
       groupsClaim,
     },
-    rules: rulesIn(groups),
+    rules: loadGroupRules(groups),
     name: name ?? url.hostname,
   };
 };

@@ -1,61 +1,61 @@
-// Which groups of the provider may do what: a file in YAML or JSON, read once, at the start.
+// Maps the provider's groups to permissions, using a YAML or JSON file that is read once at startup.
 import { readFileSync } from 'node:fs';
 import { parse, YAMLParseError } from 'yaml';
 import * as z from 'zod';
 import { isPermission, type Permission, permissions, type RoleName, roleNames } from './permissions.ts';
-import type { Rights } from './rights.ts';
+import type { Grants } from './rights.ts';
 
 export type GroupRule = {
   group: string;
   role: RoleName;
-  /** Beyond the role's. */
+  /** Permissions in addition to those of the role. */
   permissions: readonly Permission[];
-  /** Ids or names of clusters; null: all, and what belongs to no cluster. */
+  /** Cluster ids or names. Null means all clusters, and objects that belong to none. */
   clusters: readonly string[] | null;
 };
 
-const all = '*';
-const text = z.string().trim().min(1).max(255);
+const allClusters = '*';
+const nameSchema = z.string().trim().min(1).max(255);
 const permissionNames = Object.keys(permissions).filter(isPermission);
-const roleWords = roleNames.map((name) => name.toUpperCase());
+const upperCaseRoles = roleNames.map((name) => name.toUpperCase());
 
-const rule = z
+const ruleSchema = z
   .strictObject({
-    group: text,
+    group: nameSchema,
     role: z
-      .enum(roleWords)
-      .transform((word): RoleName => roleNames.find((name) => name.toUpperCase() === word) ?? 'viewer'),
+      .enum(upperCaseRoles)
+      .transform((value): RoleName => roleNames.find((name) => name.toUpperCase() === value) ?? 'viewer'),
     permissions: z.array(z.enum(permissionNames)).default([]),
     clusters: z
-      .array(text)
+      .array(nameSchema)
       .min(1)
       .refine(
-        (list) => !list.includes(all) || list.length === 1,
-        `"${all}" means all clusters and must be the only entry`,
+        (list) => !list.includes(allClusters) || list.length === 1,
+        `"${allClusters}" means all clusters and must be the only entry`,
       ),
   })
   .transform(
     ({ clusters, ...rest }): GroupRule => ({
       ...rest,
-      clusters: clusters.includes(all) ? null : clusters,
+      clusters: clusters.includes(allClusters) ? null : clusters,
     }),
   );
 
-const rules = z
-  .array(rule)
+const rulesSchema = z
+  .array(ruleSchema)
   .min(1)
   .max(1_000)
   .superRefine((list, context) => {
-    for (const [at, { group }] of list.entries())
-      if (list.findIndex((each) => each.group === group) < at)
+    for (const [index, { group }] of list.entries())
+      if (list.findIndex((entry) => entry.group === group) < index)
         context.addIssue({
           code: 'custom',
-          path: [at, 'group'],
+          path: [index, 'group'],
           message: `${group} appears twice`,
         });
   });
 
-/** @throws Error with a sentence that says where and what. */
+/** @throws Error with the location and the cause. */
 export const parseGroupRules = (source: string): readonly GroupRule[] => {
   let value: unknown;
   try {
@@ -64,16 +64,16 @@ export const parseGroupRules = (source: string): readonly GroupRule[] => {
     if (!(error instanceof YAMLParseError)) throw new Error('aliases are not supported; write it out');
     throw new Error(`line ${error.linePos?.[0].line ?? '?'}: ${error.message.split('\n', 1)[0]}`);
   }
-  const parsed = rules.safeParse(value);
+  const parsed = rulesSchema.safeParse(value);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
-  const [at, ...rest] = issue?.path ?? [];
+  const [index, ...rest] = issue?.path ?? [];
   const where =
-    typeof at === 'number' ? `entry ${at + 1}${rest.length > 0 ? `, ${rest.join('.')}` : ''}: ` : '';
+    typeof index === 'number' ? `entry ${index + 1}${rest.length > 0 ? `, ${rest.join('.')}` : ''}: ` : '';
   throw new Error(`${where}${issue?.message ?? 'not valid'}`);
 };
 
-/** @throws Error: it cannot be read, or is not as it should be. */
+/** @throws Error if the file is unreadable or invalid. */
 export const readGroupRules = (file: string): readonly GroupRule[] => {
   let source: string;
   try {
@@ -87,10 +87,10 @@ export const readGroupRules = (file: string): readonly GroupRule[] => {
 };
 
 /**
- * Clusters that a rule means. An id comes first: whoever may rename a cluster must not take another's place by its name.
- * One that nothing has may be of a cluster that is found later, as with keys.
+ * Resolves a cluster reference in a rule. Ids take precedence, so that renaming a cluster cannot make it take
+ * another's place. An unknown value is treated as the id of a cluster that may be found later, as with keys.
  */
-export const clusterIdsOf = (
+export const resolveClusterIds = (
   clusters: readonly { id: string; name: string }[],
   idOrName: string,
 ): readonly string[] => {
@@ -99,16 +99,16 @@ export const clusterIdsOf = (
 };
 
 /**
- * The first entry with one of the groups counts, and it alone: rights of two that were added up would be more than
- * either gives, such as the role of one for the clusters of the other.
- * @param clusterIds those that an id or a name means; none when there is no such cluster (yet).
- * @returns null: no entry fits.
+ * Only the first entry that matches one of the groups applies. Combining two could grant more than either
+ * does, such as the role of one on the clusters of the other.
+ * @param clusterIds resolves an id or a name to cluster ids, or to none if there is no such cluster yet.
+ * @returns null if no entry matches.
  */
-export const rightsOfGroups = (
+export const resolveGroupGrants = (
   list: readonly GroupRule[],
   groups: readonly string[],
   clusterIds: (idOrName: string) => readonly string[],
-): Rights | null => {
+): Grants | null => {
   const found = list.find(({ group }) => groups.includes(group));
   if (!found) return null;
   const { role, permissions: extra, clusters } = found;

@@ -1,5 +1,5 @@
-// The provider, by OpenID Connect: authorization code with PKCE. What is checked of its answers is openid-client's, which
-// is loaded when somebody signs in: a server that nobody signs in to in this way does without.
+// The OpenID Connect client, using the authorization code flow with PKCE. openid-client validates the
+// responses. It is loaded at the first sign-in, so servers without OpenID Connect never load it.
 // https://openid.net/specs/openid-connect-core-1_0.html
 import type { ClientAuth, Configuration } from 'openid-client';
 import * as z from 'zod';
@@ -7,24 +7,24 @@ import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import { fetchWithProxy } from '../platform/proxy-fetch.ts';
-import { reasonOf } from './oidc-reason.ts';
+import { describeOidcError } from './oidc-reason.ts';
 
 export type OidcClient = {
-  /** As the provider names itself. */
+  /** The provider's issuer identifier. */
   issuer: string;
   clientId: string;
-  /** Null: a public client, which has PKCE alone. */
+  /** Null for a public client, which relies on PKCE alone. */
   clientSecret: string | null;
-  /** With spaces between. */
+  /** Separated by spaces. */
   scopes: string;
-  /** Claim of the ID token, or else of userinfo, that lists the groups. */
+  /** The claim that lists the groups, in the ID token or otherwise in userinfo. */
   groupsClaim: string;
 };
 
-/** What has to be remembered from the start to the end of one sign-in. */
-export type Checks = { state: string; nonce: string; verifier: string };
-/** Whom the provider says that it is. `groupsClaim`: where the groups were looked for. */
-export type Identity = {
+/** The values to retain between the start and the end of a sign-in. */
+export type OidcChecks = { state: string; nonce: string; verifier: string };
+/** The user according to the provider. `groupsClaim` is the claim that the groups were read from. */
+export type OidcIdentity = {
   issuer: string;
   subject: string;
   name: string;
@@ -32,48 +32,47 @@ export type Identity = {
   groupsClaim: string;
 };
 
-export type Provider = ReturnType<typeof createProvider>;
+export type OidcProvider = ReturnType<typeof createOidcProvider>;
 
 const timeoutSeconds = 10;
-/** Seconds that the provider's clock may differ. */
-const toleratedSeconds = 30;
-/** What the provider says about itself is asked for again after that long. */
-const rememberedMs = 3_600_000;
-const longestName = 100;
+const clockToleranceSeconds = 30;
+/** The provider's metadata is fetched again after this long. */
+const metadataTtlMs = 3_600_000;
+const maxNameLength = 100;
 
-const names = z.object({
+const nameClaimsSchema = z.object({
   preferred_username: z.string().trim().min(1).optional().catch(undefined),
   email: z.string().trim().min(1).optional().catch(undefined),
   name: z.string().trim().min(1).optional().catch(undefined),
 });
-const groupList = z.union([z.array(z.string()), z.string().transform((one) => [one])]);
+const groupsClaimSchema = z.union([z.array(z.string()), z.string().transform((group) => [group])]);
 
-const load = () => import('openid-client');
-type Library = Awaited<ReturnType<typeof load>>;
+const loadLibrary = () => import('openid-client');
+type Library = Awaited<ReturnType<typeof loadLibrary>>;
 
 /**
- * In the body where the provider says that it takes it there. The header is what all have to take, and what some read
- * wrongly: there the secret is encoded twice.
+ * Sends the secret in the body if the provider supports that. All providers must accept the header, but some
+ * misread it, because the secret is encoded twice there.
  */
-const clientAuthOf = (
+const createClientAuth = (
   { ClientSecretBasic, ClientSecretPost, None }: Library,
   secret: string | null,
 ): ClientAuth => {
   if (secret === null) return None();
   const [basic, post] = [ClientSecretBasic(secret), ClientSecretPost(secret)];
   return (server, ...rest) => {
-    const taken = server.token_endpoint_auth_methods_supported ?? [];
-    return (taken.includes('client_secret_post') ? post : basic)(server, ...rest);
+    const supported = server.token_endpoint_auth_methods_supported ?? [];
+    return (supported.includes('client_secret_post') ? post : basic)(server, ...rest);
   };
 };
 
-const unreachable = (): Failure =>
+const providerUnreachable = (): Failure =>
   new Failure(
     'PROVIDER_UNREACHABLE',
     'the OpenID provider does not answer correctly',
     'try again; if it still fails, your administrator finds the reason in the server’s log',
   );
-const invalid = (): Failure =>
+const signInInvalid = (): Failure =>
   new Failure(
     'SIGN_IN_INVALID',
     'the OpenID provider sent an invalid answer',
@@ -87,59 +86,60 @@ const networkCodes: ReadonlySet<unknown> = new Set([
   'OAUTH_RESPONSE_IS_NOT_JSON',
 ]);
 
-export const createProvider = (
+export const createOidcProvider = (
   { issuer, clientId, clientSecret, scopes, groupsClaim }: OidcClient,
   { clock, log }: { clock: Clock; log: Log },
 ) => {
   const server = new URL(issuer);
-  const note = (error: unknown, what: string): void => log.warn({ reason: reasonOf(error) }, what);
+  const logFailure = (error: unknown, message: string): void =>
+    log.warn({ reason: describeOidcError(error) }, message);
 
   const discover = async (): Promise<Configuration> => {
-    const library = await load();
+    const library = await loadLibrary();
     const { allowInsecureRequests, clockTolerance, discovery, enableNonRepudiationChecks } = library;
     const found = await discovery(
       server,
       clientId,
-      { [clockTolerance]: toleratedSeconds },
-      clientAuthOf(library, clientSecret),
+      { [clockTolerance]: clockToleranceSeconds },
+      createClientAuth(library, clientSecret),
       {
         timeout: timeoutSeconds,
         [library.customFetch]: (url, options) =>
           fetchWithProxy(url, options as Parameters<typeof fetchWithProxy>[1]),
-        // The signature of an ID token is looked at, though it came over TLS from the provider itself.
+        // Verify the ID token's signature even though it came from the provider over TLS.
         execute: [
           enableNonRepudiationChecks,
           ...(server.protocol === 'http:' ? [allowInsecureRequests] : []),
         ],
       },
     );
-    // A provider for anybody's accounts names a pattern here.
+    // A multi-tenant provider returns a pattern as its issuer.
     if (new URL(found.serverMetadata().issuer).href !== server.href)
       throw new Error('the provider’s issuer is not SKEP_OIDC_ISSUER');
     return found;
   };
-  let known: { found: Promise<Configuration>; until: number } | null = null;
-  const configuration = async (): Promise<Configuration> => {
-    if (!known || known.until <= clock.monotonicMs())
-      known = { found: discover(), until: clock.monotonicMs() + rememberedMs };
-    const { found } = known;
+  let cached: { found: Promise<Configuration>; until: number } | null = null;
+  const getConfiguration = async (): Promise<Configuration> => {
+    if (!cached || cached.until <= clock.monotonicMs())
+      cached = { found: discover(), until: clock.monotonicMs() + metadataTtlMs };
+    const { found } = cached;
     try {
       return await found;
     } catch (error) {
-      // The next sign-in asks again.
-      if (known?.found === found) known = null;
-      note(error, 'the OpenID provider could not be asked about itself');
-      throw unreachable();
+      // The next sign-in retries the discovery.
+      if (cached?.found === found) cached = null;
+      logFailure(error, 'the OpenID provider could not be asked about itself');
+      throw providerUnreachable();
     }
   };
 
   const exchange = async (
-    answer: URL,
-    { state, nonce, verifier }: Checks,
-  ): Promise<{ identity: Identity; idToken: string }> => {
-    const config = await configuration();
-    const { authorizationCodeGrant, fetchUserInfo } = await load();
-    const tokens = await authorizationCodeGrant(config, answer, {
+    callbackUrl: URL,
+    { state, nonce, verifier }: OidcChecks,
+  ): Promise<{ identity: OidcIdentity; idToken: string }> => {
+    const config = await getConfiguration();
+    const { authorizationCodeGrant, fetchUserInfo } = await loadLibrary();
+    const tokens = await authorizationCodeGrant(config, callbackUrl, {
       pkceCodeVerifier: verifier,
       expectedState: state,
       expectedNonce: nonce,
@@ -148,22 +148,22 @@ export const createProvider = (
     const claims = tokens.claims();
     if (!claims || !tokens.id_token) throw new Error('the ID token is missing');
     const hasUserinfo = config.serverMetadata().userinfo_endpoint !== undefined;
-    const asked =
+    const needsUserinfo =
       hasUserinfo &&
       (claims[groupsClaim] === undefined ||
-        Object.values(names.parse(claims)).every((name) => name === undefined));
-    // Of both, the signed one counts.
-    const told: Record<string, unknown> = {
-      ...(asked ? await fetchUserInfo(config, tokens.access_token, claims.sub) : {}),
+        Object.values(nameClaimsSchema.parse(claims)).every((name) => name === undefined));
+    // The signed ID token takes precedence over userinfo.
+    const allClaims: Record<string, unknown> = {
+      ...(needsUserinfo ? await fetchUserInfo(config, tokens.access_token, claims.sub) : {}),
       ...claims,
     };
-    const { preferred_username, email, name } = names.parse(told);
-    const groups = groupList.safeParse(told[groupsClaim] ?? []);
+    const { preferred_username, email, name } = nameClaimsSchema.parse(allClaims);
+    const groups = groupsClaimSchema.safeParse(allClaims[groupsClaim] ?? []);
     if (!groups.success) throw new Error(`the claim ${groupsClaim} is not a list of texts`);
     const identity = {
       issuer: claims.iss,
       subject: claims.sub,
-      name: (preferred_username ?? email ?? name ?? claims.sub).slice(0, longestName),
+      name: (preferred_username ?? email ?? name ?? claims.sub).slice(0, maxNameLength),
       groups: groups.data,
       groupsClaim,
     };
@@ -171,10 +171,13 @@ export const createProvider = (
   };
 
   return {
-    /** @returns where the browser goes. @throws Failure PROVIDER_UNREACHABLE */
-    begin: async (redirectUri: string): Promise<{ url: string; checks: Checks }> => {
-      const config = await configuration();
-      const library = await load();
+    /**
+     * @returns the URL to redirect the browser to.
+     * @throws Failure PROVIDER_UNREACHABLE
+     */
+    startSignIn: async (redirectUri: string): Promise<{ url: string; checks: OidcChecks }> => {
+      const config = await getConfiguration();
+      const library = await loadLibrary();
       const checks = {
         state: library.randomState(),
         nonce: library.randomNonce(),
@@ -191,30 +194,33 @@ export const createProvider = (
       return { url: url.href, checks };
     },
     /**
-     * Where the browser is signed out at the provider as well; null: the provider has no such place.
-     * @param idToken by which the provider knows who it is and asks nothing more; null: it is not known any more.
-     * https://openid.net/specs/openid-connect-rpinitiated-1_0.html
+     * Returns the URL that signs the browser out at the provider, or null if the provider has none.
+     * @param idToken identifies the user, so that the provider does not ask for confirmation. Null if it is
+     * no longer known. https://openid.net/specs/openid-connect-rpinitiated-1_0.html
      * @throws Failure PROVIDER_UNREACHABLE
      */
-    end: async (backTo: string, idToken: string | null): Promise<string | null> => {
-      const config = await configuration();
+    getSignOutUrl: async (returnUrl: string, idToken: string | null): Promise<string | null> => {
+      const config = await getConfiguration();
       if (config.serverMetadata().end_session_endpoint === undefined) return null;
-      const { buildEndSessionUrl } = await load();
+      const { buildEndSessionUrl } = await loadLibrary();
       return buildEndSessionUrl(config, {
-        post_logout_redirect_uri: backTo,
+        post_logout_redirect_uri: returnUrl,
         ...(idToken === null ? {} : { id_token_hint: idToken }),
       }).href;
     },
     /**
-     * @param answer the address that the provider sent the browser back to.
+     * @param callbackUrl the URL that the provider redirected the browser to.
      * @throws Failure PROVIDER_UNREACHABLE, SIGN_IN_REFUSED, SIGN_IN_INVALID
      */
-    finish: async (answer: URL, checks: Checks): Promise<{ identity: Identity; idToken: string }> => {
+    finishSignIn: async (
+      callbackUrl: URL,
+      checks: OidcChecks,
+    ): Promise<{ identity: OidcIdentity; idToken: string }> => {
       try {
-        return await exchange(answer, checks);
+        return await exchange(callbackUrl, checks);
       } catch (error) {
         if (error instanceof Failure) throw error;
-        note(error, 'a sign-in at the OpenID provider did not come about');
+        logFailure(error, 'a sign-in at the OpenID provider did not come about');
         if (error instanceof Error && 'code' in error) {
           if (error.code === 'OAUTH_AUTHORIZATION_RESPONSE_ERROR')
             throw new Failure(
@@ -222,9 +228,9 @@ export const createProvider = (
               'the OpenID provider refused the sign-in, or you cancelled it',
               'sign in again, or ask the provider’s administrator',
             );
-          if (networkCodes.has(error.code)) throw unreachable();
+          if (networkCodes.has(error.code)) throw providerUnreachable();
         }
-        throw error instanceof TypeError ? unreachable() : invalid();
+        throw error instanceof TypeError ? providerUnreachable() : signInInvalid();
       }
     },
   };

@@ -1,27 +1,31 @@
-// Why the provider's answer was not taken, for the server's log: what whoever sets it up has to know, and never what was
-// sent. An error of the library carries tokens, bodies and claims along; one of a parser quotes them.
+// Describes for the log why the provider's response was rejected, without including its content. The
+// library's errors carry tokens, bodies and claims, and parser errors quote them.
 
-type Told = { code?: unknown; error?: unknown; claim?: unknown; cause?: unknown };
+type ErrorFields = { code?: unknown; error?: unknown; claim?: unknown; cause?: unknown };
 
-/** A word of the protocol, such as `invalid_client`; the provider may have written anything. */
-const wordOf = (value: unknown): string | null =>
+/** Accepts only a protocol token such as `invalid_client`, because the provider could send anything. */
+const toSafeToken = (value: unknown): string | null =>
   typeof value === 'string' && /^[\w.-]{1,40}$/.test(value) ? value : null;
 
-/** The error and what was behind it. */
-function* chainOf(error: unknown): Generator<object> {
-  let left = 5;
-  for (let at = error; at !== null && typeof at === 'object' && left > 0; left -= 1) {
-    yield at;
-    at = 'cause' in at ? at.cause : null;
+/** Yields the error and its causes. */
+function* walkCauses(error: unknown): Generator<object> {
+  let remaining = 5;
+  for (
+    let current = error;
+    current !== null && typeof current === 'object' && remaining > 0;
+    remaining -= 1
+  ) {
+    yield current;
+    current = 'cause' in current ? current.cause : null;
   }
 }
 
-export const reasonOf = (error: unknown): string => {
-  const parts = [...chainOf(error)].flatMap((each) => {
-    const { code, error: word, claim }: Told = each;
+export const describeOidcError = (error: unknown): string => {
+  const parts = [...walkCauses(error)].flatMap((cause) => {
+    const { code, error: oauthError, claim }: ErrorFields = cause;
     const message =
-      each instanceof Error && (typeof code === 'string' || each === error) ? each.message : null;
-    return [message, wordOf(word), wordOf(claim)].filter((part) => part !== null);
+      cause instanceof Error && (typeof code === 'string' || cause === error) ? cause.message : null;
+    return [message, toSafeToken(oauthError), toSafeToken(claim)].filter((part) => part !== null);
   });
   return [...new Set(parts)].join(': ');
 };

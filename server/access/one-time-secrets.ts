@@ -1,33 +1,37 @@
-// Secrets that a browser presents once, such as the one of a sign-in that has begun. In memory only: a restart ends them.
+// Secrets that a browser presents once, such as that of a pending sign-in. They are held in memory, so a
+// restart invalidates them.
 import { hash, randomBytes } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 
 export type OneTimeSecrets<Value> = {
-  /** @returns the secret, by which the value is taken. */
-  keep(value: Value): string;
-  /** Null: unknown, used or expired, or `isRight` refuses the value, which can then still be taken. */
-  take(presented: string | null, isRight?: (value: Value) => boolean): Value | null;
+  /** @returns the secret with which the value can be taken. */
+  store(value: Value): string;
+  /**
+   * Returns null if the secret is unknown, used or expired. It also does if `accepts` rejects the value,
+   * which then remains available.
+   */
+  take(presented: string | null, accepts?: (value: Value) => boolean): Value | null;
 };
 
-/** At a time: the oldest goes for the next. */
-const maxKept = 10_000;
+/** Beyond this limit, the oldest secret is evicted. */
+const maxSecrets = 10_000;
 
-// By digest: a dump of the memory has none to present.
+// Only digests are stored, so that a memory dump contains no usable secret.
 const digest = (text: string): string => hash('sha256', text);
 
-/** @param seconds how long each can be taken. Default: as long as there is room. */
+/** @param seconds the lifetime of each secret. By default, it lasts until it is evicted. */
 export const createOneTimeSecrets = <Value extends object>(seconds = 0): OneTimeSecrets<Value> => {
-  const values = new LRUCache<string, Value>({ max: maxKept, ttl: seconds * 1_000 });
+  const values = new LRUCache<string, Value>({ max: maxSecrets, ttl: seconds * 1_000 });
   return {
-    keep: (value) => {
+    store: (value) => {
       const secret = `skep_signin_${randomBytes(32).toString('base64url')}`;
       values.set(digest(secret), value);
       return secret;
     },
-    take: (presented, isRight = () => true) => {
+    take: (presented, accepts = () => true) => {
       const key = digest(presented ?? '');
       const value = values.get(key);
-      if (value === undefined || !isRight(value)) return null;
+      if (value === undefined || !accepts(value)) return null;
       values.delete(key);
       return value;
     },

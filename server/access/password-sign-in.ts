@@ -1,35 +1,41 @@
-// Signing in with a name and a password: who it is, how often it may be tried, and the session.
+// Password sign-in: checks the credentials, limits attempts and creates the session.
 import { LRUCache } from 'lru-cache';
 import type { Clock } from '../../shared/clock.ts';
 import { anonymous, type Denials } from '../audit/denials.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Account, Accounts } from './accounts.ts';
-import { createAttempts, sourceKey } from './attempts.ts';
-import { actorOf } from './holders.ts';
+import { createFailedAttemptLimiter, toSourceKey } from './attempts.ts';
+import { toActor } from './holders.ts';
 import type { Passwords } from './passwords.ts';
-import type { Person, Persons } from './persons.ts';
-import { haveSameRights } from './rights.ts';
+import type { User, Users } from './persons.ts';
+import { haveSameGrants } from './rights.ts';
 import type { Session, Sessions } from './sessions.ts';
 
-type Given = { name: string; password: string };
+type Credentials = { name: string; password: string };
 
-/** @returns null: the name or the password is wrong. @throws Failure RATE_LIMITED */
-export type CheckPassword = (given: Given, sourceAddress: string | null) => Promise<Account | null>;
+/**
+ * @returns null if the name or the password is wrong.
+ * @throws Failure RATE_LIMITED
+ */
+export type CheckPassword = (
+  credentials: Credentials,
+  sourceAddress: string | null,
+) => Promise<Account | null>;
 
 /** @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED, AUDIT_UNAVAILABLE */
-export type EnterByPassword = (
-  given: Given,
+export type SignInWithPassword = (
+  credentials: Credentials,
   sourceAddress: string | null,
 ) => Promise<{ session: Session; secret: string }>;
 
-/** Where people signed in from, so many at a time. */
-const maxKnown = 10_000;
+/** How many pairs of user and source address with a successful sign-in are remembered. */
+const maxKnownSources = 10_000;
 
 /**
- * Wrong passwords are counted by address, and by name. Somebody who guesses at a name from many addresses must not lock
- * the right person out: the addresses where that person has signed in before are counted apart.
- * @param wrongPerMinute for each address and each name.
+ * Wrong passwords are counted by address and by name. An attacker who guesses from many addresses must not
+ * lock out the real user, so the addresses from which that user has signed in before are counted separately.
+ * @param wrongPerMinute the limit for each address and each name.
  */
 export const createCheckPassword = ({
   accounts,
@@ -40,22 +46,25 @@ export const createCheckPassword = ({
   passwords: Passwords;
   wrongPerMinute: number;
 }): CheckPassword => {
-  const ofAddress = createAttempts({ most: wrongPerMinute });
-  const ofName = createAttempts({ most: wrongPerMinute, what: 'too many wrong passwords for this name' });
-  const known = new LRUCache<string, true>({ max: maxKnown });
+  const addressLimiter = createFailedAttemptLimiter({ max: wrongPerMinute });
+  const nameLimiter = createFailedAttemptLimiter({
+    max: wrongPerMinute,
+    message: 'too many wrong passwords for this name',
+  });
+  const knownSources = new LRUCache<string, true>({ max: maxKnownSources });
   return async ({ name, password }, sourceAddress) => {
     const account = accounts.find(name);
-    const typed = account?.name ?? name.trim().toLowerCase();
-    const here = `${typed} from ${sourceKey(sourceAddress)}`;
-    const counted = known.has(here) ? here : typed;
-    await ofAddress.check(sourceAddress);
-    await ofName.check(counted);
+    const normalizedName = account?.name ?? name.trim().toLowerCase();
+    const nameAndSource = `${normalizedName} from ${toSourceKey(sourceAddress)}`;
+    const limiterKey = knownSources.has(nameAndSource) ? nameAndSource : normalizedName;
+    await addressLimiter.check(sourceAddress);
+    await nameLimiter.check(limiterKey);
     if (await passwords.matches(password, account && accounts.passwordHash(account.id))) {
-      known.set(here, true);
+      knownSources.set(nameAndSource, true);
       return account;
     }
-    await ofAddress.failed(sourceAddress);
-    await ofName.failed(counted);
+    await addressLimiter.recordFailure(sourceAddress);
+    await nameLimiter.recordFailure(limiterKey);
     return null;
   };
 };
@@ -71,17 +80,17 @@ export const createPasswordSignIn = ({
 }: {
   accounts: Accounts;
   checkPassword: CheckPassword;
-  persons: Persons;
+  persons: Users;
   sessions: Sessions;
   denials: Denials;
   /** How long a session lasts. */
   hours: number;
   clock: Clock;
-}): EnterByPassword => {
-  const check = async (given: Given, sourceAddress: string | null): Promise<Account> => {
-    const known = accounts.find(given.name);
+}): SignInWithPassword => {
+  const check = async (credentials: Credentials, sourceAddress: string | null): Promise<Account> => {
+    const existing = accounts.find(credentials.name);
     try {
-      const account = await checkPassword(given, sourceAddress);
+      const account = await checkPassword(credentials, sourceAddress);
       if (!account)
         throw new Failure(
           'UNAUTHENTICATED',
@@ -91,20 +100,20 @@ export const createPasswordSignIn = ({
       if (account.disabledAt) throw new Failure('FORBIDDEN', 'this account is disabled', 'ask an admin');
       return account;
     } catch (error) {
-      // A name that nobody has may be a password that was typed into the wrong field.
-      const actor = known
-        ? { ...anonymous, id: known.id, name: `wrong password for ${known.name}` }
+      // An unknown name is not recorded, because it may be a password that was typed into the wrong field.
+      const actor = existing
+        ? { ...anonymous, id: existing.id, name: `wrong password for ${existing.name}` }
         : anonymous;
       if (error instanceof Failure) denials.note({ action: 'signIn', actor, failure: error, sourceAddress });
       throw error;
     }
   };
-  return async (given, sourceAddress) => {
-    const { id, name, role, permissions, clusters, passwordSetAt } = await check(given, sourceAddress);
+  return async (credentials, sourceAddress) => {
+    const { id, name, role, permissions, clusters, passwordSetAt } = await check(credentials, sourceAddress);
     const expiresAt = new Date(clock.now().getTime() + hours * 3_600_000);
-    const rights = { role, permissions, clusters };
-    const person: Person = {
-      ...rights,
+    const grants = { role, permissions, clusters };
+    const user: User = {
+      ...grants,
       kind: 'PERSON',
       id,
       name,
@@ -113,16 +122,18 @@ export const createPasswordSignIn = ({
       expiresAt,
       endedAt: null,
     };
-    const requester = { actor: actorOf(person), requestId: uuidv7(), sourceAddress };
-    return sessions.signIn(person, requester, 'PASSWORD', {
-      input: rights,
+    const requester = { actor: toActor(user), requestId: uuidv7(), sourceAddress };
+    return sessions.signIn(user, requester, 'PASSWORD', {
+      input: grants,
       write: (tx) => {
-        const now = accounts.find(id);
-        // Changed since it was checked: then its sessions were ended, and this must not be one that stays.
-        const isSame =
-          now?.passwordSetAt.getTime() === passwordSetAt.getTime() && haveSameRights(now, rights);
-        if (!isSame || now.disabledAt) throw new Error(`the account ${name} was changed during the sign-in`);
-        return persons.write(tx, person);
+        const current = accounts.find(id);
+        // If the account changed after the check, its sessions were ended, and this one must not survive
+        // that.
+        const isUnchanged =
+          current?.passwordSetAt.getTime() === passwordSetAt.getTime() && haveSameGrants(current, grants);
+        if (!isUnchanged || current.disabledAt)
+          throw new Error(`the account ${name} was changed during the sign-in`);
+        return persons.write(tx, user);
       },
     });
   };

@@ -1,4 +1,4 @@
-// What may be allowed, and to which roles it is.
+// Defines the permissions and the roles that include them.
 
 /** Every permission with what it allows. */
 export const permissions = {
@@ -48,7 +48,7 @@ export const permissions = {
 
 export type Permission = keyof typeof permissions;
 
-/** Given to a key by name only, never by a role. */
+/** These must be granted explicitly. No role includes them. */
 export const separatePermissions: readonly Permission[] = [
   'secret:reveal',
   'service:privileged',
@@ -57,7 +57,7 @@ export const separatePermissions: readonly Permission[] = [
   'cluster:force',
 ];
 
-/** All that a key for named stacks can hold. What each of them reaches is checked object by object. */
+/** The only permissions that a key limited to stacks can have. Their scope is checked for each object. */
 export const stackPermissions: readonly Permission[] = [
   'cluster:read',
   'operation:read',
@@ -95,13 +95,13 @@ const operator: readonly Permission[] = [
   'config:write',
   'host:preflight',
 ];
-const all = Object.keys(permissions).filter(isPermission);
+const allPermissions = Object.keys(permissions).filter(isPermission);
 
 /** viewer < operator < admin. */
 export const roles = {
   viewer,
   operator,
-  admin: all.filter((permission) => !separatePermissions.includes(permission)),
+  admin: allPermissions.filter((permission) => !separatePermissions.includes(permission)),
 } as const;
 
 export type RoleName = keyof typeof roles;

@@ -1,63 +1,69 @@
-// Persons: who signed in by OpenID Connect or with a password, with the rights that the newest sign-in gave. As a key that the sign-in made:
-// it expires when a session would, and is ended by hand. All that live are in memory too.
+// Users who signed in through OpenID Connect or with a password, with the permissions of their latest
+// sign-in. A user works like a key that the sign-in created: it expires when a session would, and can be
+// revoked. Users are cached in memory. The table and the actor kind call them persons.
 
 import { hash } from 'node:crypto';
 import type { Person as Row } from '../../prisma/generated/client.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Platform } from '../platform/platform.ts';
-import { createEndings } from './endings.ts';
-import { type Holder, personPrefix } from './holders.ts';
-import { rightsColumns, withRights } from './rights.ts';
+import { createExpiryNotifier } from './endings.ts';
+import { type Principal, userIdPrefix } from './holders.ts';
+import { parseGrantColumns, toGrantColumns } from './rights.ts';
 
-export type Person = Holder & {
+export type User = Principal & {
   kind: 'PERSON';
-  /** Who knows the person, and by what: together they are the person's own for ever. */
+  /** The issuer and the subject together identify the user permanently. */
   issuer: string;
   subject: string;
   expiresAt: Date;
   endedAt: Date | null;
 };
 
-/** The same for the same person, always and in each installation; of a length that every filter takes. */
-export const personId = (issuer: string, subject: string): string =>
-  `${personPrefix}${hash('sha256', JSON.stringify([issuer, subject]), 'base64url').slice(0, 22)}`;
+/**
+ * The id is the same for a user at all times and in every installation, and short enough for every filter.
+ */
+export const deriveUserId = (issuer: string, subject: string): string =>
+  `${userIdPrefix}${hash('sha256', JSON.stringify([issuer, subject]), 'base64url').slice(0, 22)}`;
 
-const personOf = (row: Row): Person => ({ ...withRights(row), kind: 'PERSON' });
+const toUser = (row: Row): User => ({ ...parseGrantColumns(row), kind: 'PERSON' });
 
-export type Persons = Awaited<ReturnType<typeof createPersons>>;
+export type Users = Awaited<ReturnType<typeof createUsers>>;
 
-export const createPersons = async ({ db, events, clock }: Omit<Platform, 'log'>) => {
+export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) => {
   const rows = await db.read.person.findMany();
-  const persons = new Map(rows.map((row) => [row.id, personOf(row)]));
-  const endings = createEndings(clock, (id) => persons.get(id)?.expiresAt);
+  const users = new Map(rows.map((row) => [row.id, toUser(row)]));
+  const expiryNotifier = createExpiryNotifier(clock, (id) => users.get(id)?.expiresAt);
   const isValid = (id: string): boolean => {
-    const person = persons.get(id);
-    return person !== undefined && person.endedAt === null && person.expiresAt > clock.now();
+    const user = users.get(id);
+    return user !== undefined && user.endedAt === null && user.expiresAt > clock.now();
   };
-  const find = (id: string): Person | null => persons.get(id) ?? null;
+  const find = (id: string): User | null => users.get(id) ?? null;
   return {
     find,
-    use: (id: string): Person | null => (isValid(id) ? find(id) : null),
+    use: (id: string): User | null => (isValid(id) ? find(id) : null),
     isValid,
-    onEnd: endings.onEnd,
-    /** Within the transaction of the sign-in. @returns what makes it so in memory, once that is committed. */
-    write: async (tx: Transaction, person: Person): Promise<() => void> => {
-      const { kind: _, role, permissions, clusters, ...rest } = person;
-      const row = { ...rest, ...rightsColumns({ role, permissions, clusters }) };
-      await tx.person.upsert({ where: { id: person.id }, create: row, update: row });
-      return () => void persons.set(person.id, person);
+    onEnd: expiryNotifier.onEnd,
+    /**
+     * Runs in the transaction of the sign-in.
+     * @returns a function that updates the cache after the commit.
+     */
+    write: async (tx: Transaction, user: User): Promise<() => void> => {
+      const { kind: _, role, permissions, clusters, ...rest } = user;
+      const row = { ...rest, ...toGrantColumns({ role, permissions, clusters }) };
+      await tx.person.upsert({ where: { id: user.id }, create: row, update: row });
+      return () => void users.set(user.id, user);
     },
-    /** It may do nothing any more, until it signs in again. */
+    /** Revokes the user's access until the next sign-in. */
     end: async (id: string): Promise<void> => {
       const endedAt = clock.now();
       await events.transact(
         async (tx) => void (await tx.person.updateMany({ where: { id, endedAt: null }, data: { endedAt } })),
         () => {
-          const person = persons.get(id);
-          if (person && !person.endedAt) persons.set(id, { ...person, endedAt });
+          const user = users.get(id);
+          if (user && !user.endedAt) users.set(id, { ...user, endedAt });
         },
       );
-      endings.ended(id);
+      expiryNotifier.notifyEnded(id);
     },
   };
 };

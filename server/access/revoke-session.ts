@@ -1,22 +1,26 @@
-// Ending a session: one’s own, or with key:admin that of another within one’s scope.
+// The action that ends a session: the actor's own, or with key:admin another's within the actor's scope.
 import * as z from 'zod';
 import type { Actor } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
 import { Failure } from '../platform/failure.ts';
 import type { AccountDeps } from './account-actions.ts';
-import { within } from './rights.ts';
+import { isWithinScope } from './rights.ts';
 import type { Session } from './sessions.ts';
 
 type Deps = Pick<AccountDeps, 'sessions' | 'holders' | 'persons' | 'tickets'>;
 
-/** Whether the actor may see the session, and end it. */
-export const maySee = ({ holders }: Pick<Deps, 'holders'>, actor: Actor, { holderId }: Session): boolean => {
+/** Whether the actor may see and end the session. */
+export const canAccessSession = (
+  { holders }: Pick<Deps, 'holders'>,
+  actor: Actor,
+  { holderId }: Session,
+): boolean => {
   if (holderId === actor.id) return true;
-  const holder = holders.find(holderId);
+  const principal = holders.find(holderId);
   return (
-    holder !== null &&
+    principal !== null &&
     holders.authorize(actor, 'key:admin') &&
-    within(holder.clusters, holders.clustersOf(actor))
+    isWithinScope(principal.clusters, holders.getClusterScope(actor))
   );
 };
 
@@ -29,13 +33,13 @@ export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Dep
     namedTargets: ({ id }) => [{ kind: 'SESSION', name: id }],
     resolve: async ({ id }, { actor }) => {
       const session = sessions.find(id);
-      if (!session || !maySee({ holders }, actor, session))
+      if (!session || !canAccessSession({ holders }, actor, session))
         throw new Failure('NOT_FOUND', `no session ${id}`, 'list sessions');
       const { holderId } = session;
       return {
-        clusterId: holders.clustersOf(actor)?.[0] ?? null,
+        clusterId: holders.getClusterScope(actor)?.[0] ?? null,
         plan: { id, holderId },
-        // Named as whose it is: its id says nothing to a reader of the history.
+        // Use the owner's name, because the session id means nothing to a reader of the audit log.
         targets: [{ kind: 'SESSION', id, name: holders.find(holderId)?.name ?? id }],
         locks: [`session:${id}`],
       };
@@ -43,9 +47,9 @@ export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Dep
     execute: (run, { id, holderId }) =>
       run.forEachTarget(async () => {
         await sessions.end(id);
-        // Whoever is put out is not back by a link that was made over the session.
-        tickets.forget(holderId);
-        // Nothing is left by which the person is here: what it began does not go on in its name either.
-        if (!sessions.list().some((each) => each.holderId === holderId)) await persons.end(holderId);
+        // A sign-in link that was created through the session must not restore access.
+        tickets.revokeAll(holderId);
+        // Without any session left, the user's running operations must not continue in their name either.
+        if (!sessions.list().some((other) => other.holderId === holderId)) await persons.end(holderId);
       }),
   });

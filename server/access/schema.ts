@@ -1,4 +1,4 @@
-// Who asks, API keys and sessions, in GraphQL.
+// The GraphQL schema for the viewer, API keys and sessions.
 import './schema/enums.ts';
 import './schema/api-key.ts';
 import './schema/queries.ts';

@@ -1,5 +1,5 @@
-// GET, POST and DELETE /session: how to sign in to the console, in and out. Beside GraphQL, because a cookie is a matter of
-// HTTP.
+// GET /session lists the console's sign-in methods, POST signs in and DELETE signs out. This is outside
+// GraphQL because cookies belong to HTTP.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import * as z from 'zod';
 import type { Requester } from '../audit/actor.ts';
@@ -9,20 +9,23 @@ import { uuidv7 } from '../platform/ids.ts';
 import type { Log } from '../platform/log.ts';
 import { readJsonBody } from '../platform/read-json.ts';
 import type { Accounts } from './accounts.ts';
-import { actorOf, type Holder } from './holders.ts';
-import type { EnterByPassword } from './password-sign-in.ts';
+import { type Principal, toActor } from './holders.ts';
+import type { SignInWithPassword } from './password-sign-in.ts';
 import type { SessionCookie } from './session-cookie.ts';
 import type { Sessions } from './sessions.ts';
 
-/** Whose key or ticket it is. @throws Failure UNAUTHENTICATED, RATE_LIMITED */
+/**
+ * Returns the principal of a key or ticket.
+ * @throws Failure UNAUTHENTICATED, RATE_LIMITED
+ */
 export type AuthenticateSignIn = (
-  given: { authorization: string } | { ticket: string },
+  credentials: { authorization: string } | { ticket: string },
   sourceAddress: string | null,
-) => Promise<{ viewer: Holder; requester: Requester }>;
+) => Promise<{ viewer: Principal; requester: Requester }>;
 
 const maxBodyBytes = 4_096;
 const secret = z.string().min(1).max(200);
-const input = z.union([
+const bodySchema = z.union([
   z.strictObject({ key: secret }),
   z.strictObject({ ticket: secret }),
   z.strictObject({ name: secret, password: secret }),
@@ -32,26 +35,26 @@ export const createSessionEndpoint = ({
   sessions,
   cookie,
   authenticate,
-  isOwn,
+  isSameOrigin,
   sourceOf,
   providerName,
-  enterByPassword,
+  signInWithPassword,
   accounts,
   log,
 }: {
   sessions: Sessions;
   cookie: SessionCookie;
   authenticate: AuthenticateSignIn;
-  /** Whether the console's own page asks. */
-  isOwn: (request: IncomingMessage) => boolean;
+  /** Whether the request comes from the console's own page. */
+  isSameOrigin: (request: IncomingMessage) => boolean;
   sourceOf: (request: IncomingMessage) => string | null;
-  /** Where persons sign in; null: nowhere. */
+  /** The name of the OpenID provider, or null if there is none. */
   providerName: string | null;
-  enterByPassword: EnterByPassword;
+  signInWithPassword: SignInWithPassword;
   accounts: Accounts;
   log: Log;
 }): Endpoint => {
-  const enterAs = async (data: { key: string } | { ticket: string }, source: string | null) => {
+  const signInWithToken = async (data: { key: string } | { ticket: string }, source: string | null) => {
     const { viewer, requester } = await authenticate(
       'key' in data ? { authorization: data.key } : data,
       source,
@@ -60,30 +63,33 @@ export const createSessionEndpoint = ({
   };
 
   const signIn = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const given = input.safeParse(await readJsonBody(request, maxBodyBytes));
-    if (!given.success)
+    const parsed = bodySchema.safeParse(await readJsonBody(request, maxBodyBytes));
+    if (!parsed.success)
       throw new Failure(
         'BAD_USER_INPUT',
         'the body must have a key, a ticket, or a name and a password',
         'send {"key": "skep_key_…"}, {"ticket": "skep_ticket_…"} or {"name": "…", "password": "…"}',
       );
-    const { data } = given;
-    const { session, secret: made } = await ('password' in data
-      ? enterByPassword(data, sourceOf(request))
-      : enterAs(data, sourceOf(request)));
+    const { data } = parsed;
+    const { session, secret: sessionSecret } = await ('password' in data
+      ? signInWithPassword(data, sourceOf(request))
+      : signInWithToken(data, sourceOf(request)));
     const { createdAt, expiresAt } = session;
     const seconds = Math.floor((expiresAt.getTime() - createdAt.getTime()) / 1_000);
     response
-      .writeHead(200, { 'content-type': 'application/json', 'set-cookie': cookie.set(made, seconds) })
+      .writeHead(200, {
+        'content-type': 'application/json',
+        'set-cookie': cookie.set(sessionSecret, seconds),
+      })
       .end(JSON.stringify({ expiresAt }));
   };
 
   const signOut = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const presented = cookie.in(request.headers.cookie);
+    const presented = cookie.read(request.headers.cookie);
     const found = presented === null ? null : sessions.authenticate(presented);
     if (found) {
       await sessions.signOut(found.session, {
-        actor: actorOf(found.holder),
+        actor: toActor(found.holder),
         requestId: uuidv7(),
         sourceAddress: sourceOf(request),
       });
@@ -93,8 +99,8 @@ export const createSessionEndpoint = ({
 
   const methods = ['GET', 'POST', 'DELETE'];
   return createEndpoint({ description: 'a sign-in or sign-out', methods, log }, async (request, response) => {
-    // Before anything else: another page must not sign its reader in as somebody, nor out.
-    if (!isOwn(request))
+    // Check this first, because another site must not be able to sign its visitor in or out.
+    if (!isSameOrigin(request))
       throw new Failure(
         'FORBIDDEN',
         'signing in and out is only possible from the console’s own page',

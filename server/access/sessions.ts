@@ -1,5 +1,5 @@
-// Sessions: browsers that signed in, with a key or as a person, and act as it until the session ends. Kept hashed; those
-// that live are in memory too, so that a session outlives a restart and costs a request no query.
+// Browser sessions, which act as the key or user that signed in. They are stored hashed, so they survive a
+// restart, and open ones are cached, so a request needs no query. `holderId` is the id of the principal.
 
 import { hash, randomBytes } from 'node:crypto';
 import type { Session as Row } from '../../prisma/generated/client.ts';
@@ -8,32 +8,36 @@ import type { Audited } from '../audit/audited.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import { auditUnavailable, type Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
-import { createTake } from './attempts.ts';
-import { createEndings } from './endings.ts';
-import type { Holder, Known } from './holders.ts';
+import { createRateLimiter } from './attempts.ts';
+import { createExpiryNotifier } from './endings.ts';
+import type { Principal, PrincipalStore } from './holders.ts';
 
 export type Session = Omit<Row, 'hash' | 'endedAt'>;
-/** What it was signed in with. */
-export type SignedInWith = 'KEY' | 'TICKET' | 'OIDC' | 'PASSWORD';
+export type SignInMethod = 'KEY' | 'TICKET' | 'OIDC' | 'PASSWORD';
 
-/** A sign-in that also says who it is. */
-export type SignInBeside = {
-  /** Beside what is on record of each. */
+/** Extra data for a sign-in that also stores the user. */
+export type SignInExtras = {
+  /** Additional fields for the audit record. */
   input: Readonly<Record<string, unknown>>;
-  /** Written with it or not at all. @returns what makes it so in memory. */
+  /**
+   * Runs in the same transaction.
+   * @returns a function that updates the cache after the commit.
+   */
   write(tx: Transaction): Promise<() => void>;
 };
 
 export type Sessions = Awaited<ReturnType<typeof createSessions>>;
 
-/** Of one key or person, open at a time: the oldest is signed out for the next. */
+/** The limit of open sessions per key or user. Beyond it, the oldest is signed out. */
 export const maxSessions = 50;
-/** Of one key or person. */
+/** The limit per key or user. */
 export const signInsPerMinute = 60;
 
 const digest = (text: string): string => hash('sha256', text);
 
-/** @param anew sessions of before are not known: the database is older than what was done, and some may have ended since. */
+/**
+ * @param wasRestored discards all stored sessions, because some may have ended after the backup was taken.
+ */
 export const createSessions = async ({
   db,
   events,
@@ -41,51 +45,59 @@ export const createSessions = async ({
   holders,
   clock,
   hours,
-  anew,
+  wasRestored,
   log,
 }: Audited & {
-  holders: Known;
-  /** How long one lasts, used or not. */
+  holders: PrincipalStore;
+  /** The lifetime of a session, whether or not it is used. */
   hours: number;
-  anew: boolean;
+  wasRestored: boolean;
 }) => {
   const isOpen = ({ holderId, expiresAt }: Session): boolean =>
     expiresAt > clock.now() && holders.isValid(holderId);
   const rows = await db.read.session.findMany({ orderBy: { createdAt: 'asc' } });
-  const old = rows.filter((row) => anew || row.endedAt !== null || !isOpen(row)).map(({ id }) => id);
-  if (old.length > 0)
-    await events.transact(async (tx) => void (await tx.session.deleteMany({ where: { id: { in: old } } })));
+  const staleIds = rows
+    .filter((row) => wasRestored || row.endedAt !== null || !isOpen(row))
+    .map(({ id }) => id);
+  if (staleIds.length > 0)
+    await events.transact(
+      async (tx) => void (await tx.session.deleteMany({ where: { id: { in: staleIds } } })),
+    );
 
   const byHash = new Map<string, Session>();
   const byId = new Map<string, { session: Session; key: string }>();
-  const keep = (key: string, session: Session): void => {
+  const cache = (key: string, session: Session): void => {
     byHash.set(key, session);
     byId.set(session.id, { session, key });
   };
-  const drop = (id: string): void => {
+  const evict = (id: string): void => {
     byHash.delete(byId.get(id)?.key ?? '');
     byId.delete(id);
   };
-  for (const { hash: key, endedAt: _, ...session } of rows) if (!old.includes(session.id)) keep(key, session);
+  for (const { hash: key, endedAt: _, ...session } of rows)
+    if (!staleIds.includes(session.id)) cache(key, session);
 
-  const endings = createEndings(clock, (id) => byId.get(id)?.session.expiresAt);
-  const take = createTake({
-    most: signInsPerMinute,
+  const expiryNotifier = createExpiryNotifier(clock, (id) => byId.get(id)?.session.expiresAt);
+  const limitSignIns = createRateLimiter({
+    max: signInsPerMinute,
     seconds: 60,
-    what: 'too many sign-ins with this key or person',
+    message: 'too many sign-ins with this key or person',
   });
-  const targets = ({ id }: Session, { kind, id: holderId, name }: Pick<Holder, 'kind' | 'id' | 'name'>) => [
+  const toTargets = (
+    { id }: Session,
+    { kind, id: holderId, name }: Pick<Principal, 'kind' | 'id' | 'name'>,
+  ) => [
     { kind, id: holderId, name },
     { kind: 'SESSION', id, name: id },
   ];
-  const unavailable = (what: string, error: unknown): Failure => {
-    log.error({ err: error }, `a ${what} could not be recorded`);
-    return auditUnavailable(`the ${what}, so it did not happen`);
+  const unavailable = (subject: string, error: unknown): Failure => {
+    log.error({ err: error }, `a ${subject} could not be recorded`);
+    return auditUnavailable(`the ${subject}, so it did not happen`);
   };
 
   const signOut = async (session: Session, requester: Requester): Promise<void> => {
     const { id } = session;
-    const holder = holders.find(session.holderId);
+    const principal = holders.find(session.holderId);
     await events
       .transact(
         async (tx, emit) => {
@@ -98,70 +110,72 @@ export const createSessions = async ({
             ...requester,
             phase: 'OBSERVED',
             action: 'signOut',
-            targets: holder ? targets(session, holder) : [],
+            targets: principal ? toTargets(session, principal) : [],
           });
         },
-        () => drop(id),
+        () => evict(id),
       )
       .catch((error: unknown) => {
         throw unavailable('sign-out', error);
       });
-    endings.ended(id);
+    expiryNotifier.notifyEnded(id);
   };
 
   return {
-    /** The session of a presented secret and who acts by it, when both are valid now. */
-    authenticate: (presented: string): { session: Session; holder: Holder } | null => {
+    /** Returns the session of a presented secret and its principal, if both are currently valid. */
+    authenticate: (presented: string): { session: Session; holder: Principal } | null => {
       const session = byHash.get(digest(presented));
       if (!session) return null;
-      const holder = isOpen(session) ? holders.use(session.holderId) : null;
-      if (holder) return { session, holder };
-      drop(session.id);
+      const principal = isOpen(session) ? holders.use(session.holderId) : null;
+      if (principal) return { session, holder: principal };
+      evict(session.id);
       return null;
     },
     /**
-     * On record before it is told. @returns the secret for the cookie, shown once.
+     * The sign-in is recorded before it returns.
+     * @returns the secret for the cookie, which is shown only once.
      * @throws Failure AUDIT_UNAVAILABLE, RATE_LIMITED
      */
     signIn: async (
-      holder: Holder,
+      principal: Principal,
       requester: Requester,
-      signedInWith: SignedInWith,
-      beside?: SignInBeside,
+      signedInWith: SignInMethod,
+      extras?: SignInExtras,
     ): Promise<{ session: Session; secret: string }> => {
-      await take(holder.id);
-      for (const { session } of [...byId.values()]) if (!isOpen(session)) drop(session.id);
-      const own = [...byId.values()].filter(({ session }) => session.holderId === holder.id);
-      for (const { session } of own.slice(0, Math.max(0, own.length - maxSessions + 1)))
+      await limitSignIns(principal.id);
+      for (const { session } of [...byId.values()]) if (!isOpen(session)) evict(session.id);
+      const existing = [...byId.values()].filter(({ session }) => session.holderId === principal.id);
+      for (const { session } of existing.slice(0, Math.max(0, existing.length - maxSessions + 1)))
         await signOut(session, requester);
       const secret = `skep_session_${randomBytes(32).toString('base64url')}`;
       const createdAt = clock.now();
-      const ends = new Date(createdAt.getTime() + hours * 3_600_000);
+      const defaultExpiry = new Date(createdAt.getTime() + hours * 3_600_000);
       const session: Session = {
         id: uuidv7(),
-        holderId: holder.id,
+        holderId: principal.id,
         createdAt,
-        expiresAt: holder.expiresAt && holder.expiresAt < ends ? holder.expiresAt : ends,
+        expiresAt:
+          principal.expiresAt && principal.expiresAt < defaultExpiry ? principal.expiresAt : defaultExpiry,
         sourceAddress: requester.sourceAddress,
       };
       const hashed = digest(secret);
       await events
         .transact(
           async (tx, emit) => {
-            const committed = await beside?.write(tx);
+            const onCommit = await extras?.write(tx);
             await tx.session.create({ data: { ...session, hash: hashed } });
             await audit.append(tx, emit, {
               ...requester,
               phase: 'OBSERVED',
               action: 'signIn',
-              targets: targets(session, holder),
-              input: { with: signedInWith, expiresAt: session.expiresAt, ...beside?.input },
+              targets: toTargets(session, principal),
+              input: { with: signedInWith, expiresAt: session.expiresAt, ...extras?.input },
             });
-            return committed;
+            return onCommit;
           },
-          (committed) => {
-            committed?.();
-            keep(hashed, session);
+          (onCommit) => {
+            onCommit?.();
+            cache(hashed, session);
           },
         )
         .catch((error: unknown) => {
@@ -169,9 +183,12 @@ export const createSessions = async ({
         });
       return { session, secret };
     },
-    /** Again is as good as once. @throws Failure AUDIT_UNAVAILABLE: it goes on. */
+    /**
+     * This is idempotent.
+     * @throws Failure AUDIT_UNAVAILABLE, in which case the session stays open.
+     */
     signOut,
-    /** For an operation, which is on record itself. Again is as good as once. */
+    /** Ends a session without an audit record, for operations, which have their own. This is idempotent. */
     end: async (id: string): Promise<void> => {
       await events.transact(
         async (tx) =>
@@ -179,34 +196,37 @@ export const createSessions = async ({
             where: { id, endedAt: null },
             data: { endedAt: clock.now() },
           })),
-        () => drop(id),
+        () => evict(id),
       );
-      endings.ended(id);
+      expiryNotifier.notifyEnded(id);
     },
-    /** Null: there is none, or it has ended. */
+    /** Returns null if the session does not exist or has ended. */
     find: (id: string): Session | null => {
       const session = byId.get(id)?.session;
       return session && isOpen(session) ? session : null;
     },
-    /** Those that are open, the oldest first. */
+    /** Lists the open sessions, oldest first. */
     list: (): readonly Session[] => [...byId.values()].map(({ session }) => session).filter(isOpen),
-    /** Calls once the session or who acts by it has ended. @returns what forgets the call. */
+    /**
+     * Calls the listener once when the session or its principal ends.
+     * @returns a function that unsubscribes.
+     */
     onEnd: (id: string, listener: () => void): (() => void) => {
       const holderId = byId.get(id)?.session.holderId;
-      // It may have ended between the look at it and this.
+      // The session may have ended since the caller checked it.
       if (holderId === undefined) {
-        const now = setImmediate(listener);
-        return () => clearImmediate(now);
+        const immediate = setImmediate(listener);
+        return () => clearImmediate(immediate);
       }
       const end = (): void => {
-        forget();
+        unsubscribe();
         listener();
       };
-      const forgets = [endings.onEnd(id, end), holders.onEnd(holderId, end)];
-      const forget = (): void => {
-        for (const each of forgets) each();
+      const unsubscribers = [expiryNotifier.onEnd(id, end), holders.onEnd(holderId, end)];
+      const unsubscribe = (): void => {
+        for (const stop of unsubscribers) stop();
       };
-      return forget;
+      return unsubscribe;
     },
   };
 };

@@ -1,16 +1,16 @@
-// Which sockets are let in: so many in all, so many from one address, and few that have not said who they are.
+// Limits WebSockets: in total, per source address, and those that have not authenticated yet.
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { sourceKey } from './attempts.ts';
+import { toSourceKey } from './attempts.ts';
 
 export type SocketLimits = {
   total: number;
   perSource: number;
-  /** Open sockets that have not said who they are; the oldest goes for the next. */
+  /** The limit for unauthenticated sockets. Beyond it, the oldest is closed. */
   unidentified: number;
 };
 
-/** graphql-transport-ws's code for a socket that did not present itself in time. */
+/** graphql-transport-ws's close code for a socket that did not initialize in time. */
 const initialisationTimeout = 4408;
 
 const statusTexts = {
@@ -20,7 +20,7 @@ const statusTexts = {
   503: 'Service Unavailable',
 } as const;
 
-/** Answers an upgrade that is not done. */
+/** Rejects an upgrade request with an HTTP status. */
 export const refuseUpgrade = (socket: Duplex, status: keyof typeof statusTexts): void => {
   socket.on('error', () => undefined).once('finish', () => socket.destroy());
   socket.end(`HTTP/1.1 ${status} ${statusTexts[status]}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
@@ -30,32 +30,32 @@ export const createSocketAdmission = (limits: SocketLimits) => {
   const bySource = new Map<string, number>();
   const unidentified = new Set<WebSocket>();
   const sources = new Map<WebSocket, string>();
-  let open = 0;
-  const count = (source: string, change: 1 | -1): void => {
-    open += change;
-    const now = (bySource.get(source) ?? 0) + change;
-    if (now === 0) bySource.delete(source);
-    else bySource.set(source, now);
+  let openCount = 0;
+  const adjustCount = (source: string, change: 1 | -1): void => {
+    openCount += change;
+    const updated = (bySource.get(source) ?? 0) + change;
+    if (updated === 0) bySource.delete(source);
+    else bySource.set(source, updated);
   };
-  /** One for all sockets: what each had of its own would be held as long as it is open. */
-  function closed(this: WebSocket): void {
+  /** All sockets share this listener, because a closure for each would be retained as long as it is open. */
+  function onClose(this: WebSocket): void {
     const source = sources.get(this);
     if (source === undefined) return;
     sources.delete(this);
-    count(source, -1);
+    adjustCount(source, -1);
     unidentified.delete(this);
   }
   return {
-    /** HTTP status to refuse the upgrade with; null: it may be done. */
-    refuses: (source: string | null): 429 | 503 | null => {
-      if (open >= limits.total) return 503;
-      return (bySource.get(sourceKey(source)) ?? 0) >= limits.perSource ? 429 : null;
+    /** Returns the HTTP status with which to reject the upgrade, or null to allow it. */
+    getRejectionStatus: (source: string | null): 429 | 503 | null => {
+      if (openCount >= limits.total) return 503;
+      return (bySource.get(toSourceKey(source)) ?? 0) >= limits.perSource ? 429 : null;
     },
     opened: (socket: WebSocket, source: string | null): void => {
-      const key = sourceKey(source);
-      count(key, 1);
+      const key = toSourceKey(source);
+      adjustCount(key, 1);
       sources.set(socket, key);
-      socket.on('close', closed);
+      socket.on('close', onClose);
       unidentified.add(socket);
       const [oldest] = unidentified;
       if (unidentified.size <= limits.unidentified || !oldest) return;

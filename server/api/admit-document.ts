@@ -7,7 +7,7 @@ import {
   type OperationDefinitionNode,
   OperationTypeNode,
 } from 'graphql';
-import { createTake } from '../access/attempts.ts';
+import { createRateLimiter } from '../access/attempts.ts';
 import type { Asker, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { costOf, maxCost } from './document-cost.ts';
@@ -29,8 +29,16 @@ export const createAdmit = (
   { denials, counts, requests }: Pick<Deps, 'denials' | 'counts' | 'requests'>,
   { mutationsPerMinute, revealsPerHour }: RateLimits,
 ): Admit => {
-  const takeMutation = createTake({ most: mutationsPerMinute, seconds: 60, what: 'too many mutations' });
-  const takeReveal = createTake({ most: revealsPerHour, seconds: 3_600, what: 'too many secrets were read' });
+  const takeMutation = createRateLimiter({
+    max: mutationsPerMinute,
+    seconds: 60,
+    message: 'too many mutations',
+  });
+  const takeReveal = createRateLimiter({
+    max: revealsPerHour,
+    seconds: 3_600,
+    message: 'too many secrets were read',
+  });
 
   /** By the object of the variables, which the answer cache keeps. */
   const costs = new WeakMap<object, { operation: OperationDefinitionNode; cost: number }>();

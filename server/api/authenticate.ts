@@ -1,7 +1,7 @@
 // Who sends a request: the same rules for HTTP, SSE and WebSockets.
 import type { IncomingMessage } from 'node:http';
-import { type Attempts, createTake } from '../access/attempts.ts';
-import { actorOf, type Holder } from '../access/holders.ts';
+import { createRateLimiter, type FailedAttemptLimiter } from '../access/attempts.ts';
+import { type Principal, toActor } from '../access/holders.ts';
 import type { Permission } from '../access/permissions.ts';
 import type { SessionCookie } from '../access/session-cookie.ts';
 import type { Actor } from '../audit/actor.ts';
@@ -26,7 +26,7 @@ export const createCredentialsOf =
   (cookie: SessionCookie, { isOwn }: Pick<Origins, 'isOwn'>): CredentialsOf =>
   (request) => {
     const { authorization, cookie: cookies } = request.headers;
-    const session = authorization === undefined ? cookie.in(cookies) : null;
+    const session = authorization === undefined ? cookie.read(cookies) : null;
     return session === null ? { authorization } : { session, isOwn: isOwn(request) };
   };
 
@@ -46,12 +46,12 @@ export const createAuthenticate = (
     tickets,
     denials,
   }: Pick<Deps, 'apiKeys' | 'holders' | 'sessions' | 'tickets' | 'denials'>,
-  { attempts, wrongPerMinute }: { attempts: Attempts; wrongPerMinute: number },
+  { attempts, wrongPerMinute }: { attempts: FailedAttemptLimiter; wrongPerMinute: number },
 ): Authenticate => {
-  const takeOfKey = createTake({
-    most: wrongPerMinute,
+  const takeOfKey = createRateLimiter({
+    max: wrongPerMinute,
     seconds: 60,
-    what: 'too many failed attempts for this key id',
+    message: 'too many failed attempts for this key id',
   });
   const recordDenial = (actor: Actor, sourceAddress: string | null, error: unknown): void => {
     if (error instanceof Failure)
@@ -61,10 +61,10 @@ export const createAuthenticate = (
   const refuse = async (
     refusal: Failure,
     sourceAddress: string | null,
-    key: Holder | null = null,
+    key: Principal | null = null,
   ): Promise<never> => {
     try {
-      await attempts.failed(sourceAddress);
+      await attempts.recordFailure(sourceAddress);
       if (key) await takeOfKey(key.id);
       throw refusal;
     } catch (error) {
@@ -75,10 +75,10 @@ export const createAuthenticate = (
   };
 
   return async (credentials, sourceAddress) => {
-    const asker = (viewer: Holder, session: string | null = null): Asker => ({
+    const asker = (viewer: Principal, session: string | null = null): Asker => ({
       viewer,
       session,
-      requester: { actor: actorOf(viewer), requestId: uuidv7(), sourceAddress },
+      requester: { actor: toActor(viewer), requestId: uuidv7(), sourceAddress },
     });
 
     if ('authorization' in credentials) {
@@ -116,7 +116,7 @@ export const createAuthenticate = (
         'only the console can use a session',
         'send an API key as Authorization: Bearer skep_key_…',
       );
-      if (found) recordDenial(actorOf(found.holder), sourceAddress, refusal);
+      if (found) recordDenial(toActor(found.holder), sourceAddress, refusal);
       throw refusal;
     }
     // Not an attempt to guess: a browser goes on sending its old cookie.
@@ -146,7 +146,7 @@ export const createAdmitRequest =
     }
     return {
       requester,
-      scope: deps.holders.clustersOf(requester.actor),
+      scope: deps.holders.getClusterScope(requester.actor),
       onEnd: (listener: () => void) => onAccessEnd(deps, asker, listener),
     };
   };

@@ -1,6 +1,6 @@
 // How large a request may be. That depends on the caller's permissions, and on whether it carries the files of a stack.
 import { type DocumentNode, getOperationAST, Kind } from 'graphql';
-import type { Holders } from '../access/holders.ts';
+import type { Principals } from '../access/holders.ts';
 import type { Requester } from '../audit/actor.ts';
 
 /** Also for a WebSocket message. */
@@ -15,7 +15,10 @@ const stackFields = ['planStack', 'deployStack', 'planFleet', 'applyFleet'];
 /** In bytes. `stack` is for requests that pass `isStackRequest`, and is never less than `other`. */
 export type BodyLimits = { stack: number; other: number };
 
-export const bodyLimitsOf = ({ authorize }: Pick<Holders, 'authorize'>, { actor }: Requester): BodyLimits => {
+export const bodyLimitsOf = (
+  { authorize }: Pick<Principals, 'authorize'>,
+  { actor }: Requester,
+): BodyLimits => {
   if (!authorize(actor, 'config:write') && !authorize(actor, 'secret:write'))
     return { stack: maxBodyBytes, other: maxBodyBytes };
   const stack = authorize(actor, 'service:write') ? maxStackBodyBytes : maxValueBodyBytes;

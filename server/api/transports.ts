@@ -1,8 +1,8 @@
 // All endpoints for callers, with the same authentication and limits.
-import { createAttempts } from '../access/attempts.ts';
+import { createFailedAttemptLimiter } from '../access/attempts.ts';
 import { createOidcEndpoint } from '../access/oidc-endpoint.ts';
-import { clusterIdsOf } from '../access/oidc-groups.ts';
-import { createProvider } from '../access/oidc-provider.ts';
+import { resolveClusterIds } from '../access/oidc-groups.ts';
+import { createOidcProvider } from '../access/oidc-provider.ts';
 import { createPasswordSignIn } from '../access/password-sign-in.ts';
 import { createSessionCookie, createSignInCookie, createSignOutCookie } from '../access/session-cookie.ts';
 import { createSessionEndpoint } from '../access/session-endpoint.ts';
@@ -55,7 +55,7 @@ export const createTransports = ({
     parts,
     credentialsOf: createCredentialsOf(cookie, origins),
     authenticate: createAuthenticate(parts, {
-      attempts: createAttempts({ most: config.wrongKeysPerMinute }),
+      attempts: createFailedAttemptLimiter({ max: config.wrongKeysPerMinute }),
       wrongPerMinute: config.wrongKeysPerMinute,
     }),
     read: createReadDocument(schema),
@@ -85,9 +85,9 @@ export const createTransports = ({
       sourceOf,
       consoleUrl: parts.consoleUrl,
       clock,
-      provider: createProvider(config.oidc.client, { clock, log }),
+      provider: createOidcProvider(config.oidc.client, { clock, log }),
       rules: config.oidc.rules,
-      clusterIds: (idOrName) => clusterIdsOf(parts.clusters.list(), idOrName),
+      clusterIds: (idOrName) => resolveClusterIds(parts.clusters.list(), idOrName),
       hours: config.sessionHours,
       cookie: createSignInCookie(secure),
       signOutCookie: createSignOutCookie(secure),
@@ -113,11 +113,11 @@ export const createTransports = ({
           accounts,
           sourceOf,
           authenticate: transport.authenticate,
-          isOwn: origins.isOwn,
+          isSameOrigin: origins.isOwn,
           log,
           cookie,
           providerName,
-          enterByPassword: createPasswordSignIn({
+          signInWithPassword: createPasswordSignIn({
             accounts,
             checkPassword,
             persons,

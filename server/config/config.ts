@@ -1,7 +1,7 @@
 // The server's configuration: environment variables, checked at start.
 import { resolve } from 'node:path';
 import * as z from 'zod';
-import { type OidcConfig, oidcOf } from '../access/oidc-config.ts';
+import { type OidcConfig, parseOidcConfig } from '../access/oidc-config.ts';
 import { validateAddress } from '../platform/database/postgres/addresses.ts';
 import { parseOutboundUrl } from '../platform/post-address.ts';
 import { agentUrlList, findOwnAgentUrl } from './agent-urls.ts';
@@ -241,7 +241,7 @@ export const readConfig = (env: NodeJS.ProcessEnv): Config => {
     agentUrls,
     dataDir: resolve(data.SKEP_DATA_DIR),
     socket: data.SKEP_SOCKET === undefined ? null : resolve(data.SKEP_SOCKET),
-    oidc: oidcOf(data, { isReachedElsewhere }),
+    oidc: parseOidcConfig(data, { isReachedElsewhere }),
     tls,
     otlpUrl: data.OTEL_EXPORTER_OTLP_ENDPOINT ?? null,
     metrics: data.SKEP_METRICS === 'yes',

@@ -1,7 +1,7 @@
 // Creates the features that build on the swarm layer. Their services are created before the operations exist;
 // their watchers start afterwards.
 
-import type { Holders } from '../access/holders.ts';
+import type { Principals } from '../access/holders.ts';
 import type { Audited } from '../audit/audited.ts';
 import type { Channels } from '../hosts/agents/channels.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
@@ -51,7 +51,7 @@ export const openFeatures = async ({
     swarm: Swarm;
     channels: Channels;
     authorize: Authorize;
-    holders: Pick<Holders, 'stacksOf'>;
+    holders: Pick<Principals, 'stacksOf'>;
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
   }) => {

@@ -1,7 +1,7 @@
 // What every resolver is given: who asks, and the parts of the server.
 
 import type { IncomingMessage } from 'node:http';
-import type { Holder } from '../access/holders.ts';
+import type { Principal } from '../access/holders.ts';
 import type { Access } from '../access/open.ts';
 import type { Requester } from '../audit/actor.ts';
 import type { Denials } from '../audit/denials.ts';
@@ -62,7 +62,7 @@ export type Deps = Access &
 /** Who asks. */
 export type Asker = {
   requester: Requester;
-  viewer: Holder;
+  viewer: Principal;
   /** The id of the session that it asks by; null: by the key itself. */
   session: string | null;
 };

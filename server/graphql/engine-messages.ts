@@ -14,6 +14,6 @@ export const filterEngineMessage = (
   { holders, requester }: Pick<Context, 'holders' | 'requester'>,
   message: string,
 ): string =>
-  holders.stacksOf(requester.actor) === null
+  holders.getStackScope(requester.actor) === null
     ? message
     : phrases.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), message);

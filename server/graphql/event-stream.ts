@@ -36,7 +36,7 @@ export const changeStream = <Scalars>(
   };
   /** A key for stacks hears of its own operations. */
   const isSeen = ({ after: now }: StoredEvent): boolean =>
-    holders.stacksOf(requester.actor) === null ||
+    holders.getStackScope(requester.actor) === null ||
     (topic === 'OPERATION' && (now as Operation).actor.id === requester.actor.id);
   const followed = events.follow({
     topic,

@@ -3,7 +3,7 @@
 
 import { createHash, createPublicKey, randomBytes } from 'node:crypto';
 import type { Enrolment as Row } from '../../prisma/generated/client.ts';
-import type { Attempts } from '../access/attempts.ts';
+import type { FailedAttemptLimiter } from '../access/attempts.ts';
 import type { Audited } from '../audit/audited.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { Failure } from '../platform/failure.ts';
@@ -48,7 +48,7 @@ export const createEnrolments = ({
   hosts: Hosts;
   identity: ServerIdentity;
   /** Counts wrong secrets by source address. */
-  attempts: Attempts;
+  attempts: FailedAttemptLimiter;
 }) => {
   const invalidSecret = (): Failure =>
     new Failure(
@@ -131,7 +131,7 @@ export const createEnrolments = ({
     }): Promise<Host> => {
       await attempts.check(sourceAddress);
       const rejectSecret = async (): Promise<never> => {
-        await attempts.failed(sourceAddress);
+        await attempts.recordFailure(sourceAddress);
         throw invalidSecret();
       };
       const [, id, token] = secretPattern.exec(secret) ?? [];

@@ -1,7 +1,7 @@
 // Wires the audit log. Its archive is wired separately, because verification needs the hosts.
 import { join } from 'node:path';
 import type { Clock } from '../../shared/clock.ts';
-import { sourceKey } from '../access/attempts.ts';
+import { toSourceKey } from '../access/attempts.ts';
 import { createDenials } from '../audit/denials.ts';
 import { createHeads, type Heads } from '../audit/heads.ts';
 import { createHistoryLock } from '../audit/history-lock.ts';
@@ -42,7 +42,7 @@ export const wireAuditLog = async ({
     clock,
     log,
   });
-  const denials = createDenials({ events, audit, sourceKey, clock, log });
+  const denials = createDenials({ events, audit, sourceKey: toSourceKey, clock, log });
   return { audit, heads, denials };
 };
 

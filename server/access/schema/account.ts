@@ -1,9 +1,9 @@
-// Accounts: people who sign in with a name and a password.
+// The GraphQL schema for accounts, which sign in with a name and a password.
 import { builder, guarded } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
 import type { Account } from '../accounts.ts';
-import { within } from '../rights.ts';
-import { limitedTo, RoleEnum } from './enums.ts';
+import { isWithinScope } from '../rights.ts';
+import { clustersFieldOptions, RoleEnum } from './enums.ts';
 
 const AccountRef = builder.objectRef<Account>('Account').implement({
   description: 'A person who signs in to the console with a name and password.',
@@ -12,7 +12,7 @@ const AccountRef = builder.objectRef<Account>('Account').implement({
     name: t.exposeString('name'),
     role: t.expose('role', { type: RoleEnum }),
     permissions: t.exposeStringList('permissions', { description: 'Permissions in addition to the role.' }),
-    clusters: t.exposeIDList('clusters', limitedTo),
+    clusters: t.exposeIDList('clusters', clustersFieldOptions),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
     passwordSetAt: t.expose('passwordSetAt', { type: 'DateTime' }),
     disabledAt: t.expose('disabledAt', {
@@ -31,7 +31,7 @@ builder.queryField('accounts', (t) =>
       'All accounts, sorted by name. A key limited to clusters sees only accounts for those.',
     ),
     resolve: (_, __, { accounts, scopeOf, requester }) =>
-      accounts.list().filter(({ clusters }) => within(clusters, scopeOf(requester))),
+      accounts.list().filter(({ clusters }) => isWithinScope(clusters, scopeOf(requester))),
   }),
 );
 

@@ -1,11 +1,11 @@
-// An API key, and whoever asks with one.
+// The GraphQL types for API keys and the viewer.
 
 import { ActorKindEnum } from '../../audit/schema/enums.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { ApiKey } from '../api-keys.ts';
-import type { Holder } from '../holders.ts';
+import type { Principal } from '../holders.ts';
 import { type Permission, permissions, roleNames, roles } from '../permissions.ts';
-import { limitedTo, RoleEnum } from './enums.ts';
+import { clustersFieldOptions, RoleEnum } from './enums.ts';
 
 export const PermissionRef = builder.objectRef<Permission>('Permission').implement({
   description: 'A permission that a key can have.',
@@ -15,7 +15,7 @@ export const PermissionRef = builder.objectRef<Permission>('Permission').impleme
     roles: t.field({
       type: [RoleEnum],
       description: 'Roles that include it. Empty: it must be given by name.',
-      resolve: (name) => roleNames.filter((role) => roles[role].some((given) => given === name)),
+      resolve: (name) => roleNames.filter((role) => roles[role].some((permission) => permission === name)),
     }),
   }),
 });
@@ -29,9 +29,9 @@ export const ApiKeyRef = builder.objectRef<ApiKey>('ApiKey').implement({
     permissions: t.field({
       type: [PermissionRef],
       description: 'All its permissions, including those of its role.',
-      resolve: (key, _, { holders }) => [...holders.permissionsOf(key)],
+      resolve: (key, _, { holders }) => [...holders.getPermissions(key)],
     }),
-    clusters: t.exposeIDList('clusters', limitedTo),
+    clusters: t.exposeIDList('clusters', clustersFieldOptions),
     stacks: t.exposeStringList('stacks', {
       nullable: true,
       description: 'Names of the stacks that it is limited to. Null: not limited to stacks.',
@@ -51,19 +51,19 @@ export const ApiKeyRef = builder.objectRef<ApiKey>('ApiKey').implement({
   }),
 });
 
-export const Viewer = builder.objectRef<Holder>('Viewer').implement({
+export const Viewer = builder.objectRef<Principal>('Viewer').implement({
   description: 'Who sends this request: an API key, or a person who signed in.',
   fields: (t) => ({
     kind: t.expose('kind', { type: ActorKindEnum }),
     id: t.exposeID('id'),
     name: t.exposeString('name'),
     role: t.expose('role', { type: RoleEnum }),
-    permissions: t.stringList({ resolve: (key, _, { holders }) => [...holders.permissionsOf(key)] }),
+    permissions: t.stringList({ resolve: (key, _, { holders }) => [...holders.getPermissions(key)] }),
     hasPassword: t.boolean({
       description: 'True if it signed in with a password, which `setPassword` changes.',
       resolve: ({ kind, id }, _, { accounts }) => kind === 'PERSON' && accounts.find(id) !== null,
     }),
-    clusters: t.exposeIDList('clusters', limitedTo),
+    clusters: t.exposeIDList('clusters', clustersFieldOptions),
     stacks: t.stringList({
       nullable: true,
       description: 'Names of the stacks that it is limited to. Null: not limited to stacks.',

@@ -1,4 +1,4 @@
-// Enums of access.
+// The GraphQL enums for access control.
 import { builder } from '../../graphql/builder.ts';
 import type { roleNames } from '../permissions.ts';
 
@@ -15,8 +15,8 @@ export const RoleEnum = builder.enumType('Role', {
   } as const satisfies Record<string, { value: (typeof roleNames)[number]; description: string }>,
 });
 
-/** The field `clusters` of keys, accounts and the viewer. */
-export const limitedTo = {
+/** The options of the `clusters` field of keys, accounts and the viewer. */
+export const clustersFieldOptions = {
   nullable: true,
   description: 'Cluster ids that it is limited to. Null: all clusters.',
 } as const;

@@ -1,4 +1,4 @@
-// Mutations of API keys, and of links that sign in as one.
+// The mutations for API keys and sign-in links.
 import { operationMutation, payloadMutation } from '../../operations/schema/operation-mutation.ts';
 import { isPermission, permissions } from '../permissions.ts';
 import { ApiKeyRef } from './api-key.ts';

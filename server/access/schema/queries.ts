@@ -1,7 +1,7 @@
-// Queries of who asks, and of API keys.
+// The queries for the viewer, permissions and API keys.
 import { builder, guarded } from '../../graphql/builder.ts';
 import { isPermission, permissions } from '../permissions.ts';
-import { within } from '../rights.ts';
+import { isWithinScope } from '../rights.ts';
 import { ApiKeyRef, PermissionRef, Viewer } from './api-key.ts';
 
 builder.queryFields((t) => ({
@@ -27,7 +27,7 @@ builder.queryFields((t) => ({
     ),
     resolve: (_, __, { apiKeys, scopeOf, requester }) => {
       const scope = scopeOf(requester);
-      return apiKeys.list().filter(({ clusters }) => within(clusters, scope));
+      return apiKeys.list().filter(({ clusters }) => isWithinScope(clusters, scope));
     },
   }),
 }));

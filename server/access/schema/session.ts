@@ -3,8 +3,8 @@
 import { ActorRef } from '../../audit/schema/record.ts';
 import { builder } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
-import { actorOf } from '../holders.ts';
-import { maySee } from '../revoke-session.ts';
+import { toActor } from '../holders.ts';
+import { canAccessSession } from '../revoke-session.ts';
 import type { Session } from '../sessions.ts';
 import { RoleEnum } from './enums.ts';
 
@@ -18,7 +18,7 @@ const SessionRef = builder.objectRef<Session>('Session').implement({
       description: 'Who is signed in. Null if that key or person no longer exists.',
       resolve: ({ holderId }, _, { holders }) => {
         const holder = holders.find(holderId);
-        return holder && actorOf(holder);
+        return holder && toActor(holder);
       },
     }),
     role: t.field({
@@ -54,7 +54,7 @@ builder.queryField('sessions', (t) =>
     description:
       'Open sessions, oldest first. You see your own; with key:admin also those of others for your clusters. Permission: none but a valid key.',
     resolve: (_, __, { sessions, holders, requester }) =>
-      sessions.list().filter((each) => maySee({ holders }, requester.actor, each)),
+      sessions.list().filter((each) => canAccessSession({ holders }, requester.actor, each)),
   }),
 );
 

@@ -9,7 +9,7 @@ import {
   Kind,
   visit,
 } from 'graphql';
-import type { Holders } from '../../access/holders.ts';
+import type { Principals } from '../../access/holders.ts';
 import type { Context } from '../../graphql/context.ts';
 import { createPermissionsKey } from '../permissions-key.ts';
 
@@ -44,7 +44,7 @@ type Shared = { result: Promise<ExecutionResult> | ExecutionResult; text: string
 
 /** @param mask what callers see of the errors in a result. */
 export const createSubscribe = (
-  holders: Pick<Holders, 'permissionsOf'>,
+  holders: Pick<Principals, 'permissionsOf'>,
   mask: (result: ExecutionResult) => ExecutionResult,
 ): Subscribe => {
   const permissionsKey = createPermissionsKey(holders);

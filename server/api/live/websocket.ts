@@ -203,7 +203,9 @@ export const createSocketEndpoint = ({
 
   return {
     upgrade: (request, socket, head) => {
-      const status = origins.mayConnect(request) ? admission.refuses(parts.sourceOf(request)) : 403;
+      const status = origins.mayConnect(request)
+        ? admission.getRejectionStatus(parts.sourceOf(request))
+        : 403;
       if (status !== null) return refuseUpgrade(socket, status);
       slowReaders.watch(socket);
       sockets.handleUpgrade(request, socket, head, (opened) => serve(opened, socket, request));

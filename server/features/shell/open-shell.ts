@@ -1,7 +1,7 @@
 // Starts a program in a task. It finds the task's host, authorizes the caller and writes an audit record
 // before anything runs.
 import type { ServerChannel } from '../../../protocol/streams.ts';
-import type { Holders } from '../../access/holders.ts';
+import type { Principals } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { programName } from '../../audit/redact-record.ts';
 import { type Channels, getChannelFailure } from '../../hosts/agents/channels.ts';
@@ -34,7 +34,7 @@ export const createOpenShell = ({
   ...deps
 }: TaskFinderDeps &
   Pick<ClusterDeps, 'scopeOf' | 'hosts'> & {
-    holders: Holders;
+    holders: Principals;
     channels: Channels;
     recordAccess: RecordAccess;
   }): OpenShell => {
@@ -47,7 +47,7 @@ export const createOpenShell = ({
     const [task] = await taskFinder.find(clusterId, {
       kind: 'TASK',
       ref,
-      stacks: holders.stacksOf(requester.actor),
+      stacks: holders.getStackScope(requester.actor),
     });
     if (!task?.isRunning)
       throw new Failure('NOT_FOUND', `task ${ref} does not run`, 'list tasks: skep service ps SERVICE');

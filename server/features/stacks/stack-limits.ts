@@ -1,7 +1,7 @@
 // Enforces what a key that is limited to stacks may change: the services, secrets, configs and networks of
 // those stacks, and its own operations.
 import { isObject } from '../../../shared/json.ts';
-import type { Holders } from '../../access/holders.ts';
+import type { Principals } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { CheckLimits, Operations } from '../../operations/operations.ts';
@@ -89,7 +89,7 @@ export const createStackLimits = ({
   operations,
   ...managerDeps
 }: ManagerDeps & {
-  holders: Pick<Holders, 'stacksOf'>;
+  holders: Pick<Principals, 'getStackScope'>;
   services: Pick<ReadServices, 'all'>;
   /** A getter, because the operations are created with these limits. */
   operations: () => Pick<Operations, 'find'>;
@@ -97,9 +97,7 @@ export const createStackLimits = ({
   /** Returns the stack of each object of a kind, by id. */
   const readStackNames = async (clusterId: string, kind: string): Promise<Map<string, string | null>> => {
     if (kind === 'SERVICE')
-      return new Map(
-        (await services.all(clusterId)).map((service) => [service.id, getStackName(service)]),
-      );
+      return new Map((await services.all(clusterId)).map((service) => [service.id, getStackName(service)]));
     const found =
       kind === 'NETWORK'
         ? (await readNetworks(managerDeps, clusterId, true)).networks
@@ -108,7 +106,7 @@ export const createStackLimits = ({
   };
 
   return ({ actor }) => {
-    const stacks = holders.stacksOf(actor);
+    const stacks = holders.getStackScope(actor);
     if (stacks === null) return null;
     const isInScope = (name: string | null | undefined): boolean => name != null && stacks.includes(name);
     const checkInput = async (action: string, fields: Record<string, unknown>): Promise<void> => {
@@ -121,9 +119,7 @@ export const createStackLimits = ({
     const checkTargets = async (clusterId: string, targets: readonly Target[]): Promise<void> => {
       const kinds = [...new Set(targets.map(({ kind }) => kind))];
       const stackNamesByKind = new Map(
-        await Promise.all(
-          kinds.map(async (kind) => [kind, await readStackNames(clusterId, kind)] as const),
-        ),
+        await Promise.all(kinds.map(async (kind) => [kind, await readStackNames(clusterId, kind)] as const)),
       );
       // A target without an id is created by the action, as a new version of another target.
       if (targets.some(({ kind, id }) => id !== null && !isInScope(stackNamesByKind.get(kind)?.get(id))))

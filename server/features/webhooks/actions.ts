@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
-import { within } from '../../access/rights.ts';
+import { isWithinScope } from '../../access/rights.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/answer.ts';
@@ -38,7 +38,7 @@ export const findWebhook = (
   requester: Parameters<GetClusterScope>[0],
 ): Webhook => {
   const webhook = webhooks.find(id);
-  if (!webhook || !within(webhook.clusters, scopeOf(requester)))
+  if (!webhook || !isWithinScope(webhook.clusters, scopeOf(requester)))
     throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
   return webhook;
 };

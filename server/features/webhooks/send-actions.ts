@@ -1,6 +1,6 @@
 // Deliveries that somebody asks for: a test, and one that is sent again.
 import * as z from 'zod';
-import { within } from '../../access/rights.ts';
+import { isWithinScope } from '../../access/rights.ts';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWebhook, resolveWebhookTarget, type WebhookDeps } from './actions.ts';
@@ -56,7 +56,7 @@ export const redeliverAction = (deps: WebhookDeps) =>
       const found = await deps.deliveries.find(delivery);
       const scope = deps.scopeOf(requester);
       const webhook = found && deps.webhooks.find(found.webhookId);
-      if (!found || !webhook || !isSeen(found, scope) || !within(webhook.clusters, scope))
+      if (!found || !webhook || !isSeen(found, scope) || !isWithinScope(webhook.clusters, scope))
         throw new Failure('NOT_FOUND', `no delivery ${delivery}`, 'list the deliveries of the webhook');
       const { clusterId, targets, locks } = resolveWebhookTarget(webhook, scope);
       return {

@@ -24,7 +24,7 @@ export const createAgentAdmission = (limits = agentLimits) => {
   const stopCounting = new WeakMap<WebSocket, () => void>();
   return {
     /** Returns the HTTP status with which to reject the upgrade, or null to allow it. */
-    refuses: admission.refuses,
+    getRejectionStatus: admission.getRejectionStatus,
     /**
      * @param rawSocket the underlying stream. It is destroyed if it receives too much data before `attached`.
      */

@@ -123,7 +123,7 @@ export const createAgentEndpoint = ({
       taskQueue.add(() => {
         socket.off('error', ignoreError);
         if (socket.destroyed) return;
-        const status = admission.refuses(source);
+        const status = admission.getRejectionStatus(source);
         if (status !== null) return refuseUpgrade(socket, status);
         sockets.handleUpgrade(request, socket, head, (connection) => {
           admission.opened(connection, socket, source);

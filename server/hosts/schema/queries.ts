@@ -1,4 +1,4 @@
-// Queries of hosts and enrolments.
+// The queries for hosts and enrolments.
 import { builder, guarded, pageArgs } from '../../graphql/builder.ts';
 import { pageOfSorted } from '../../graphql/pagination.ts';
 import { byName } from '../../platform/order.ts';

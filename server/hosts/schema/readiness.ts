@@ -1,4 +1,4 @@
-// What a preflight found, in GraphQL: hosts, links between them, findings.
+// The GraphQL types for preflight results: hosts, the links between them, and findings.
 
 import { builder, guarded } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
@@ -51,8 +51,8 @@ const ReadinessFinding = builder.objectRef<Finding>('ReadinessFinding').implemen
   }),
 });
 
-/** The host as it is now, of one that took part. */
-const hostNow = {
+/** Resolves a host of the preflight to its current state. */
+const currentHostField = {
   type: HostRef,
   nullable: true,
   description: 'The host as it is now. Null if it was forgotten or you may not see it.',
@@ -64,7 +64,7 @@ const ReadinessHost = builder.objectRef<ReadyHost & { findings: Finding[] }>('Re
   fields: (t) => ({
     id: t.exposeID('id', { nullable: true }),
     name: t.exposeString('name'),
-    host: t.field(hostNow),
+    host: t.field(currentHostField),
     address: t.exposeString('address', {
       nullable: true,
       description: 'Address used to test ports 2377 and 7946. Null if none could be chosen.',
@@ -89,18 +89,18 @@ const ReadinessEnd = builder.objectRef<ReadyHost>('ReadinessEnd').implement({
   fields: (t) => ({
     id: t.exposeID('id', { nullable: true }),
     name: t.exposeString('name'),
-    host: t.field(hostNow),
+    host: t.field(currentHostField),
   }),
 });
 
 const protocols = { tcp: 'TCP', udp: 'UDP', esp: 'ESP' } as const;
-const linkOf = ({ hosts }: Readiness, [from, to, port, protocol, result, detail]: ReadyLink) => {
+const toReadinessLink = ({ hosts }: Readiness, [from, to, port, protocol, result, detail]: ReadyLink) => {
   const [fromHost, toHost] = [hosts[from], hosts[to]];
   if (!fromHost || !toHost) throw new Error(`a preflight without host ${from} or ${to}`);
   const needed = protocol !== 'esp';
   return { from: fromHost, to: toHost, port, protocol: protocols[protocol], result, detail, needed };
 };
-const ReadinessLink = builder.objectRef<ReturnType<typeof linkOf>>('ReadinessLink').implement({
+const ReadinessLink = builder.objectRef<ReturnType<typeof toReadinessLink>>('ReadinessLink').implement({
   description: 'One port between two hosts, in one direction.',
   fields: (t) => ({
     from: t.expose('from', { type: ReadinessEnd }),
@@ -115,8 +115,8 @@ const ReadinessLink = builder.objectRef<ReturnType<typeof linkOf>>('ReadinessLin
   }),
 });
 
-/** Codes of findings on what could not be tested. */
-const untested: ReadonlySet<string> = new Set(['NOT_TESTED', 'NOT_PROBED']);
+/** The finding codes that mean that something could not be tested. */
+const untestedCodes: ReadonlySet<string> = new Set(['NOT_TESTED', 'NOT_PROBED']);
 
 export const ReadinessRef = builder.objectRef<Readiness>('Readiness').implement({
   description: 'Result of a preflight: whether hosts can form or join a swarm.',
@@ -124,7 +124,7 @@ export const ReadinessRef = builder.objectRef<Readiness>('Readiness').implement(
     ready: t.boolean({
       description: 'No finding blocks, and all required TCP ports were tested.',
       resolve: ({ findings }) =>
-        findings.every(({ severity, code }) => severity !== 'BLOCKS' && !untested.has(code)),
+        findings.every(({ severity, code }) => severity !== 'BLOCKS' && !untestedCodes.has(code)),
     }),
     hosts: t.field({
       type: [ReadinessHost],
@@ -142,10 +142,10 @@ export const ReadinessRef = builder.objectRef<Readiness>('Readiness').implement(
       args: {
         results: t.arg({ type: [ProbeResultEnum], description: 'Only links with these results. Null: all.' }),
       },
-      resolve: (of, { results }) =>
-        of.links
+      resolve: (readiness, { results }) =>
+        readiness.links
           .filter(([, , , , result]) => !results || results.includes(result))
-          .map((link) => linkOf(of, link)),
+          .map((link) => toReadinessLink(readiness, link)),
     }),
     findings: t.expose('findings', {
       type: [ReadinessFinding],
@@ -162,7 +162,7 @@ builder.objectField(OperationRef, 'readiness', (t) =>
       'host:read',
       'Result of a preflight. Null for other operations, and until the result is there.',
     ),
-    // The operation of an event is without it.
+    // An operation that comes from an event has no report, so it is loaded.
     resolve: async ({ id, action, report }, _, { operations }) =>
       getReadiness(report ?? (action === 'preflight' ? (await operations.find(id))?.report : null)),
   }),

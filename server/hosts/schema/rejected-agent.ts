@@ -1,4 +1,4 @@
-// An agent that was turned away.
+// The GraphQL type for rejected agents.
 import { builder } from '../../graphql/builder.ts';
 import type { RejectedAgent } from '../agents/rejected-agents.ts';
 

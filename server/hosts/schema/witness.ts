@@ -1,4 +1,4 @@
-// A host's agent as a witness of the history.
+// The GraphQL types for a host's agent as a witness of the audit log.
 
 import { SignedHeadRef } from '../../audit/schema/head.ts';
 import { builder, guarded } from '../../graphql/builder.ts';

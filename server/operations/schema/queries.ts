@@ -41,7 +41,7 @@ builder.queryFields((t) => ({
                     },
                   },
                   scope === null ? {} : { clusterId: { in: [...scope] } },
-                  holders.stacksOf(requester.actor) === null ? {} : { actorId: requester.actor.id },
+                  holders.getStackScope(requester.actor) === null ? {} : { actorId: requester.actor.id },
                   filter?.cluster == null ? {} : { clusterId: filter.cluster },
                   filter?.actor == null ? {} : { actorId: filter.actor },
                   filter?.action == null ? {} : { action: filter.action },
@@ -65,7 +65,7 @@ builder.queryFields((t) => ({
       const operation = await operations.find(id);
       const { actor } = requester;
       if (!operation || !holders.authorize(actor, 'operation:read', operation.clusterId)) return null;
-      return holders.stacksOf(actor) === null || operation.actor.id === actor.id ? operation : null;
+      return holders.getStackScope(actor) === null || operation.actor.id === actor.id ? operation : null;
     },
   }),
 }));

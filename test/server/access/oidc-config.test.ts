@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { safeReturn } from '../../../server/access/oidc-endpoint.ts';
+import { sanitizeReturnPath } from '../../../server/access/oidc-endpoint.ts';
 import {
-  clusterIdsOf,
   type GroupRule,
   parseGroupRules,
-  rightsOfGroups,
+  resolveClusterIds,
+  resolveGroupGrants,
 } from '../../../server/access/oidc-groups.ts';
-import { personId } from '../../../server/access/persons.ts';
+import { deriveUserId } from '../../../server/access/persons.ts';
 import { readConfig } from '../../../server/config/config.ts';
 
 let dir: string;
@@ -201,7 +201,7 @@ describe('the file of groups', () => {
   it('gives the rights of the first entry that fits, for clusters by name or id', () => {
     const rules: readonly GroupRule[] = parseGroupRules(example);
     const ids = (name: string): string[] => (name === 'shop' ? ['id-of-shop'] : [name]);
-    const rights = (...of: string[]) => rightsOfGroups(rules, of, ids);
+    const rights = (...of: string[]) => resolveGroupGrants(rules, of, ids);
     expect(rights('nobody')).toBeNull();
     expect(rights()).toBeNull();
     expect(rights('everybody', 'shop-team')).toEqual({
@@ -225,19 +225,19 @@ it('a cluster that is called by the id of another takes nothing of its rights', 
     { id: 'b', name: 'shop' },
     { id: 'c', name: 'shop' },
   ];
-  const ids = (idOrName: string) => clusterIdsOf(clusters, idOrName);
+  const ids = (idOrName: string) => resolveClusterIds(clusters, idOrName);
   expect([ids('b'), ids('shop'), ids('later')]).toEqual([['b'], ['b', 'c'], ['later']]);
 });
 
 it('a person’s id is of issuer and subject together', () => {
   const ids = [
-    personId('https://a.example', 'b'),
-    personId('https://a.exampleb', ''),
-    personId('https://a.example', 'B'),
-    personId('https://b.example', 'b'),
+    deriveUserId('https://a.example', 'b'),
+    deriveUserId('https://a.exampleb', ''),
+    deriveUserId('https://a.example', 'B'),
+    deriveUserId('https://b.example', 'b'),
   ];
   expect(new Set(ids).size).toBe(4);
-  expect(personId('https://a.example', 'b')).toBe(ids[0]);
+  expect(deriveUserId('https://a.example', 'b')).toBe(ids[0]);
 });
 
 it.each([
@@ -252,5 +252,5 @@ it.each([
   [null, '/'],
   ['', '/'],
 ])('of the return %j comes %j', (asked, path) => {
-  expect(safeReturn(asked)).toBe(path);
+  expect(sanitizeReturnPath(asked)).toBe(path);
 });

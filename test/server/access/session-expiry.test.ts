@@ -1,8 +1,8 @@
 // Sessions and tickets by the clock, and when the history cannot be written: what a running server shows in hours only.
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
-import { createHolders } from '../../../server/access/holders.ts';
-import { createPersons } from '../../../server/access/persons.ts';
+import { createPrincipals } from '../../../server/access/holders.ts';
+import { createUsers } from '../../../server/access/persons.ts';
 import { createSessions, maxSessions, signInsPerMinute } from '../../../server/access/sessions.ts';
 import { createTickets, maxTickets } from '../../../server/access/tickets.ts';
 import { createAudit } from '../../../server/audit/record.ts';
@@ -34,7 +34,7 @@ const createParts = async () => {
   const made = await apiKeys.create('aaaaaaaa', { ...key, expiresAt: null });
   const actor = { kind: 'API_KEY', id: made.key.id, name: made.key.name } as const;
   const requester = { actor, requestId: 'r', sourceAddress: null };
-  const holders = createHolders({ apiKeys, persons: await createPersons({ db, events, clock }) });
+  const holders = createPrincipals({ apiKeys, persons: await createUsers({ db, events, clock }) });
   const parts = { db, events, apiKeys, holders, clock, log: createLog({ level: 'silent' }) };
   let broken = false;
   const audit = createAudit({ clock });
@@ -46,7 +46,7 @@ const createParts = async () => {
           broken ? Promise.reject(new Error('the disk is full')) : audit.append(...record),
       },
       hours: 12,
-      anew,
+      wasRestored: anew,
     });
   return {
     ...parts,

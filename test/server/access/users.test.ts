@@ -1,8 +1,8 @@
 // Persons by the clock and over restarts: what a running server shows in hours only.
 import { expect, it, vi } from 'vitest';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
-import { actorOf, createHolders } from '../../../server/access/holders.ts';
-import { createPersons, type Person, type Persons, personId } from '../../../server/access/persons.ts';
+import { createPrincipals, toActor } from '../../../server/access/holders.ts';
+import { createUsers, deriveUserId, type User, type Users } from '../../../server/access/persons.ts';
 import { createSessions } from '../../../server/access/sessions.ts';
 import { createTickets } from '../../../server/access/tickets.ts';
 import { createAudit } from '../../../server/audit/record.ts';
@@ -20,8 +20,8 @@ const createParts = async () => {
   const events = await createEvents({ db, clock, generation: 'g' });
   const apiKeys = await createApiKeys({ db, events, clock });
   const start = async () => {
-    const persons = await createPersons({ db, events, clock });
-    const holders = createHolders({ apiKeys, persons });
+    const persons = await createUsers({ db, events, clock });
+    const holders = createPrincipals({ apiKeys, persons });
     const parts = {
       db,
       events,
@@ -30,11 +30,11 @@ const createParts = async () => {
       audit: createAudit({ clock }),
       log: createLog({ level: 'silent' }),
     };
-    return { persons, holders, sessions: await createSessions({ ...parts, hours: 12, anew: false }) };
+    return { persons, holders, sessions: await createSessions({ ...parts, hours: 12, wasRestored: false }) };
   };
-  const personNow = (more: Partial<Person> = {}): Person => ({
+  const personNow = (more: Partial<User> = {}): User => ({
     kind: 'PERSON',
-    id: personId('https://id.example', 'a'),
+    id: deriveUserId('https://id.example', 'a'),
     issuer: 'https://id.example',
     subject: 'a',
     name: 'somebody',
@@ -45,8 +45,8 @@ const createParts = async () => {
     endedAt: null,
     ...more,
   });
-  const requester = { actor: actorOf(personNow()), requestId: 'r', sourceAddress: null };
-  const signIn = async ({ persons, sessions }: Awaited<ReturnType<typeof start>>, person: Person) =>
+  const requester = { actor: toActor(personNow()), requestId: 'r', sourceAddress: null };
+  const signIn = async ({ persons, sessions }: Awaited<ReturnType<typeof start>>, person: User) =>
     sessions.signIn(person, requester, 'OIDC', { input: {}, write: (tx) => persons.write(tx, person) });
   return {
     clock,
@@ -60,13 +60,13 @@ const createParts = async () => {
   };
 };
 
-const actor = { kind: 'PERSON', id: personId('https://id.example', 'a'), name: 'somebody' } as const;
+const actor = { kind: 'PERSON', id: deriveUserId('https://id.example', 'a'), name: 'somebody' } as const;
 
 it('a person holds what the sign-in gave, for its clusters, and nothing before it or as another kind', async () => {
   const { start, signIn, personNow } = await createParts();
   const parts = await start();
   const { holders } = parts;
-  expect([holders.authorize(actor, 'cluster:read'), holders.clustersOf(actor)]).toEqual([false, []]);
+  expect([holders.authorize(actor, 'cluster:read'), holders.getClusterScope(actor)]).toEqual([false, []]);
   await signIn(parts, personNow());
   const may = (permission: string, clusterId?: string | null) =>
     holders.authorize(actor, permission, clusterId);
@@ -80,11 +80,11 @@ it('a person holds what the sign-in gave, for its clusters, and nothing before i
     false,
     false,
   ]);
-  expect(holders.clustersOf(actor)).toEqual(['one']);
+  expect(holders.getClusterScope(actor)).toEqual(['one']);
   for (const kind of ['API_KEY', 'AGENT', 'EXTERNAL', 'ANONYMOUS'] as const)
     expect([
       holders.authorize({ ...actor, kind }, 'cluster:read'),
-      holders.clustersOf({ ...actor, kind }),
+      holders.getClusterScope({ ...actor, kind }),
     ]).toEqual([false, []]);
 });
 
@@ -139,7 +139,7 @@ it('a link cannot put the end of a person off', async () => {
 it('a sign-in that cannot be put on record gives no rights', async () => {
   const { start, personNow, requester } = await createParts();
   const parts = await start();
-  const write: Persons['write'] = async (tx, person) => {
+  const write: Users['write'] = async (tx, person) => {
     await parts.persons.write(tx, person);
     throw new Error('the disk is full');
   };

@@ -9,7 +9,7 @@ import WebSocket from 'ws';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { protocolName } from '../../../protocol/messages.ts';
-import { createTake, maxCounted } from '../../../server/access/attempts.ts';
+import { createRateLimiter, maxTrackedKeys } from '../../../server/access/attempts.ts';
 import { createReadDocument } from '../../../server/api/document.ts';
 import { schema } from '../../../server/api/schema.ts';
 import { agentLimits } from '../../../server/hosts/agents/admission.ts';
@@ -183,11 +183,11 @@ describe('an agent that has proved who it is', () => {
 
 describe('what is counted and what is remembered', () => {
   it('of more addresses than are counted, the one not heard of longest begins anew', async () => {
-    const take = createTake({ most: 1, seconds: 3_600, what: 'too many' });
+    const take = createRateLimiter({ max: 1, seconds: 3_600, message: 'too many' });
     await take('first');
     await take('second');
     await expect(take('first')).rejects.toMatchObject({ code: 'RATE_LIMITED' });
-    for (let n = 0; n < maxCounted - 1; n += 1) await take(`other-${n}`);
+    for (let n = 0; n < maxTrackedKeys - 1; n += 1) await take(`other-${n}`);
     await expect(take('first')).rejects.toMatchObject({ code: 'RATE_LIMITED' });
     await take('second');
   });

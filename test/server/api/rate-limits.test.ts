@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
-import { createTake, sourceKey } from '../../../server/access/attempts.ts';
+import { createRateLimiter, toSourceKey } from '../../../server/access/attempts.ts';
 import { runConcurrently } from '../../support/labels.ts';
 import { until } from '../../support/until.ts';
 import { ways } from './both-transports.ts';
@@ -96,16 +96,16 @@ describe('wrong keys', () => {
   });
 
   it('an address is what its owner cannot make more of', () => {
-    expect(sourceKey('2001:db8:1:2:3:4:5:6')).toBe(sourceKey('2001:db8:1:2::1'));
-    expect(sourceKey('2001:db8:1:2::1')).not.toBe(sourceKey('2001:db8:1:3::1'));
-    expect(sourceKey('::ffff:192.0.2.1')).toBe(sourceKey('192.0.2.1'));
-    expect(sourceKey('::1')).toBe('0:0:0:0');
-    expect(sourceKey('192.0.2.1')).not.toBe(sourceKey('192.0.2.2'));
-    expect(sourceKey(null)).toBe('local');
+    expect(toSourceKey('2001:db8:1:2:3:4:5:6')).toBe(toSourceKey('2001:db8:1:2::1'));
+    expect(toSourceKey('2001:db8:1:2::1')).not.toBe(toSourceKey('2001:db8:1:3::1'));
+    expect(toSourceKey('::ffff:192.0.2.1')).toBe(toSourceKey('192.0.2.1'));
+    expect(toSourceKey('::1')).toBe('0:0:0:0');
+    expect(toSourceKey('192.0.2.1')).not.toBe(toSourceKey('192.0.2.2'));
+    expect(toSourceKey(null)).toBe('local');
   });
 
   it('there is room again once the window is over', async () => {
-    const take = createTake({ most: 2, seconds: 1, what: 'too many' });
+    const take = createRateLimiter({ max: 2, seconds: 1, message: 'too many' });
     await take('a');
     await take('a');
     await expect(take('a')).rejects.toMatchObject({ code: 'RATE_LIMITED', retryAfterSeconds: 1 });

@@ -103,7 +103,7 @@ export const toLogQuery = (
   const selection: LogSelection = {
     kind: kind.toUpperCase() as LogSelection['kind'],
     ref: kind === 'node' ? findNodes.singular(ref, clusterId, requester).node.id : ref,
-    stacks: holders.stacksOf(requester.actor),
+    stacks: holders.getStackScope(requester.actor),
   };
   return {
     query: {

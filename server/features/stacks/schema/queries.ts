@@ -31,7 +31,7 @@ builder.queryFields((t) => ({
       );
       if (!found) return null;
       const allServices = await services.all(found.id);
-      const stackScope = holders.stacksOf(requester.actor);
+      const stackScope = holders.getStackScope(requester.actor);
       return groupByStack(
         allServices
           .filter((service) => isInStacks(stackScope, service))
@@ -53,7 +53,7 @@ builder.queryFields((t) => ({
       const found = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => id === String(input.cluster),
       );
-      const stackScope = holders.stacksOf(requester.actor);
+      const stackScope = holders.getStackScope(requester.actor);
       if (!found || stackScope?.includes(input.stack) === false) return null;
       const parsed = sourceSchema.safeParse(input);
       if (!parsed.success)

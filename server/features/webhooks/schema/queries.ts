@@ -1,5 +1,5 @@
 // Queries of webhooks.
-import { within } from '../../../access/rights.ts';
+import { isWithinScope } from '../../../access/rights.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
@@ -12,7 +12,7 @@ builder.queryFields((t) => ({
     ),
     resolve: (_, __, { webhooks, scopeOf, requester }) => {
       const scope = scopeOf(requester);
-      return webhooks.list().filter(({ clusters }) => within(clusters, scope));
+      return webhooks.list().filter(({ clusters }) => isWithinScope(clusters, scope));
     },
   }),
   webhook: t.field({
@@ -22,7 +22,7 @@ builder.queryFields((t) => ({
     args: { id: t.arg.id({ required: true }) },
     resolve: (_, { id }, { webhooks, scopeOf, requester }) => {
       const found = webhooks.find(id);
-      return found && within(found.clusters, scopeOf(requester)) ? found : null;
+      return found && isWithinScope(found.clusters, scopeOf(requester)) ? found : null;
     },
   }),
 }));

@@ -57,7 +57,7 @@ const isEnough = (
   services.isCurrent(clusterId) || (takesStale === true && state.readAt(clusterId).services !== null);
 
 const sees = ({ holders, requester }: Context, service: Pick<ServiceView, 'labels'>): boolean =>
-  isInStacks(holders.stacksOf(requester.actor), service);
+  isInStacks(holders.getStackScope(requester.actor), service);
 
 /** The id of a cluster that the caller sees. */
 const visible = ({ clusters, scopeOf, requester }: Context, id: string): string | null =>

@@ -47,7 +47,7 @@ builder.objectField(TaskRef, 'cause', (t) =>
       const cluster = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => task.serviceId !== null && state.tasks(id, task.serviceId).length > 0,
       );
-      return cluster ? explainTask.of(cluster.id, task, holders.stacksOf(requester.actor)) : null;
+      return cluster ? explainTask.of(cluster.id, task, holders.getStackScope(requester.actor)) : null;
     },
   }),
 );
