@@ -22,17 +22,11 @@ const Form = ({ onSubmit, children }: { onSubmit: () => void; children: ReactNod
   </form>
 );
 
-const PasswordForm = ({
-  onSignIn: submitCredentials,
-  isBusy,
-}: {
-  onSignIn: SubmitCredentials;
-  isBusy: boolean;
-}) => {
+const PasswordForm = ({ onSignIn, isBusy }: { onSignIn: SubmitCredentials; isBusy: boolean }) => {
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
   return (
-    <Form onSubmit={() => submitCredentials({ name, password })}>
+    <Form onSubmit={() => onSignIn({ name, password })}>
       <TextField label="Name" value={name} onChange={setName} autoComplete="username" required />
       <TextField
         label="Password"
@@ -51,7 +45,7 @@ const PasswordForm = ({
 
 /** @param isOnlyMethod whether an API key is the only way to sign in. */
 const KeyForm = ({
-  onSignIn: submitCredentials,
+  onSignIn,
   isBusy,
   isOnlyMethod,
 }: {
@@ -61,7 +55,7 @@ const KeyForm = ({
 }) => {
   const [key, setKey] = useState('');
   return (
-    <Form onSubmit={() => submitCredentials({ key: key.trim() })}>
+    <Form onSubmit={() => onSignIn({ key: key.trim() })}>
       <TextField
         label="API key"
         hint="The browser does not store this key."

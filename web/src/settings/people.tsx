@@ -26,7 +26,7 @@ import { When } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
 import { defaultGrant, type Grant, GrantFields, roleNames, toGrantInput, useClusterNames } from './grant.tsx';
 import { NewPasswordField, PasswordDialog } from './password.tsx';
-import { You } from './you.tsx';
+import { ViewerProfile } from './you.tsx';
 
 type Account = AccountsQuery['accounts'][number];
 type Session = SessionsQuery['sessions'][number];
@@ -260,7 +260,7 @@ export default () => {
   const isAdmin = usePermission()('key:admin') === null;
   return (
     <SettingsLayout>
-      <You />
+      <ViewerProfile />
       {isAdmin && <Accounts />}
       <Sessions />
     </SettingsLayout>

@@ -12,7 +12,7 @@ import { type Column, Table } from '../ui/table.tsx';
 import { When } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
 import { useClusterNames } from './grant.tsx';
-import { type Registry, RemoveDialog, SaveDialog } from './registry-dialogs.tsx';
+import { type Registry, RemoveRegistryDialog, SaveRegistryDialog } from './registry-dialogs.tsx';
 
 /** The server stores one entry per registry and cluster. */
 const groupByRegistry = (credentials: RegistriesQuery['registryCredentials']): Registry[] =>
@@ -37,14 +37,14 @@ const RegistryMenu = ({ registry }: { registry: Registry }) => {
           title: 'Save a new password',
           text: 'Or use it in other clusters',
           whyNot: permissionError,
-          onChoose: () => openDialog((close) => <SaveDialog of={registry} onClose={close} />),
+          onChoose: () => openDialog((close) => <SaveRegistryDialog saved={registry} onClose={close} />),
         },
         null,
         {
           title: 'Remove',
           isRisky: true,
           whyNot: permissionError,
-          onChoose: () => openDialog((close) => <RemoveDialog of={registry} onClose={close} />),
+          onChoose: () => openDialog((close) => <RemoveRegistryDialog saved={registry} onClose={close} />),
         },
       ]}
     />
@@ -78,7 +78,7 @@ export default () => {
           <Button
             look="bare"
             whyNot={permissionError}
-            onClick={() => openDialog((close) => <SaveDialog of={null} onClose={close} />)}
+            onClick={() => openDialog((close) => <SaveRegistryDialog saved={null} onClose={close} />)}
           >
             Add a registry
           </Button>

@@ -1,4 +1,4 @@
-// Saving credentials for a registry, and removing them, in one cluster or several.
+// Dialogs that save and remove a registry's credentials in one or more clusters.
 import '../style/form.css';
 import '../style/guide.css';
 import { useState } from 'react';
@@ -12,9 +12,9 @@ import { RequestError, type RequestFn } from '../live/transport.ts';
 import { Check, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 
-/** What is saved for one registry. */
+/** The saved credentials of one registry, across clusters. */
 export type Registry = {
-  /** Its name. */
+  /** The registry's name. */
   id: string;
   usernames: readonly string[];
   clusters: readonly string[];
@@ -23,54 +23,56 @@ export type Registry = {
 
 const dockerHub = 'docker.io';
 
-type Login = { registry: string; username: string; updateServices: boolean };
+type RegistryLogin = { registry: string; username: string; updateServices: boolean };
 
-/** The password is sent once, when it counts; a dry run does not look at it. */
-const saveAction = (
+/** The password is sent only with the real request, because a dry run does not check it. */
+const createSaveAction = (
   request: RequestFn,
-  input: Login & { cluster: string },
+  input: RegistryLogin & { cluster: string },
   { password, edits }: { password: string; edits: number },
-  about: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission'>,
+  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission'>,
 ): Action => ({
-  ...about,
+  ...details,
   key: JSON.stringify([input, edits]),
-  run: async (asked) => {
-    const sent = asked.dryRun ? 'unknown' : password;
+  run: async (args) => {
+    const sentPassword = args.dryRun ? 'unknown' : password;
     const { act } = await request(SaveRegistryLoginDocument, {
-      input: { ...input, password: sent, ...asked, ...(asked.dryRun ? {} : { waitSeconds: 45 }) },
+      input: { ...input, password: sentPassword, ...args, ...(args.dryRun ? {} : { waitSeconds: 45 }) },
     });
-    // The dialog stays open: the registry refuses a wrong password.
-    if (!asked.dryRun && act.failure) throw new RequestError([act.failure]);
+    // Throwing keeps the dialog open, so that the user can correct a password that the registry rejected.
+    if (!args.dryRun && act.failure) throw new RequestError([act.failure]);
     return act;
   },
 });
 
 const ClusterFields = ({
   label,
-  among,
-  chosen,
+  clusterIds,
+  selectedIds,
   onChange,
 }: {
   label: string;
-  /** Ids. */
-  among: readonly string[];
-  chosen: readonly string[];
+  /** The clusters to choose from. */
+  clusterIds: readonly string[];
+  selectedIds: readonly string[];
   onChange: (clusters: readonly string[]) => void;
 }) => {
   const { clusters } = useSituation();
-  if (among.length < 2) return null;
+  if (clusterIds.length < 2) return null;
   return (
     <fieldset>
       <legend>{label}</legend>
       <div className="checks cols">
         {clusters
-          .filter(({ id }) => among.includes(id))
+          .filter(({ id }) => clusterIds.includes(id))
           .map(({ id, name }) => (
             <Check
               key={id}
               label={name}
-              isOn={chosen.includes(id)}
-              onChange={(isOn) => onChange(isOn ? [...chosen, id] : chosen.filter((each) => each !== id))}
+              isOn={selectedIds.includes(id)}
+              onChange={(isOn) =>
+                onChange(isOn ? [...selectedIds, id] : selectedIds.filter((other) => other !== id))
+              }
             />
           ))}
       </div>
@@ -78,37 +80,37 @@ const ClusterFields = ({
   );
 };
 
-/** @param of null: a new one */
-export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () => void }) => {
+/** @param saved the existing credentials, or null to add a registry. */
+export const SaveRegistryDialog = ({ saved, onClose }: { saved: Registry | null; onClose: () => void }) => {
   const request = useRequest();
-  const all = useSituation().clusters.map(({ id }) => id);
-  const [registry, setRegistry] = useState(of?.id ?? '');
-  const [username, setUsername] = useState(of?.usernames[0] ?? '');
-  const [given, setGiven] = useState({ password: '', edits: 0 });
-  const [clusters, setClusters] = useState(of?.clusters ?? all);
+  const allClusterIds = useSituation().clusters.map(({ id }) => id);
+  const [registry, setRegistry] = useState(saved?.id ?? '');
+  const [username, setUsername] = useState(saved?.usernames[0] ?? '');
+  const [passwordDraft, setPasswordDraft] = useState({ password: '', edits: 0 });
+  const [clusters, setClusters] = useState(saved?.clusters ?? allClusterIds);
   const [updateServices, setUpdateServices] = useState(false);
   const login = { registry: registry.trim() || dockerHub, username: username.trim(), updateServices };
-  const about = {
+  const details = {
     title: 'Save',
     subject: `credentials for ${login.registry}`,
     meaning: 'Skep signs in once before it saves them. It never shows the password again.',
     permission: 'registry:write',
   };
   const action = combineActions(
-    clusters.map((cluster) => saveAction(request, { cluster, ...login }, given, about)),
-    about,
+    clusters.map((cluster) => createSaveAction(request, { cluster, ...login }, passwordDraft, details)),
+    details,
   );
   return (
     <ActionDialog
       action={action}
-      isComplete={login.username !== '' && given.password !== '' && clusters.length > 0}
+      isComplete={login.username !== '' && passwordDraft.password !== '' && clusters.length > 0}
       onStart={({ warnings }) => {
         if (warnings.length > 0)
           showMessage(`Saved. ${warnings.map(({ message }) => `${message}.`).join(' ')}`, null);
       }}
       onClose={onClose}
     >
-      {!of && (
+      {!saved && (
         <TextField
           label="Registry"
           placeholder={dockerHub}
@@ -132,12 +134,17 @@ export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () =
         hint="It only needs to read images."
         type="password"
         autoComplete="new-password"
-        value={given.password}
-        onChange={(password) => setGiven({ password, edits: given.edits + 1 })}
+        value={passwordDraft.password}
+        onChange={(password) => setPasswordDraft({ password, edits: passwordDraft.edits + 1 })}
         required
         data-focus
       />
-      <ClusterFields label="Clusters that use them" among={all} chosen={clusters} onChange={setClusters} />
+      <ClusterFields
+        label="Clusters that use them"
+        clusterIds={allClusterIds}
+        selectedIds={clusters}
+        onChange={setClusters}
+      />
       <Check
         label="Also give them to services that run"
         text="Their tasks do not restart."
@@ -148,24 +155,29 @@ export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () =
   );
 };
 
-export const RemoveDialog = ({ of, onClose }: { of: Registry; onClose: () => void }) => {
+export const RemoveRegistryDialog = ({ saved, onClose }: { saved: Registry; onClose: () => void }) => {
   const request = useRequest();
-  const [clusters, setClusters] = useState(of.clusters);
-  const about = {
+  const [clusters, setClusters] = useState(saved.clusters);
+  const details = {
     title: 'Remove',
-    subject: `credentials for ${of.id}`,
+    subject: `credentials for ${saved.id}`,
     meaning: 'Services keep those that they have, so change the password at the registry too.',
     permission: 'registry:write',
   };
   const action = combineActions(
     clusters.map((cluster) =>
-      createAction(request, RemoveRegistryLoginDocument, { cluster, registry: of.id }, about),
+      createAction(request, RemoveRegistryLoginDocument, { cluster, registry: saved.id }, details),
     ),
-    about,
+    details,
   );
   return (
     <ActionDialog action={action} isComplete={clusters.length > 0} onClose={onClose}>
-      <ClusterFields label="Remove from" among={of.clusters} chosen={clusters} onChange={setClusters} />
+      <ClusterFields
+        label="Remove from"
+        clusterIds={saved.clusters}
+        selectedIds={clusters}
+        onChange={setClusters}
+      />
     </ActionDialog>
   );
 };

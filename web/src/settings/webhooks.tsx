@@ -1,4 +1,4 @@
-// Webhooks: where Skep sends its alarms, and whether they arrive.
+// The settings page for webhooks: where Skep sends alarms, and whether they are delivered.
 import { useState } from 'react';
 import {
   type AlarmKind,
@@ -32,7 +32,7 @@ import { useClusterNames } from './grant.tsx';
 
 type Webhook = WebhooksQuery['webhooks'][number];
 
-const alarms: Readonly<Record<AlarmKind, string>> = {
+const alarmLabels: Readonly<Record<AlarmKind, string>> = {
   NODE_DOWN: 'A node is down',
   QUORUM_AT_RISK: 'No manager may fail',
   QUORUM_LOST: 'A cluster cannot be changed',
@@ -43,14 +43,14 @@ const alarms: Readonly<Record<AlarmKind, string>> = {
   TOKEN_OVERDUE: 'A join token is old',
   AUDIT_UNAVAILABLE: 'The history cannot be written',
 };
-const allAlarms = Object.keys(alarms) as AlarmKind[];
+const allAlarms = Object.keys(alarmLabels) as AlarmKind[];
 
 const AlarmFields = ({
-  chosen,
+  selected,
   onChange,
 }: {
-  chosen: readonly AlarmKind[];
-  onChange: (alarms: AlarmKind[]) => void;
+  selected: readonly AlarmKind[];
+  onChange: (alarmLabels: AlarmKind[]) => void;
 }) => (
   <fieldset>
     <legend>Send when</legend>
@@ -58,27 +58,29 @@ const AlarmFields = ({
       {allAlarms.map((alarm) => (
         <Check
           key={alarm}
-          label={alarms[alarm]}
-          isOn={chosen.includes(alarm)}
-          onChange={(isOn) => onChange(isOn ? [...chosen, alarm] : chosen.filter((each) => each !== alarm))}
+          label={alarmLabels[alarm]}
+          isOn={selected.includes(alarm)}
+          onChange={(isOn) =>
+            onChange(isOn ? [...selected, alarm] : selected.filter((other) => other !== alarm))
+          }
         />
       ))}
     </div>
   </fieldset>
 );
 
-const Secret = ({ secret }: { secret: string }) => (
+const WebhookSecret = ({ secret }: { secret: string }) => (
   <>
     <p>The receiver verifies messages with this secret. You cannot see it again.</p>
     <Paste text={secret} label="secret" />
   </>
 );
 
-const CreateDialog = ({ onClose }: { onClose: () => void }) => {
+const CreateWebhookDialog = ({ onClose }: { onClose: () => void }) => {
   const request = useRequest();
   const [name, setName] = useState('');
   const [url, setUrl] = useState('');
-  const [chosen, setChosen] = useState<readonly AlarmKind[]>(allAlarms);
+  const [selected, setSelected] = useState<readonly AlarmKind[]>(allAlarms);
   return (
     <OneTimeResultDialog<string>
       title="Add a webhook"
@@ -86,11 +88,11 @@ const CreateDialog = ({ onClose }: { onClose: () => void }) => {
       submitLabel="Add the webhook"
       permission="webhook:write"
       run={async (reason) => {
-        const input = { name: name.trim(), url: url.trim(), alarms: [...chosen], reason };
+        const input = { name: name.trim(), url: url.trim(), alarms: [...selected], reason };
         const { secret, operation } = (await request(CreateWebhookDocument, { input })).createWebhook;
         return { result: secret, failure: operation.failure };
       }}
-      renderResult={(secret) => <Secret secret={secret} />}
+      renderResult={(secret) => <WebhookSecret secret={secret} />}
       onClose={onClose}
     >
       <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
@@ -102,18 +104,18 @@ const CreateDialog = ({ onClose }: { onClose: () => void }) => {
         onChange={setUrl}
         required
       />
-      <AlarmFields chosen={chosen} onChange={setChosen} />
+      <AlarmFields selected={selected} onChange={setSelected} />
     </OneTimeResultDialog>
   );
 };
 
-const EditDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: () => void }) => {
+const EditWebhookDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: () => void }) => {
   const [url, setUrl] = useState(webhook.url ?? '');
-  const [chosen, setChosen] = useState<readonly AlarmKind[]>(webhook.alarms);
+  const [selected, setSelected] = useState<readonly AlarmKind[]>(webhook.alarms);
   const action = createAction(
     useRequest(),
     UpdateWebhookDocument,
-    { id: webhook.id, alarms: [...chosen], ...(url !== webhook.url && { url: url.trim() }) },
+    { id: webhook.id, alarms: [...selected], ...(url !== webhook.url && { url: url.trim() }) },
     {
       title: 'Change',
       subject: webhook.name,
@@ -122,14 +124,20 @@ const EditDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: () => voi
     },
   );
   return (
-    <ActionDialog action={action} isComplete={url.trim() !== '' && chosen.length > 0} onClose={onClose}>
+    <ActionDialog action={action} isComplete={url.trim() !== '' && selected.length > 0} onClose={onClose}>
       <TextField label="Address" type="url" value={url} onChange={setUrl} required />
-      <AlarmFields chosen={chosen} onChange={setChosen} />
+      <AlarmFields selected={selected} onChange={setSelected} />
     </ActionDialog>
   );
 };
 
-const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; onClose: () => void }) => {
+const RotateSecretDialog = ({
+  webhook: { id, name },
+  onClose,
+}: {
+  webhook: Webhook;
+  onClose: () => void;
+}) => {
   const request = useRequest();
   return (
     <OneTimeResultDialog<string>
@@ -142,7 +150,7 @@ const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; on
           .rotateWebhookSecret;
         return { result: secret, failure: operation.failure };
       }}
-      renderResult={(secret) => <Secret secret={secret} />}
+      renderResult={(secret) => <WebhookSecret secret={secret} />}
       onClose={onClose}
     />
   );
@@ -150,27 +158,27 @@ const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; on
 
 const WebhookMenu = ({ webhook }: { webhook: Webhook }) => {
   const request = useRequest();
-  const open = useDialog();
-  const whyNot = usePermission()('webhook:write');
+  const openDialog = useDialog();
+  const permissionError = usePermission()('webhook:write');
   const { id, name, disabledAt } = webhook;
-  const about = { subject: name, permission: 'webhook:write' };
-  const toggle = createAction(
+  const common = { subject: name, permission: 'webhook:write' };
+  const toggleAction = createAction(
     request,
     UpdateWebhookDocument,
     { id, enabled: disabledAt !== null },
     {
-      ...about,
+      ...common,
       title: disabledAt ? 'Switch on' : 'Switch off',
       meaning: disabledAt ? 'It gets messages again.' : 'It gets no messages until you switch it on.',
     },
   );
-  const remove = createAction(
+  const deleteAction = createAction(
     request,
     DeleteWebhookDocument,
     { id },
-    { ...about, title: 'Delete', meaning: 'Messages that wait for it are not sent.', confirm: name },
+    { ...common, title: 'Delete', meaning: 'Messages that wait for it are not sent.', confirm: name },
   );
-  const test = async (): Promise<void> => {
+  const sendTestMessage = async (): Promise<void> => {
     showMessage(`Sending a test message to ${name} …`, null);
     try {
       const { delivery, operation } = (await request(TestWebhookDocument, { input: { id } })).testWebhook;
@@ -190,28 +198,28 @@ const WebhookMenu = ({ webhook }: { webhook: Webhook }) => {
     <Menu
       label={`Actions for ${name}`}
       items={[
-        { title: 'Send a test message', whyNot, onChoose: () => void test() },
+        { title: 'Send a test message', whyNot: permissionError, onChoose: () => void sendTestMessage() },
         {
           title: 'Edit',
-          whyNot,
-          onChoose: () => open((close) => <EditDialog webhook={webhook} onClose={close} />),
+          whyNot: permissionError,
+          onChoose: () => openDialog((close) => <EditWebhookDialog webhook={webhook} onClose={close} />),
         },
         {
           title: 'Replace the secret',
-          whyNot,
-          onChoose: () => open((close) => <RotateDialog webhook={webhook} onClose={close} />),
+          whyNot: permissionError,
+          onChoose: () => openDialog((close) => <RotateSecretDialog webhook={webhook} onClose={close} />),
         },
         null,
         {
-          title: toggle.title,
-          whyNot,
-          onChoose: () => open((close) => <ActionDialog action={toggle} onClose={close} />),
+          title: toggleAction.title,
+          whyNot: permissionError,
+          onChoose: () => openDialog((close) => <ActionDialog action={toggleAction} onClose={close} />),
         },
         {
           title: 'Delete',
           isRisky: true,
-          whyNot,
-          onChoose: () => open((close) => <ActionDialog action={remove} onClose={close} />),
+          whyNot: permissionError,
+          onChoose: () => openDialog((close) => <ActionDialog action={deleteAction} onClose={close} />),
         },
       ]}
     />
@@ -239,9 +247,9 @@ const WebhookState = ({
 };
 
 export default () => {
-  const open = useDialog();
-  const permission = usePermission();
-  const clusterNames = useClusterNames();
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
+  const formatClusters = useClusterNames();
   const { data, errors, loading, reload } = useLiveQuery(
     WebhooksDocument,
     {},
@@ -253,11 +261,11 @@ export default () => {
     { title: 'Sends to', cell: ({ host }) => host, from: 'm' },
     {
       title: 'When',
-      cell: ({ alarms: chosen }) =>
-        chosen.length === allAlarms.length ? 'Always' : `${chosen.length} of ${allAlarms.length} alarms`,
+      cell: ({ alarms: selected }) =>
+        selected.length === allAlarms.length ? 'Always' : `${selected.length} of ${allAlarms.length} alarms`,
       from: 'w',
     },
-    { title: 'Clusters', cell: ({ clusters }) => clusterNames(clusters), from: 'w' },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), from: 'w' },
     {
       title: 'Last message',
       cell: ({ deliveries }) => {
@@ -276,8 +284,8 @@ export default () => {
         end={
           <Button
             look="bare"
-            whyNot={permission('webhook:write')}
-            onClick={() => open((close) => <CreateDialog onClose={close} />)}
+            whyNot={checkPermission('webhook:write')}
+            onClick={() => openDialog((close) => <CreateWebhookDialog onClose={close} />)}
           >
             Add a webhook
           </Button>

@@ -1,4 +1,4 @@
-// What you may do, and settings of this browser.
+// Shows the viewer's permissions and the preferences of this browser.
 import { useState } from 'react';
 import { CreateSignInLinkDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
@@ -14,7 +14,7 @@ import { When } from '../ui/time.tsx';
 import { roleNames, useClusterNames } from './grant.tsx';
 import { PasswordDialog } from './password.tsx';
 
-const LinkDialog = ({ onClose }: { onClose: () => void }) => {
+const SignInLinkDialog = ({ onClose }: { onClose: () => void }) => {
   const request = useRequest();
   return (
     <OneTimeResultDialog<{ link: string; expiresAt: string }>
@@ -41,26 +41,26 @@ const LinkDialog = ({ onClose }: { onClose: () => void }) => {
   );
 };
 
-export const You = () => {
+export const ViewerProfile = () => {
   const { name, role, permissions, clusters, hasPassword, kind } = useViewer();
-  const open = useDialog();
-  const whyNot = usePermission()('session:create');
-  const clusterNames = useClusterNames();
-  const [hasLetters, setLetters] = useState(hasLetterKeys);
+  const openDialog = useDialog();
+  const permissionError = usePermission()('session:create');
+  const formatClusters = useClusterNames();
+  const [areShortcutsEnabled, setShortcutsEnabled] = useState(hasLetterKeys);
   return (
     <Section title="You" text={kind === 'PERSON' ? null : 'Signed in with an API key'}>
       <Facts
         facts={{
           Name: name,
           May: `${roleNames[role]}`,
-          Clusters: clusterNames(clusters),
+          Clusters: formatClusters(clusters),
           Permissions: (
             <details className="past">
               <summary>{permissions.length} permissions</summary>
               <div className="tags">
-                {permissions.map((each) => (
-                  <span key={each} className="tag">
-                    {each}
+                {permissions.map((permission) => (
+                  <span key={permission} className="tag">
+                    {permission}
                   </span>
                 ))}
               </div>
@@ -70,10 +70,10 @@ export const You = () => {
             <Check
               label="Single letters are shortcuts"
               text="For example j and k in a list, or g and then n for Nodes."
-              isOn={hasLetters}
+              isOn={areShortcutsEnabled}
               onChange={(isOn) => {
                 setLetterKeys(isOn);
-                setLetters(isOn);
+                setShortcutsEnabled(isOn);
               }}
             />
           ),
@@ -81,11 +81,14 @@ export const You = () => {
       />
       <div className="acts after">
         {hasPassword && (
-          <Button onClick={() => open((close) => <PasswordDialog account={null} onClose={close} />)}>
+          <Button onClick={() => openDialog((close) => <PasswordDialog account={null} onClose={close} />)}>
             Change your password
           </Button>
         )}
-        <Button whyNot={whyNot} onClick={() => open((close) => <LinkDialog onClose={close} />)}>
+        <Button
+          whyNot={permissionError}
+          onClick={() => openDialog((close) => <SignInLinkDialog onClose={close} />)}
+        >
           Sign in on another device
         </Button>
       </div>

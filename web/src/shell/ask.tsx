@@ -1,64 +1,71 @@
-// What a shell needs to know before it starts: where, which program, as whom, and why.
+// The form that starts a shell: the task, the program, the user and the reason.
 import '../style/form.css';
 import { useEffect, useRef } from 'react';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { Check, Choice, Field, ReasonField, TextField } from '../ui/field.tsx';
 
-export type Asked = {
-  /** Id of the task. */
+export type ShellOptions = {
+  /** The task's id. */
   task: string;
   program: 'sh' | 'bash' | 'other';
-  /** If it is another one, with its arguments. */
-  other: string;
+  /** The program and its arguments, used if `program` is `other`. */
+  customCommand: string;
   user: string;
   reason: string;
-  isForReader: boolean;
+  screenReaderMode: boolean;
 };
 
-/** The program and its arguments, separated by spaces. */
-export const commandOf = ({ program, other }: Pick<Asked, 'program' | 'other'>): string[] =>
-  program === 'other' ? other.trim().split(/\s+/) : [program];
+/** Returns the program and its arguments. A custom command is split at whitespace. */
+export const getShellCommand = ({
+  program,
+  customCommand,
+}: Pick<ShellOptions, 'program' | 'customCommand'>): string[] =>
+  program === 'other' ? customCommand.trim().split(/\s+/) : [program];
 
-export const Ask = ({
-  asked,
+export const ShellForm = ({
+  options,
   tasks,
   serviceUser,
   onChange,
   onOpen,
 }: {
-  asked: Asked;
-  /** Those that run. */
+  options: ShellOptions;
+  /** The running tasks. */
   tasks: readonly { id: string; name: string; hostname: string | null }[];
-  /** Null: as the image says. */
+  /** The service's user, or null if the image's default applies. */
   serviceUser: string | null;
-  onChange: (asked: Asked) => void;
+  onChange: (asked: ShellOptions) => void;
   onOpen: () => void;
 }) => {
-  const form = useRef<HTMLFormElement>(null);
-  useEffect(() => form.current?.querySelector<HTMLElement>('[data-focus]')?.focus(), []);
-  const forbidden = usePermission()('task:exec');
-  const set = (part: Partial<Asked>): void => onChange({ ...asked, ...part });
-  const whyNot = forbidden ?? (tasks.length === 0 ? 'No task of this service is running' : null);
+  const formRef = useRef<HTMLFormElement>(null);
+  useEffect(() => formRef.current?.querySelector<HTMLElement>('[data-focus]')?.focus(), []);
+  const permissionError = usePermission()('task:exec');
+  const update = (patch: Partial<ShellOptions>): void => onChange({ ...options, ...patch });
+  const disabledReason =
+    permissionError ?? (tasks.length === 0 ? 'No task of this service is running' : null);
   return (
     <form
-      ref={form}
+      ref={formRef}
       className="ask"
       onSubmit={(event) => {
         event.preventDefault();
-        if (whyNot === null) onOpen();
+        if (disabledReason === null) onOpen();
       }}
     >
-      {whyNot && (
+      {disabledReason && (
         <div className="warning" role="status">
-          <b>{whyNot}.</b>
-          {forbidden && <p>No role includes it. An admin can give it to an account or key by name.</p>}
+          <b>{disabledReason}.</b>
+          {permissionError && <p>No role includes it. An admin can give it to an account or key by name.</p>}
         </div>
       )}
-      <ReasonField value={asked.reason} onChange={(reason) => set({ reason })} />
+      <ReasonField value={options.reason} onChange={(reason) => update({ reason })} />
       {tasks.length > 1 && (
         <Field label="Task">
-          <select value={asked.task} onChange={({ currentTarget }) => set({ task: currentTarget.value })}>
+          <select
+            value={options.task}
+            onChange={({ currentTarget }) => update({ task: currentTarget.value })}
+          >
             {tasks.map(({ id, name, hostname }) => (
               <option key={id} value={id}>
                 {name} on {hostname}
@@ -71,23 +78,23 @@ export const Ask = ({
         <legend>Command</legend>
         <Choice
           label="Command"
-          value={asked.program}
+          value={options.program}
           choices={[
             ['sh', 'sh'],
             ['bash', 'bash'],
             ['other', 'Another'],
           ]}
-          onChange={(program) => set({ program })}
+          onChange={(program) => update({ program })}
         />
       </fieldset>
-      {asked.program === 'other' && (
+      {options.program === 'other' && (
         <TextField
           label="Program and arguments"
           placeholder="psql -U app"
           className="mono"
           spellCheck={false}
-          value={asked.other}
-          onChange={(other) => set({ other })}
+          value={options.customCommand}
+          onChange={(other) => update({ customCommand: other })}
           pattern=".*\S.*"
           required
         />
@@ -97,16 +104,16 @@ export const Ask = ({
         placeholder={serviceUser ?? 'As the image says'}
         hint="A name or id, with a group if needed: app:staff"
         spellCheck={false}
-        value={asked.user}
-        onChange={(user) => set({ user })}
+        value={options.user}
+        onChange={(user) => update({ user })}
       />
       <Check
         label="I use a screen reader"
-        isOn={asked.isForReader}
-        onChange={(isForReader) => set({ isForReader })}
+        isOn={options.screenReaderMode}
+        onChange={(screenReaderMode) => update({ screenReaderMode })}
       />
       <div className="acts">
-        <Button type="submit" look="main" whyNot={whyNot}>
+        <Button type="submit" look="main" whyNot={disabledReason}>
           Open the shell
         </Button>
       </div>

@@ -1,79 +1,90 @@
-// The way to a program in a task: what is typed goes there, what it writes comes back (server/features/shell/endpoint.ts).
+// The WebSocket connection to a program in a task. It sends input and receives output
+// (server/features/shell/endpoint.ts).
 import { type ApiError, forbiddenCloseCode, getSocketUrl } from '../live/transport.ts';
 
-export type Size = { columns: number; rows: number };
+export type TerminalSize = { columns: number; rows: number };
 export type ShellRequest = {
   cluster: string;
-  /** Its id. */
+  /** The task's id. */
   task: string;
   command: readonly string[];
-  /** Null: as the service runs. */
+  /** Null uses the service's user. */
   user: string | null;
   reason: string;
 };
-/** Why it ended: the program did, the server says why, the connection broke, or the user ended it. */
-export type Ending = { exitCode: number } | { error: ApiError } | 'lost' | 'left';
+/**
+ * How the shell ended: the program exited, the server reported an error, the connection was `lost`, or the
+ * user `left`.
+ */
+export type ShellOutcome = { exitCode: number } | { error: ApiError } | 'lost' | 'left';
 
-export type Connection = {
-  type(bytes: Uint8Array): void;
-  resize(size: Size): void;
+export type ShellConnection = {
+  write(bytes: Uint8Array): void;
+  resize(size: TerminalSize): void;
   /** Ends the program. */
   end(): void;
 };
 
-/** The server takes larger messages, but they would hold up the others. */
-const longestPiece = 32 * 1_024;
-/** Output that is shown, but not confirmed yet. */
-const maxUnconfirmed = 16 * 1_024;
-/** The server sends something every 10 seconds. Counted, since a computer that sleeps hears nothing for hours. */
-const maxSilent = 4;
-const checkMs = 10_000;
+/** The server accepts larger messages, but they would delay other messages. */
+const maxChunkBytes = 32 * 1_024;
+/** Rendered output is acknowledged to the server, in a `shown` message, once it reaches this size. */
+const maxUnacknowledgedBytes = 16 * 1_024;
+/**
+ * The server sends a message every 10 seconds. Silent intervals are counted instead of timed, because a
+ * sleeping computer receives nothing for hours.
+ */
+const maxSilentChecks = 4;
+const checkIntervalMs = 10_000;
 
-/** @param onOutput calls `shown` when it is on the screen */
+/** @param onOutput must call `onRendered` once the output is on the screen. */
 export const connectShell = (
   request: ShellRequest,
-  size: Size,
-  { onOutput, onEnd }: { onOutput(bytes: Uint8Array, shown: () => void): void; onEnd(ending: Ending): void },
-): Connection => {
+  size: TerminalSize,
+  {
+    onOutput,
+    onEnd,
+  }: { onOutput(bytes: Uint8Array, onRendered: () => void): void; onEnd(outcome: ShellOutcome): void },
+): ShellConnection => {
   const socket = new WebSocket(getSocketUrl('/exec'));
   socket.binaryType = 'arraybuffer';
   let hasEnded = false;
-  let silent = 0;
-  let unconfirmed = 0;
-  const tell = (message: object): void => {
+  let silentChecks = 0;
+  let unacknowledgedBytes = 0;
+  const sendJson = (message: object): void => {
     if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
   };
-  const finish = (ending: Ending): void => {
+  const finish = (outcome: ShellOutcome): void => {
     clearInterval(timer);
     socket.close();
-    if (!hasEnded) onEnd(ending);
+    if (!hasEnded) onEnd(outcome);
     hasEnded = true;
   };
   const timer = setInterval(() => {
-    silent += 1;
-    if (silent > maxSilent) finish('lost');
-  }, checkMs);
-  const confirm = (bytes: number): void => {
-    unconfirmed += bytes;
-    if (unconfirmed < maxUnconfirmed) return;
-    tell({ shown: unconfirmed });
-    unconfirmed = 0;
+    silentChecks += 1;
+    if (silentChecks > maxSilentChecks) finish('lost');
+  }, checkIntervalMs);
+  const acknowledge = (bytes: number): void => {
+    unacknowledgedBytes += bytes;
+    if (unacknowledgedBytes < maxUnacknowledgedBytes) return;
+    sendJson({ shown: unacknowledgedBytes });
+    unacknowledgedBytes = 0;
   };
 
   socket.onopen = () => {
-    tell({ ...request, size, terminal: true, input: true, env: ['TERM=xterm-256color'] });
+    sendJson({ ...request, size, terminal: true, input: true, env: ['TERM=xterm-256color'] });
   };
   socket.onmessage = ({ data }: MessageEvent<string | ArrayBuffer>) => {
-    silent = 0;
+    silentChecks = 0;
     if (typeof data !== 'string') {
-      // The first byte tells standard output from errors; a terminal has only the one.
+      // The first byte distinguishes stdout from stderr. A terminal has only one stream, so the byte is
+      // skipped.
       const bytes = new Uint8Array(data, 1);
-      onOutput(bytes, () => confirm(bytes.length));
+      onOutput(bytes, () => acknowledge(bytes.length));
       return;
     }
-    const told = JSON.parse(data) as { exitCode?: number; error?: ApiError };
-    if (told.exitCode !== undefined) finish({ exitCode: told.exitCode });
-    else if (told.error) finish({ error: told.error });
+    const message = JSON.parse(data) as { exitCode?: number; error?: ApiError };
+    if (message.exitCode !== undefined) finish({ exitCode: message.exitCode });
+    else if (message.error) finish({ error: message.error });
   };
   socket.onclose = ({ code }) =>
     finish(
@@ -83,11 +94,15 @@ export const connectShell = (
     );
 
   return {
-    type: (bytes) => {
-      for (let at = 0; at < bytes.length && socket.readyState === WebSocket.OPEN; at += longestPiece)
-        socket.send(bytes.slice(at, at + longestPiece));
+    write: (bytes) => {
+      for (
+        let offset = 0;
+        offset < bytes.length && socket.readyState === WebSocket.OPEN;
+        offset += maxChunkBytes
+      )
+        socket.send(bytes.slice(offset, offset + maxChunkBytes));
     },
-    resize: (next) => tell({ size: next }),
+    resize: (next) => sendJson({ size: next }),
     end: () => finish('left'),
   };
 };

@@ -1,56 +1,61 @@
-// Why a shell ended, in words, and what helps.
-import type { Ending } from './connection.ts';
+// Explains why a shell ended and what the user can do about it.
+import type { ShellOutcome } from './connection.ts';
 
-export type Told = {
+export type OutcomeMessage = {
   is: 'off' | 'warn' | 'bad';
   title: string;
   text: string | null;
-  /** Nothing was started: there is no output to read. */
+  /** The program never started, so there is no output to show. */
   isRefused?: boolean;
 };
 
-/** What the engine writes in place of output when it cannot start the program. */
-const noProgram = /executable file not found|no such file or directory/;
-const noUser = /unable to find (?:user|group) [^:\s]+/;
+/** The engine writes these messages as output when it cannot start the program. */
+const missingProgramPattern = /executable file not found|no such file or directory/;
+const missingUserPattern = /unable to find (?:user|group) [^:\s]+/;
 
-const sentence = (text: string): string => {
-  const whole = text.charAt(0).toUpperCase() + text.slice(1);
-  return /[.!?]$/.test(whole) ? whole : `${whole}.`;
+const toSentence = (text: string): string => {
+  const capitalized = text.charAt(0).toUpperCase() + text.slice(1);
+  return /[.!?]$/.test(capitalized) ? capitalized : `${capitalized}.`;
 };
 
-/** Codes of the shell and of the engine for a program that could not be run. */
-const notRun = [126, 127];
+/** The exit codes that the shell and the engine use for a program that could not be executed. */
+const cannotExecuteCodes = [126, 127];
 
 /**
- * @param output the first that was written
- * @param isGone the task has ended too
+ * @param output the start of the program's output.
+ * @param hasTaskEnded whether the task has stopped as well.
  */
-export const wordsOf = (
-  ending: Ending,
-  { program, task, output, isGone }: { program: string; task: string; output: string; isGone: boolean },
-): Told => {
-  if (ending === 'left') return { is: 'off', title: 'You ended the shell.', text: null };
-  if (isGone)
+export const describeShellOutcome = (
+  outcome: ShellOutcome,
+  {
+    program,
+    task,
+    output,
+    hasTaskEnded,
+  }: { program: string; task: string; output: string; hasTaskEnded: boolean },
+): OutcomeMessage => {
+  if (outcome === 'left') return { is: 'off', title: 'You ended the shell.', text: null };
+  if (hasTaskEnded)
     return {
       is: 'warn',
       title: `${task} has stopped, and the shell with it.`,
       text: 'If Docker replaced the task, open a shell in the new one.',
     };
-  if (ending === 'lost')
+  if (outcome === 'lost')
     return {
       is: 'bad',
       title: 'The connection broke.',
       text: 'Skep ended the program. What it did until then stays.',
     };
-  if ('error' in ending) {
-    const { message, hint } = ending.error;
-    return { is: 'bad', title: sentence(message), text: hint, isRefused: output === '' };
+  if ('error' in outcome) {
+    const { message, hint } = outcome.error;
+    return { is: 'bad', title: toSentence(message), text: hint, isRefused: output === '' };
   }
-  const { exitCode } = ending;
-  const [user] = noUser.exec(output) ?? [];
-  if (notRun.includes(exitCode) && user)
-    return { is: 'warn', title: 'The container has no such user.', text: sentence(user), isRefused: true };
-  if (notRun.includes(exitCode) && noProgram.test(output))
+  const { exitCode } = outcome;
+  const [user] = missingUserPattern.exec(output) ?? [];
+  if (cannotExecuteCodes.includes(exitCode) && user)
+    return { is: 'warn', title: 'The container has no such user.', text: toSentence(user), isRefused: true };
+  if (cannotExecuteCodes.includes(exitCode) && missingProgramPattern.test(output))
     return {
       is: 'warn',
       title: `The image of ${task} has no program ${program}.`,

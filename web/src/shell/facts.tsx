@@ -1,22 +1,22 @@
-// Beside a shell: where one is, as whom and why, and which keys are different here.
+// The sidebar of a shell: its task, user and reason, and the keys that behave differently in the browser.
 import { Link } from 'wouter';
 import type { ShellTasksQuery } from '../../generated/documents.ts';
 import { versionOf } from '../stacks/state.ts';
 import { Facts } from '../ui/page.tsx';
 import { Span } from '../ui/time.tsx';
-import { type Asked, commandOf } from './ask.tsx';
+import { getShellCommand, type ShellOptions } from './ask.tsx';
 
 type Tasks = NonNullable<NonNullable<ShellTasksQuery['service']>['tasks']>;
-/** `web.1`, or `agent.w-2` for a service that runs on every node. */
-export type Task = Tasks[number] & { name: string };
+/** `name` is `web.1`, or `agent.w-2` for a global service. */
+export type ShellTask = Tasks[number] & { name: string };
 
-export const About = ({
+export const ShellSidebar = ({
   task,
   opened,
 }: {
-  task: Task | undefined;
-  /** Null: none is open. Its user is null if the image says who it is. */
-  opened: (Omit<Asked, 'user'> & { user: string | null }) | null;
+  task: ShellTask | undefined;
+  /** The open shell, or null if there is none. Its `user` is null if the image's default applies. */
+  opened: (Omit<ShellOptions, 'user'> & { user: string | null }) | null;
 }) => (
   <aside>
     <Facts
@@ -28,7 +28,7 @@ export const About = ({
         ),
         Version: task && versionOf(task.image),
         'Running for': task && <Span at={task.createdAt} />,
-        Command: opened && commandOf(opened).join(' '),
+        Command: opened && getShellCommand(opened).join(' '),
         'You are': opened?.user,
         Why: opened && `“${opened.reason}”`,
       }}

@@ -1,7 +1,7 @@
-// The way to a shell from a task in a table.
+// A link in a task table that opens a shell in the task.
 import { LinkButton } from '../ui/button.tsx';
 
-/** @param service address of its page */
+/** @param service the URL of the service's page. */
 export const ShellLink = ({ service, task, name }: { service: string; task: string; name: string }) => (
   <LinkButton
     look="bare"

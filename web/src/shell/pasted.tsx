@@ -1,17 +1,21 @@
-// What is pasted into a shell: never control characters, and lines that would run at once only after a question.
+// Makes pasting into a shell safe: control characters are removed, and lines that would run immediately
+// require confirmation.
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { plural } from '../ui/words.ts';
 
-/** Characters. */
-export const maxPasted = 1_000_000;
+/** The limit is in characters. */
+export const maxPasteLength = 1_000_000;
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: these are what it removes
-const controls = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f]/g;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to remove them
+const controlCharacters = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f]/g;
 
-/** Without what could end the paste early or press keys, and without a last line break that would run it. */
-export const cleanPaste = (text: string): string =>
-  text.replace(/\r\n?/g, '\n').replace(controls, '').replace(/\n+$/, '');
+/**
+ * Removes characters that could end the paste early or act as key presses, and trailing line breaks, which
+ * would run the command.
+ */
+export const sanitizePaste = (text: string): string =>
+  text.replace(/\r\n?/g, '\n').replace(controlCharacters, '').replace(/\n+$/, '');
 
 export const PasteDialog = ({
   text,

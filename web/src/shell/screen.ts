@@ -1,22 +1,22 @@
-// The terminal itself, by xterm.js: its size, its colours, and the keys that mean something else in a browser.
+// Sets up the xterm.js terminal: its size, its colours, and the keys that have another meaning in a browser.
 import '@xterm/xterm/css/xterm.css';
 import { FitAddon } from '@xterm/addon-fit';
 import { type ITheme, Terminal } from '@xterm/xterm';
-import type { Size } from './connection.ts';
+import type { TerminalSize } from './connection.ts';
 
-export type Screen = {
+export type TerminalScreen = {
   terminal: Terminal;
-  size(): Size;
-  /** As the page is, light or dark. */
-  recolour(): void;
+  size(): TerminalSize;
+  /** Applies the page's current light or dark theme. */
+  refreshTheme(): void;
   close(): void;
 };
 
-/** Lines above the visible ones. */
+/** The number of lines retained above the visible area. */
 const scrollback = 10_000;
 
-/** Names of the stylesheet for the colours of a terminal. */
-const colours = {
+/** Maps the terminal's colours to CSS variables of the stylesheet. */
+const colourVariables = {
   foreground: 'ink',
   cursor: 'ink',
   background: 'sunken',
@@ -40,12 +40,12 @@ const colours = {
   brightWhite: 'ink',
 } as const satisfies ITheme;
 
-/** `light-dark(…)` as one colour: the browser knows which, if an element has it. */
-const themeOf = (box: HTMLElement): ITheme => {
+/** Resolves each `light-dark(…)` variable to one colour by applying it to a probe element. */
+const resolveTheme = (container: HTMLElement): ITheme => {
   const probe = document.createElement('i');
-  box.append(probe);
+  container.append(probe);
   const theme = Object.fromEntries(
-    Object.entries(colours).map(([name, variable]) => {
+    Object.entries(colourVariables).map(([name, variable]) => {
       probe.style.color = `var(--${variable})`;
       return [name, getComputedStyle(probe).color];
     }),
@@ -54,65 +54,68 @@ const themeOf = (box: HTMLElement): ITheme => {
   return theme;
 };
 
-/** Esc and then Tab leaves the terminal. @returns false: the browser has the key. */
-const createKeys = (terminal: Terminal): ((event: KeyboardEvent) => boolean) => {
-  let last = '';
+/**
+ * Esc followed by Tab leaves the terminal.
+ * @returns a handler that returns false for keys that the browser should handle.
+ */
+const createKeyHandler = (terminal: Terminal): ((event: KeyboardEvent) => boolean) => {
+  let lastKey = '';
   return (event) => {
     const { type, key, ctrlKey, shiftKey, altKey, metaKey } = event;
     if (type !== 'keydown') return true;
-    const before = last;
-    // Shift alone is no key of its own: Esc, then Shift Tab.
-    if (key !== 'Shift') last = key;
-    if (key === 'Tab') return before !== 'Escape';
+    const previousKey = lastKey;
+    // Shift alone is ignored, so that Esc followed by Shift+Tab also leaves the terminal.
+    if (key !== 'Shift') lastKey = key;
+    if (key === 'Tab') return previousKey !== 'Escape';
     if (!ctrlKey || altKey || metaKey) return true;
     const letter = key.toLowerCase();
     if (letter === 'v') return false;
     if (letter !== 'c' || !terminal.hasSelection()) return true;
     if (shiftKey) {
-      // The browser would open its own tools.
+      // Ctrl+Shift+C would otherwise open the browser's developer tools.
       event.preventDefault();
       document.execCommand('copy');
     }
-    // The next one interrupts the program.
+    // With the selection cleared, the next Ctrl+C interrupts the program.
     setTimeout(() => terminal.clearSelection());
     return false;
   };
 };
 
-/** @param box without padding: it is what the terminal fills */
+/** @param container the element that the terminal fills. It must have no padding. */
 export const openScreen = (
-  box: HTMLElement,
-  { isForReader, onResize }: { isForReader: boolean; onResize: (size: Size) => void },
-): Screen => {
-  const style = getComputedStyle(box);
+  container: HTMLElement,
+  { screenReaderMode, onResize }: { screenReaderMode: boolean; onResize: (size: TerminalSize) => void },
+): TerminalScreen => {
+  const style = getComputedStyle(container);
   const terminal = new Terminal({
     fontFamily: style.fontFamily,
     fontSize: Number.parseFloat(style.fontSize),
     lineHeight: 1.3,
-    theme: themeOf(box),
+    theme: resolveTheme(container),
     minimumContrastRatio: 4.5,
-    screenReaderMode: isForReader,
+    screenReaderMode,
     cursorBlink: false,
     macOptionIsMeta: true,
     scrollback,
   });
   const fit = new FitAddon();
   terminal.loadAddon(fit);
-  terminal.open(box);
+  terminal.open(container);
   fit.fit();
-  terminal.attachCustomKeyEventHandler(createKeys(terminal));
-  const size = (): Size => ({ columns: terminal.cols, rows: terminal.rows });
+  terminal.attachCustomKeyEventHandler(createKeyHandler(terminal));
+  const size = (): TerminalSize => ({ columns: terminal.cols, rows: terminal.rows });
   terminal.onResize(() => onResize(size()));
-  const watcher = new ResizeObserver(() => fit.fit());
-  watcher.observe(box);
+  const resizeObserver = new ResizeObserver(() => fit.fit());
+  resizeObserver.observe(container);
   return {
     terminal,
     size,
-    recolour: () => {
-      terminal.options.theme = themeOf(box);
+    refreshTheme: () => {
+      terminal.options.theme = resolveTheme(container);
     },
     close: () => {
-      watcher.disconnect();
+      resizeObserver.disconnect();
       terminal.dispose();
     },
   };

@@ -1,4 +1,4 @@
-// A shell in a task, in the page: first why and as whom, then the terminal, then how it ended.
+// The page of a shell in a task: first the form, then the terminal, and finally how the shell ended.
 import { useMemo, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { ShellTasksDocument, type ShellTasksQuery } from '../../generated/documents.ts';
@@ -7,68 +7,76 @@ import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { Errors, Loading, Strip } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
-import { Ask, type Asked, commandOf } from './ask.tsx';
-import type { Ending } from './connection.ts';
-import { wordsOf } from './ending.ts';
-import { About, type Task } from './facts.tsx';
-import { type Shell, TerminalBox } from './terminal.tsx';
+import { getShellCommand, ShellForm, type ShellOptions } from './ask.tsx';
+import type { ShellOutcome } from './connection.ts';
+import { describeShellOutcome } from './ending.ts';
+import { ShellSidebar, type ShellTask } from './facts.tsx';
+import { type ShellHandle, ShellTerminal } from './terminal.tsx';
 
 type Service = NonNullable<ShellTasksQuery['service']>;
 
-/** Harmless, and the first that one asks. */
-const questions = [
+/** Harmless commands that users commonly run first. */
+const suggestedCommands = [
   ['What runs here?', 'ps'],
   ['Is there room?', 'df -h'],
   ['Which addresses?', 'cat /etc/hosts'],
 ] as const;
 
-/** Ctrl U, twice: after the Esc that left the terminal, a shell takes the first one for another key. */
-const emptyLine = '\u0015\u0015';
+/**
+ * Ctrl+U is sent twice, because after the Esc that left the terminal a shell reads the first one as part of
+ * another key.
+ */
+const clearLine = '\u0015\u0015';
 
-const readerSetting = 'skep-screen-reader';
+const screenReaderStorageKey = 'skep-screen-reader';
 
-const tasksOf = ({ name, tasks }: Service): Task[] =>
+const toShellTasks = ({ name, tasks }: Service): ShellTask[] =>
   (tasks ?? [])
     .map((task) => ({ ...task, name: `${name}.${task.slot ?? task.hostname}` }))
     .sort((a, b) => compareNames(a.name, b.name));
 
-/** A shell that was opened, and how it ended. */
-type Opened = { count: number; task: Task; asked: Asked; ended: { ending: Ending; output: string } | null };
+/** An opened shell, with its outcome once it has ended. */
+type ShellSession = {
+  count: number;
+  task: ShellTask;
+  options: ShellOptions;
+  ended: { outcome: ShellOutcome; output: string } | null;
+};
 
-const Found = ({ cluster, service }: { cluster: string; service: Service }) => {
+const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) => {
   const { name, stack, user } = service;
   const [search] = useSearchParams();
-  const shell = useRef<Shell>(null);
-  const [asked, setAsked] = useState<Asked>(() => ({
+  const shell = useRef<ShellHandle>(null);
+  const [options, setOptions] = useState<ShellOptions>(() => ({
     task: search.get('task') ?? '',
     program: 'sh',
-    other: '',
+    customCommand: '',
     user: '',
     reason: '',
-    isForReader: localStorage.getItem(readerSetting) === 'on',
+    screenReaderMode: localStorage.getItem(screenReaderStorageKey) === 'on',
   }));
-  const [opened, setOpened] = useState<Opened | null>(null);
-  const [isAsking, setAsking] = useState(true);
-  const tasks = useMemo(() => tasksOf(service), [service]);
+  const [session, setSession] = useState<ShellSession | null>(null);
+  const [isFormVisible, setFormVisible] = useState(true);
+  const tasks = useMemo(() => toShellTasks(service), [service]);
   const running = tasks.filter(({ state }) => state === 'RUNNING');
-  const chosen = running.find(({ id }) => id === asked.task) ?? running[0];
+  const selectedTask = running.find(({ id }) => id === options.task) ?? running[0];
 
-  const open = (): void => {
-    if (!chosen) return;
-    localStorage.setItem(readerSetting, asked.isForReader ? 'on' : 'off');
-    setOpened({ count: (opened?.count ?? 0) + 1, task: chosen, asked, ended: null });
-    setAsking(false);
+  const openShell = (): void => {
+    if (!selectedTask) return;
+    localStorage.setItem(screenReaderStorageKey, options.screenReaderMode ? 'on' : 'off');
+    setSession({ count: (session?.count ?? 0) + 1, task: selectedTask, options, ended: null });
+    setFormVisible(false);
   };
-  const told =
-    opened?.ended &&
-    wordsOf(opened.ended.ending, {
-      program: commandOf(opened.asked)[0] ?? '',
-      task: opened.task.name,
-      output: opened.ended.output,
-      isGone: !running.some(({ id }) => id === opened.task.id),
+  const outcomeMessage =
+    session?.ended &&
+    describeShellOutcome(session.ended.outcome, {
+      program: getShellCommand(session.options)[0] ?? '',
+      task: session.task.name,
+      output: session.ended.output,
+      hasTaskEnded: !running.some(({ id }) => id === session.task.id),
     });
-  const shown = isAsking || told?.isRefused ? null : opened;
-  const task = shown?.task ?? chosen;
+  const visibleSession = isFormVisible || outcomeMessage?.isRefused ? null : session;
+  const task = visibleSession?.task ?? selectedTask;
   return (
     <Page
       title={`Shell in ${task?.name ?? name}`}
@@ -79,55 +87,60 @@ const Found = ({ cluster, service }: { cluster: string; service: Service }) => {
           : { title: 'Services', href: '/services' },
         { title: name, href: `/services/${cluster}/${encodeURIComponent(name)}` },
       ]}
-      actions={shown && !told && <Button onClick={() => shell.current?.end()}>End</Button>}
+      actions={visibleSession && !outcomeMessage && <Button onClick={() => shell.current?.end()}>End</Button>}
     >
       <div className="split">
         <section aria-label="Shell">
-          {told && (!isAsking || told.isRefused) && (
+          {outcomeMessage && (!isFormVisible || outcomeMessage.isRefused) && (
             <Strip
-              is={told.is}
-              title={told.title}
-              actions={shown && <Button onClick={() => setAsking(true)}>Open another shell</Button>}
+              is={outcomeMessage.is}
+              title={outcomeMessage.title}
+              actions={
+                visibleSession && <Button onClick={() => setFormVisible(true)}>Open another shell</Button>
+              }
             >
-              {told.text}
+              {outcomeMessage.text}
             </Strip>
           )}
-          {shown ? (
-            <TerminalBox
-              key={shown.count}
+          {visibleSession ? (
+            <ShellTerminal
+              key={visibleSession.count}
               ref={shell}
-              label={`Terminal of ${shown.task.name}`}
+              label={`Terminal of ${visibleSession.task.name}`}
               request={{
                 cluster,
-                task: shown.task.id,
-                command: commandOf(shown.asked),
-                user: shown.asked.user.trim() || null,
-                reason: shown.asked.reason.trim(),
+                task: visibleSession.task.id,
+                command: getShellCommand(visibleSession.options),
+                user: visibleSession.options.user.trim() || null,
+                reason: visibleSession.options.reason.trim(),
               }}
-              isForReader={shown.asked.isForReader}
-              onEnd={(ending, output) => setOpened({ ...shown, ended: { ending, output } })}
+              screenReaderMode={visibleSession.options.screenReaderMode}
+              onEnd={(outcome, output) => setSession({ ...visibleSession, ended: { outcome, output } })}
             />
           ) : (
-            <Ask
-              asked={{ ...asked, task: chosen?.id ?? '' }}
+            <ShellForm
+              options={{ ...options, task: selectedTask?.id ?? '' }}
               tasks={running}
               serviceUser={user}
-              onChange={setAsked}
-              onOpen={open}
+              onChange={setOptions}
+              onOpen={openShell}
             />
           )}
-          {shown && !told && shown.asked.program !== 'other' && (
+          {visibleSession && !outcomeMessage && visibleSession.options.program !== 'other' && (
             <div className="tools">
               <span className="quiet small">Try:</span>
-              {questions.map(([question, command]) => (
-                <Button key={question} onClick={() => shell.current?.type(`${emptyLine}${command}\r`)}>
-                  {question}
+              {suggestedCommands.map(([label, command]) => (
+                <Button key={label} onClick={() => shell.current?.type(`${clearLine}${command}\r`)}>
+                  {label}
                 </Button>
               ))}
             </div>
           )}
         </section>
-        <About task={task} opened={shown && { ...shown.asked, user: shown.asked.user || user }} />
+        <ShellSidebar
+          task={task}
+          opened={visibleSession && { ...visibleSession.options, user: visibleSession.options.user || user }}
+        />
       </div>
     </Page>
   );
@@ -140,7 +153,7 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
     { topics: ['service', 'node'], pollSeconds: 5 },
   );
   if (loading) return <Loading what="the service" />;
-  if (data?.service) return <Found cluster={cluster} service={data.service} />;
+  if (data?.service) return <ShellPage cluster={cluster} service={data.service} />;
   return (
     <Page title="Service not found" path={[{ title: 'Services', href: '/services' }]}>
       <Errors errors={errors} onRetry={reload} />

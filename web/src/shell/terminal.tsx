@@ -1,90 +1,98 @@
-// A program in a task, in a terminal. It ends when this is no longer drawn.
+// A terminal attached to a program in a task. The program ends when the component unmounts.
 import '../style/term.css';
 import { type Ref, useEffect, useImperativeHandle, useRef } from 'react';
 import { useTheme } from '../frame/theme.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { showMessage } from '../ui/message.tsx';
-import { type Connection, connectShell, type Ending, type ShellRequest } from './connection.ts';
-import { cleanPaste, maxPasted, PasteDialog } from './pasted.tsx';
-import { openScreen, type Screen } from './screen.ts';
+import { connectShell, type ShellConnection, type ShellOutcome, type ShellRequest } from './connection.ts';
+import { maxPasteLength, PasteDialog, sanitizePaste } from './pasted.tsx';
+import { openScreen, type TerminalScreen } from './screen.ts';
 
-/** What a page can do with it. */
-export type Shell = { type(text: string): void; end(): void };
+/** The methods that the page can call through the component's ref. */
+export type ShellHandle = { type(text: string): void; end(): void };
 
-/** Characters of the first output that say why nothing was started. */
-const maxKept = 1_000;
+/**
+ * The number of characters captured from the start of the output, to diagnose a program that failed to start.
+ */
+const maxCapturedOutput = 1_000;
 
-export const TerminalBox = ({
+export const ShellTerminal = ({
   ref,
   label,
   request,
-  isForReader,
+  screenReaderMode,
   onEnd,
 }: {
-  ref: Ref<Shell>;
+  ref: Ref<ShellHandle>;
   label: string;
   request: ShellRequest;
-  /** For a screen reader. */
-  isForReader: boolean;
-  /** @param output the first that was written */
-  onEnd: (ending: Ending, output: string) => void;
+  /** Enables xterm.js's screen reader support. */
+  screenReaderMode: boolean;
+  /** @param output the start of the program's output. */
+  onEnd: (outcome: ShellOutcome, output: string) => void;
 }) => {
-  const box = useRef<HTMLDivElement>(null);
-  const parts = useRef<{ screen: Screen; connection: Connection } | null>(null);
-  const latest = useRef(onEnd);
-  latest.current = onEnd;
-  const open = useDialog();
+  const containerRef = useRef<HTMLDivElement>(null);
+  const instance = useRef<{ screen: TerminalScreen; connection: ShellConnection } | null>(null);
+  const latestOnEnd = useRef(onEnd);
+  latestOnEnd.current = onEnd;
+  const openDialog = useDialog();
   const theme = useTheme();
 
-  // biome-ignore lint/correctness/useExhaustiveDependencies: one program from the first drawing to the last
+  // biome-ignore lint/correctness/useExhaustiveDependencies: one program runs from mount to unmount
   useEffect(() => {
-    if (!box.current) return;
-    let isLeft = false;
+    if (!containerRef.current) return;
+    let isUnmounted = false;
     let output = '';
-    const screen = openScreen(box.current, { isForReader, onResize: (size) => connection.resize(size) });
+    const screen = openScreen(containerRef.current, {
+      screenReaderMode,
+      onResize: (size) => connection.resize(size),
+    });
     const { terminal } = screen;
     const connection = connectShell(request, screen.size(), {
-      onOutput: (bytes, shown) => {
-        if (output.length < maxKept) output += new TextDecoder().decode(bytes.subarray(0, maxKept));
-        terminal.write(bytes, shown);
+      onOutput: (bytes, onRendered) => {
+        if (output.length < maxCapturedOutput)
+          output += new TextDecoder().decode(bytes.subarray(0, maxCapturedOutput));
+        terminal.write(bytes, onRendered);
       },
-      onEnd: (ending) => {
-        window.removeEventListener('beforeunload', keep);
-        if (isLeft) return;
+      onEnd: (outcome) => {
+        window.removeEventListener('beforeunload', preventUnload);
+        if (isUnmounted) return;
         terminal.options.disableStdin = true;
-        // What came last is shown first.
-        terminal.write('\u001b[?25l', () => latest.current(ending, output));
+        // Hides the cursor, and reports the outcome only after the remaining output has been rendered.
+        terminal.write('\u001b[?25l', () => latestOnEnd.current(outcome, output));
       },
     });
     const encoder = new TextEncoder();
-    terminal.onData((text) => connection.type(encoder.encode(text)));
-    // Reports of the mouse are bytes, not text.
-    terminal.onBinary((text) => connection.type(Uint8Array.from(text, (each) => each.charCodeAt(0))));
+    terminal.onData((text) => connection.write(encoder.encode(text)));
+    // Mouse reports are bytes, not text.
+    terminal.onBinary((text) =>
+      connection.write(Uint8Array.from(text, (character) => character.charCodeAt(0))),
+    );
     terminal.focus();
-    // Ctrl W deletes a word in a shell, and closes the tab here: the browser asks first.
-    const keep = (event: BeforeUnloadEvent): void => event.preventDefault();
-    window.addEventListener('beforeunload', keep);
-    parts.current = { screen, connection };
+    // Ctrl+W deletes a word in a shell but closes the tab in a browser, so the browser must prompt first.
+    const preventUnload = (event: BeforeUnloadEvent): void => event.preventDefault();
+    window.addEventListener('beforeunload', preventUnload);
+    instance.current = { screen, connection };
     return () => {
-      isLeft = true;
+      isUnmounted = true;
       connection.end();
       screen.close();
     };
   }, []);
-  // biome-ignore lint/correctness/useExhaustiveDependencies: for another theme
-  useEffect(() => parts.current?.screen.recolour(), [theme]);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: this must run when the theme changes
+  useEffect(() => instance.current?.screen.refreshTheme(), [theme]);
 
-  const paste = (given: string): void => {
-    const terminal = parts.current?.screen.terminal;
-    const text = cleanPaste(given);
+  const paste = (clipboardText: string): void => {
+    const terminal = instance.current?.screen.terminal;
+    const text = sanitizePaste(clipboardText);
     if (!terminal || terminal.options.disableStdin || text === '') return;
-    // With bracketed paste, a shell takes the lines as one text and waits for Enter.
+    // With bracketed paste, a shell treats the lines as one input and waits for Enter.
     const isSafe = terminal.modes.bracketedPasteMode || !text.includes('\n');
-    if (text.length > maxPasted)
+    if (text.length > maxPasteLength)
       showMessage('That is too long to paste. Send a file with: skep exec -i … < FILE');
     else if (isSafe) terminal.paste(text);
     else
-      open((close) => (
+      openDialog((close) => (
         <PasteDialog
           text={text}
           onPaste={() => terminal.paste(text)}
@@ -97,10 +105,10 @@ export const TerminalBox = ({
   };
   useImperativeHandle(ref, () => ({
     type: (text) => {
-      parts.current?.connection.type(new TextEncoder().encode(text));
-      parts.current?.screen.terminal.focus();
+      instance.current?.connection.write(new TextEncoder().encode(text));
+      instance.current?.screen.terminal.focus();
     },
-    end: () => parts.current?.connection.end(),
+    end: () => instance.current?.connection.end(),
   }));
 
   return (
@@ -113,7 +121,7 @@ export const TerminalBox = ({
         paste(event.clipboardData.getData('text/plain'));
       }}
     >
-      <div ref={box} />
+      <div ref={containerRef} />
     </section>
   );
 };

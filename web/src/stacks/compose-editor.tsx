@@ -1,4 +1,4 @@
-// The text of a stack file, with line numbers, and with what is wrong beside its line.
+// An editor for a stack file, with line numbers and inline errors and warnings.
 import { yaml } from '@codemirror/lang-yaml';
 import { syntaxHighlighting } from '@codemirror/language';
 import { lintGutter, setDiagnostics } from '@codemirror/lint';
@@ -9,7 +9,7 @@ import { basicSetup } from 'codemirror';
 import { useEffect, useRef } from 'react';
 import '../style/codemirror.css';
 
-export type LineRemark = { line: number; message: string; isError: boolean };
+export type LineDiagnostic = { line: number; message: string; isError: boolean };
 
 export default ({
   text,
@@ -17,17 +17,17 @@ export default ({
   onChange,
 }: {
   text: string;
-  remarks: readonly LineRemark[];
+  remarks: readonly LineDiagnostic[];
   onChange: (text: string) => void;
 }) => {
-  const box = useRef<HTMLDivElement>(null);
-  const editor = useRef<EditorView | null>(null);
+  const containerRef = useRef<HTMLDivElement>(null);
+  const editorRef = useRef<EditorView | null>(null);
   const latest = useRef({ text, onChange });
   latest.current = { text, onChange };
   useEffect(() => {
-    if (!box.current) return;
+    if (!containerRef.current) return;
     const view = new EditorView({
-      parent: box.current,
+      parent: containerRef.current,
       state: EditorState.create({
         doc: latest.current.text,
         extensions: [
@@ -42,17 +42,17 @@ export default ({
         ],
       }),
     });
-    editor.current = view;
+    editorRef.current = view;
     return () => view.destroy();
   }, []);
-  // Another file was opened.
+  // Replaces the document when `text` changes externally, such as when another file is opened.
   useEffect(() => {
-    const view = editor.current;
+    const view = editorRef.current;
     if (view && view.state.doc.toString() !== text)
       view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });
   }, [text]);
   useEffect(() => {
-    const view = editor.current;
+    const view = editorRef.current;
     if (!view) return;
     const { doc } = view.state;
     const diagnostics = remarks
@@ -63,5 +63,5 @@ export default ({
       });
     view.dispatch(setDiagnostics(view.state, diagnostics));
   }, [remarks]);
-  return <div ref={box} className="compose" />;
+  return <div ref={containerRef} className="compose" />;
 };

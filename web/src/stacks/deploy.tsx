@@ -1,4 +1,5 @@
-// Deploying a stack: its file, its variables and the files that it names, with a plan that follows each edit.
+// The page that deploys a stack from its file, variables and referenced files. The plan updates after each
+// edit.
 import type { ApiError } from '../live/transport.ts';
 import '../style/activity.css';
 import '../style/editor.css';
@@ -15,14 +16,20 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Check, TextField } from '../ui/field.tsx';
 import { Errors, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import type { LineRemark } from './compose-editor.tsx';
-import { PlanView } from './plan.tsx';
-import { attachmentOf, inputOf, keepText, useSource, variablesIn } from './source.ts';
+import type { LineDiagnostic } from './compose-editor.tsx';
+import { StackPlanView } from './plan.tsx';
+import {
+  findVariableNames,
+  readAttachment,
+  saveDeployedText,
+  toStackInput,
+  useStackSource,
+} from './source.ts';
 import { usePlan } from './use-plan.ts';
 
 const ComposeEditor = lazy(() => import('./compose-editor.tsx'));
 
-const remarksIn = ({ stackErrors = [] }: ApiError): LineRemark[] =>
+const toDiagnostics = ({ stackErrors = [] }: ApiError): LineDiagnostic[] =>
   stackErrors
     .filter(({ file }) => file === 'stack.yml')
     .map(({ line, path, message }) => ({
@@ -33,17 +40,17 @@ const remarksIn = ({ stackErrors = [] }: ApiError): LineRemark[] =>
 
 export default ({ cluster }: { cluster: string }) => {
   const [search] = useSearchParams();
-  const [, go] = useLocation();
-  const open = useDialog();
-  const known = search.get('name') ?? '';
-  const [source, change] = useSource(known);
+  const [, navigate] = useLocation();
+  const openDialog = useDialog();
+  const existingName = search.get('name') ?? '';
+  const [source, updateSource] = useStackSource(existingName);
   const [prune, setPrune] = useState(false);
   const [rollbackOnFailure, setRollback] = useState(true);
   const { plan, errors, isPlanning } = usePlan(cluster, source, prune);
   const { name, text, variables, attachments } = source;
   const remarks = useMemo(
     () => [
-      ...errors.flatMap(remarksIn),
+      ...errors.flatMap(toDiagnostics),
       ...(plan?.warnings ?? []).map(({ line, message }) => ({ line, message, isError: false })),
       ...(plan?.steps ?? []).flatMap(({ line, problems, waits }) =>
         [...problems, waits].flatMap((message) =>
@@ -56,7 +63,7 @@ export default ({ cluster }: { cluster: string }) => {
   const action = createAction(
     useRequest(),
     DeployStackDocument,
-    { ...inputOf(cluster, source), prune, rollbackOnFailure },
+    { ...toStackInput(cluster, source), prune, rollbackOnFailure },
     {
       title: 'Deploy',
       subject: name.trim(),
@@ -66,32 +73,32 @@ export default ({ cluster }: { cluster: string }) => {
   );
   const isPlanned = plan !== null && errors.length === 0 && !isPlanning;
   const deploy = (): void =>
-    open((close) => (
+    openDialog((close) => (
       <ActionDialog
         action={action}
         onClose={close}
         onStart={() => {
-          keepText(source);
-          go(`/stacks/${cluster}/${encodeURIComponent(name.trim())}`);
+          saveDeployedText(source);
+          navigate(`/stacks/${cluster}/${encodeURIComponent(name.trim())}`);
         }}
       />
     ));
-  const names = variablesIn(text);
+  const variableNames = findVariableNames(text);
   return (
     <Page
-      title={known ? `Deploy ${known}` : 'Deploy a stack'}
+      title={existingName ? `Deploy ${existingName}` : 'Deploy a stack'}
       path={[{ title: 'Stacks', href: '/stacks' }]}
       text="Change the file or a variable: the plan follows. Nothing happens until you deploy."
     >
       <div className="split deploy">
         <div>
-          {!known && (
+          {!existingName && (
             <TextField
               label="Name"
               value={name}
               spellCheck={false}
               required
-              onChange={(next) => change({ name: next })}
+              onChange={(next) => updateSource({ name: next })}
             />
           )}
           <Section
@@ -104,25 +111,29 @@ export default ({ cluster }: { cluster: string }) => {
                   className="sr"
                   accept=".yaml,.yml,text/plain"
                   onChange={({ currentTarget: { files } }) =>
-                    void files?.[0]?.text().then((read) => change({ text: read }))
+                    void files?.[0]?.text().then((content) => updateSource({ text: content }))
                   }
                 />
               </label>
             }
           >
             <Suspense fallback={<Loading what="the editor" />}>
-              <ComposeEditor text={text} remarks={remarks} onChange={(next) => change({ text: next })} />
+              <ComposeEditor
+                text={text}
+                remarks={remarks}
+                onChange={(next) => updateSource({ text: next })}
+              />
             </Suspense>
           </Section>
-          {names.length > 0 && (
+          {variableNames.length > 0 && (
             <Section title="Variables" text="Without a value, the default in the file applies. Not stored.">
-              {names.map((each) => (
+              {variableNames.map((item) => (
                 <TextField
-                  key={each}
-                  label={each}
-                  value={variables[each] ?? ''}
+                  key={item}
+                  label={item}
+                  value={variables[item] ?? ''}
                   spellCheck={false}
-                  onChange={(value) => change({ variables: { ...variables, [each]: value } })}
+                  onChange={(value) => updateSource({ variables: { ...variables, [item]: value } })}
                 />
               ))}
             </Section>
@@ -138,8 +149,8 @@ export default ({ cluster }: { cluster: string }) => {
                   multiple
                   className="sr"
                   onChange={({ currentTarget: { files } }) =>
-                    void Promise.all([...(files ?? [])].map(attachmentOf)).then((more) =>
-                      change({ attachments: [...attachments, ...more] }),
+                    void Promise.all([...(files ?? [])].map(readAttachment)).then((added) =>
+                      updateSource({ attachments: [...attachments, ...added] }),
                     )
                   }
                 />
@@ -152,9 +163,9 @@ export default ({ cluster }: { cluster: string }) => {
                   aria-label="Path in the stack file"
                   value={path}
                   onChange={({ currentTarget: { value } }) =>
-                    change({
-                      attachments: attachments.map((each) =>
-                        each.id === id ? { ...each, path: value } : each,
+                    updateSource({
+                      attachments: attachments.map((item) =>
+                        item.id === id ? { ...item, path: value } : item,
                       ),
                     })
                   }
@@ -162,7 +173,7 @@ export default ({ cluster }: { cluster: string }) => {
                 <Button
                   icon="close"
                   label={`Leave out ${path}`}
-                  onClick={() => change({ attachments: attachments.filter((each) => each.id !== id) })}
+                  onClick={() => updateSource({ attachments: attachments.filter((item) => item.id !== id) })}
                 />
               </div>
             ))}
@@ -171,11 +182,11 @@ export default ({ cluster }: { cluster: string }) => {
         <aside className="fixed">
           <Section title="Plan" text={isPlanning ? 'Reading …' : undefined}>
             <Errors errors={errors} />
-            {plan && <PlanView plan={plan} />}
+            {plan && <StackPlanView plan={plan} />}
             {!plan && errors.length === 0 && (
               <p className="quiet">
-                {known && text === ''
-                  ? `Skep does not keep stack files. Open the one of ${known}, or paste it.`
+                {existingName && text === ''
+                  ? `Skep does not keep stack files. Open the one of ${existingName}, or paste it.`
                   : 'It appears as soon as there is a file.'}
               </p>
             )}

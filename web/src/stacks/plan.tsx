@@ -1,18 +1,19 @@
-// What a deployment would do: each service, network, secret and config with its differences, and what would not start.
+// Shows a deployment's plan: the changes to each service, network, secret and config, and what would fail to
+// start.
 import type { PlanStackQuery } from '../../generated/documents.ts';
 import { plural, shown, words } from '../ui/words.ts';
 
-export type Plan = NonNullable<PlanStackQuery['planStack']>;
-type Step = Plan['steps'][number];
+export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
+type Step = StackPlan['steps'][number];
 
-const actions = {
+const actionLabels = {
   CREATE: ['New', 'busy'],
   UPDATE: ['Changed', 'busy'],
   REMOVE: ['Removed', 'bad'],
   KEEP: ['Unchanged', 'quiet'],
 } as const;
 
-const Difference = ({ changes }: { changes: Step['changes'] }) => (
+const StepDiff = ({ changes }: { changes: Step['changes'] }) => (
   <pre className="diff">
     {changes.flatMap(({ path, old, new: next }) => [
       old !== null && <span key={`- ${path}`} className="old">{`- ${path}: ${shown(old)}`}</span>,
@@ -23,17 +24,17 @@ const Difference = ({ changes }: { changes: Step['changes'] }) => (
 
 const StepView = ({ step }: { step: Step }) => {
   const { kind, name, action, changes, restarts, waits, problems } = step;
-  const [text, look] = actions[action];
+  const [text, className] = actionLabels[action];
   return (
     <details className="open" data-step={name} data-action={action}>
       <summary>
         <span>
           <b>{name}</b> {kind !== 'SERVICE' && <span className="quiet">{words(kind)}</span>}
         </span>
-        <span className={look}>{text}</span>
+        <span className={className}>{text}</span>
       </summary>
       <div>
-        {changes.length > 0 && action === 'UPDATE' && <Difference changes={changes} />}
+        {changes.length > 0 && action === 'UPDATE' && <StepDiff changes={changes} />}
         <p className="note">
           {restarts > 0
             ? `${plural(restarts, 'running task')} ${restarts === 1 ? 'is' : 'are'} replaced or ended.`
@@ -49,16 +50,16 @@ const StepView = ({ step }: { step: Step }) => {
   );
 };
 
-export const PlanView = ({ plan: { steps, warnings } }: { plan: Plan }) => {
+export const StackPlanView = ({ plan: { steps, warnings } }: { plan: StackPlan }) => {
   const changed = steps.filter(({ action }) => action !== 'KEEP');
-  const kept = steps.filter(({ action }) => action === 'KEEP').map(({ name }) => name);
+  const unchangedNames = steps.filter(({ action }) => action === 'KEEP').map(({ name }) => name);
   const blocked = steps.filter(({ problems, waits }) => problems.length > 0 || waits);
   return (
     <>
       {changed.map((step) => (
         <StepView key={`${step.kind} ${step.name}`} step={step} />
       ))}
-      {kept.length > 0 && <p className="note">Unchanged: {kept.join(', ')}.</p>}
+      {unchangedNames.length > 0 && <p className="note">Unchanged: {unchangedNames.join(', ')}.</p>}
       {blocked.map(({ name, line, problems, waits }) => (
         <div key={name} className="warning bad" role="alert">
           <b>{problems.length > 0 ? `${name} cannot be deployed` : `${name} will not start`}</b>

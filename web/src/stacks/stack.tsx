@@ -1,4 +1,4 @@
-// One stack: what is wrong in it, its services, and their logs together.
+// The page of a stack: its problems, its services and their combined logs.
 import { RemoveStackDocument, RollbackStackDocument } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -22,7 +22,7 @@ const path = [{ title: 'Stacks', href: '/stacks' }];
 
 export default ({ cluster, name }: { cluster: string; name: string }) => {
   const request = useRequest();
-  const open = useDialog();
+  const openDialog = useDialog();
   const { services = [], errors, loading, reload } = useServices(cluster, name);
   const running = useActiveOperation(
     cluster,
@@ -42,23 +42,23 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
         <Errors errors={errors} onRetry={reload} />
       </Page>
     );
-  const mine = services.flatMap(({ problem }) => problem ?? []);
+  const problems = services.flatMap(({ problem }) => problem ?? []);
   const input = { cluster, stack: name };
-  const rollback = createAction(request, RollbackStackDocument, input, {
+  const rollbackAction = createAction(request, RollbackStackDocument, input, {
     title: 'Roll back',
     subject: name,
     meaning: 'Its services get back the specification from before the last deployment.',
     permission: 'service:write',
   });
-  const remove = createAction(request, RemoveStackDocument, input, {
+  const removeAction = createAction(request, RemoveStackDocument, input, {
     title: 'Remove',
     subject: name,
     meaning: 'Removes its services, networks, secrets and configs. Volumes stay.',
     permission: 'service:write',
     confirm: name,
   });
-  const start = (action: Action) => (): void =>
-    open((close) => <ActionDialog action={action} onClose={close} />);
+  const createClickHandler = (action: Action) => (): void =>
+    openDialog((close) => <ActionDialog action={action} onClose={close} />);
   return (
     <Page
       title={name}
@@ -77,11 +77,11 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
                 text: 'To before the last deployment',
                 whyNot: running
                   ? 'Wait until the change in progress ends, or stop it'
-                  : () => findActionRefusal(rollback),
-                onChoose: start(rollback),
+                  : () => findActionRefusal(rollbackAction),
+                onChoose: createClickHandler(rollbackAction),
               },
               null,
-              { title: 'Remove the stack…', isRisky: true, onChoose: start(remove) },
+              { title: 'Remove the stack…', isRisky: true, onChoose: createClickHandler(removeAction) },
             ]}
           />
         </>
@@ -89,9 +89,9 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
     >
       <Errors errors={errors} onRetry={reload} />
       {running && <ActiveOperationBanner operation={running} />}
-      {mine.length > 0 && (
+      {problems.length > 0 && (
         <Section title="Problems">
-          <ProblemList problems={mine} />
+          <ProblemList problems={problems} />
         </Section>
       )}
       <Tabs

@@ -1,4 +1,4 @@
-// The stacks of a cluster, also those that docker deployed.
+// The Stacks page. It lists a cluster's stacks, including those deployed with the Docker CLI.
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { useCluster } from '../frame/cluster.ts';
@@ -16,14 +16,14 @@ import { type Column, Table } from '../ui/table.tsx';
 import { Span } from '../ui/time.tsx';
 import { type ListedService, stateOf, tasksText } from './state.ts';
 
-type Row = {
+type StackRow = {
   id: string;
   href: string;
   services: readonly ListedService[];
-  /** Of the service that needs attention first. */
+  /** The state of the most urgent service. */
   state: readonly [StateName, string];
   changedAt: string;
-  /** Null: not known. */
+  /** Null if unknown. */
   cpuPercent: number | null;
   memoryBytes: number | null;
 };
@@ -31,41 +31,44 @@ type Row = {
 const sum = (values: readonly (number | null | undefined)[]): number | null =>
   values.every((value) => value == null)
     ? null
-    : values.reduce<number>((all, value) => all + (value ?? 0), 0);
+    : values.reduce<number>((total, value) => total + (value ?? 0), 0);
 
-/** The worst service comes first. A finished job says nothing of the others. */
-const stateOfAll = (services: readonly ListedService[]): readonly [StateName, string] => {
+/**
+ * The services are sorted worst first. Completed jobs are skipped, because they indicate nothing about the
+ * other services.
+ */
+const getStackState = (services: readonly ListedService[]): readonly [StateName, string] => {
   const states = services.map(stateOf);
   return states.find(([, text]) => text !== 'Completed') ?? states[0] ?? ['ok', ''];
 };
 
-const rowOf = (name: string, services: readonly ListedService[]): Row => ({
+const toStackRow = (name: string, services: readonly ListedService[]): StackRow => ({
   id: name,
   href: `/stacks/${services[0]?.clusterId}/${encodeURIComponent(name)}`,
   services,
-  state: stateOfAll(services),
+  state: getStackState(services),
   changedAt: services.reduce((last, { updatedAt }) => (updatedAt > last ? updatedAt : last), ''),
   cpuPercent: sum(services.map(({ usage }) => usage?.cpuPercent)),
   memoryBytes: sum(services.map(({ usage }) => usage?.memoryUsedBytes)),
 });
 
-const urgencyOf = ({ state: [is] }: Row): number => urgency[is];
+const getUrgencyRank = ({ state: [is] }: StackRow): number => urgency[is];
 
-/** The worst first, then by name. */
-const stacksOf = (services: readonly ListedService[]): Row[] => {
+/** Sorts the stacks by urgency, then by name. */
+const groupIntoStacks = (services: readonly ListedService[]): StackRow[] => {
   const stacks = new Map<string, ListedService[]>();
   for (const service of services) {
     if (service.stack === null) continue;
-    const own = stacks.get(service.stack);
-    if (own) own.push(service);
+    const stackServices = stacks.get(service.stack);
+    if (stackServices) stackServices.push(service);
     else stacks.set(service.stack, [service]);
   }
   return [...stacks]
-    .map(([name, own]) => rowOf(name, own))
-    .sort((a, b) => urgencyOf(a) - urgencyOf(b) || compareNames(a.id, b.id));
+    .map(([name, stackServices]) => toStackRow(name, stackServices))
+    .sort((a, b) => getUrgencyRank(a) - getUrgencyRank(b) || compareNames(a.id, b.id));
 };
 
-const columns: readonly Column<Row>[] = [
+const columns: readonly Column<StackRow>[] = [
   { title: 'Name', cell: ({ id, href }) => <Link href={href}>{id}</Link>, order: ({ id }) => id },
   {
     title: 'Tasks',
@@ -73,13 +76,13 @@ const columns: readonly Column<Row>[] = [
       const text = tasksText(services);
       return text.includes(' ') ? <b className={is}>{text}</b> : text;
     },
-    order: ({ services }) => services.reduce((all, { desiredTasks }) => all + (desiredTasks ?? 0), 0),
+    order: ({ services }) => services.reduce((total, { desiredTasks }) => total + (desiredTasks ?? 0), 0),
     isNumber: true,
   },
   {
     title: 'State',
     cell: ({ state: [is, text] }) => <State is={is}>{text}</State>,
-    order: urgencyOf,
+    order: getUrgencyRank,
   },
   {
     title: 'Services',
@@ -114,13 +117,18 @@ const columns: readonly Column<Row>[] = [
   },
 ];
 
-const textOf = ({ id, services }: Row): string => [id, ...services.map(({ name }) => name)].join(' ');
+const getSearchText = ({ id, services }: StackRow): string =>
+  [id, ...services.map(({ name }) => name)].join(' ');
 
 export default () => {
   const cluster = useCluster();
   const { services, errors, loading, reload } = useServices(cluster?.id);
-  const rows = useMemo(() => stacksOf(services ?? []), [services]);
-  const { shown, filter } = useFilter({ items: rows, textOf, placeholder: 'Name of a stack or service' });
+  const rows = useMemo(() => groupIntoStacks(services ?? []), [services]);
+  const { shown, filter } = useFilter({
+    items: rows,
+    textOf: getSearchText,
+    placeholder: 'Name of a stack or service',
+  });
   if (!cluster)
     return (
       <Page title="Stacks">

@@ -2,20 +2,20 @@
 import { useEffect, useState } from 'react';
 import { PlanStackDocument } from '../../generated/documents.ts';
 import { type ApiError, tryRequest } from '../live/transport.ts';
-import type { Plan } from './plan.tsx';
-import { checkAttachments, inputOf, type Source } from './source.ts';
+import type { StackPlan } from './plan.tsx';
+import { checkAttachments, type StackSource, toStackInput } from './source.ts';
 
 /** Milliseconds after the last letter until the server is asked. */
 const restMs = 400;
 
-type Planned = { plan: Plan | null; errors: readonly ApiError[]; isPlanning: boolean };
+type Planned = { plan: StackPlan | null; errors: readonly ApiError[]; isPlanning: boolean };
 
-export const usePlan = (cluster: string, source: Source, prune: boolean): Planned => {
+export const usePlan = (cluster: string, source: StackSource, prune: boolean): Planned => {
   const [planned, setPlanned] = useState<Planned>({ plan: null, errors: [], isPlanning: false });
   const isComplete = source.name.trim() !== '' && source.text.trim() !== '';
   // The id of an attachment stands for its content, which can have megabytes and never changes.
   const attachments = source.attachments.map(({ id, path }) => ({ id, path, content: id }));
-  const key = JSON.stringify([inputOf(cluster, { ...source, attachments }), prune]);
+  const key = JSON.stringify([toStackInput(cluster, { ...source, attachments }), prune]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key has all that is sent
   useEffect(() => {
     if (!isComplete) return setPlanned({ plan: null, errors: [], isPlanning: false });
@@ -30,7 +30,7 @@ export const usePlan = (cluster: string, source: Source, prune: boolean): Planne
     setPlanned((before) => ({ ...before, isPlanning: true }));
     const timer = setTimeout(async () => {
       const { data, errors } = await tryRequest(PlanStackDocument, {
-        input: { ...inputOf(cluster, source), prune },
+        input: { ...toStackInput(cluster, source), prune },
       });
       if (!isOld) setPlanned({ plan: data?.planStack ?? null, errors, isPlanning: false });
     }, restMs);
