@@ -20,7 +20,7 @@ import { createClusterReader } from './clusters/observe/read.ts';
 import { createListCluster } from './clusters/observe/read-from-host.ts';
 import { type ClusterWatcher, createClusterWatcher } from './clusters/observe/watch.ts';
 import { createClusters } from './clusters/registry.ts';
-import { createChangeNode } from './nodes/change.ts';
+import { createNodeUpdater } from './nodes/change.ts';
 import { createDrainGuards } from './nodes/drain-guards.ts';
 import { createReadJoinAddresses } from './nodes/join-addresses.ts';
 import { createFindLabelLoss } from './nodes/label-history.ts';
@@ -129,7 +129,7 @@ export const openSwarm = async ({
     discover,
     findNodes: createFindNodes({ clusters, hosts, scopeOf }),
     sortedNodes: createSortedNodes(),
-    change: createChangeNode({ clusters, managers, commands, read, readConfirmed, unlessLeaderless, clock }),
+    change: createNodeUpdater({ clusters, managers, commands, read, readConfirmed, unlessLeaderless, clock }),
     settle: createSettle({ db, clock, hosts, links }),
     joinAddresses: createReadJoinAddresses({ db }),
     guards: createDrainGuards({

@@ -7,7 +7,7 @@ import type { Hosts } from '../hosts/registry.ts';
 import { createOperations, type Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../swarm/networks/network.ts';
-import { createNodeChangesSeen } from '../swarm/nodes/changes-seen.ts';
+import { createFindNodeChanges } from '../swarm/nodes/changes-seen.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { type ActionDeps, createActions } from './actions.ts';
 import type { Agents } from './agents.ts';
@@ -122,7 +122,7 @@ export const wireOperations = ({
     inputHashKey: identity.sign('skep: hashes of inputs'),
     onRecorded: features.onAuditWrite,
     waitForAgents: swarm.waitForAgents,
-    findObservedChanges: createNodeChangesSeen(db.sql),
+    findObservedChanges: createFindNodeChanges(db.sql),
     onEnd: telemetry.onOperationEnd,
     trace: telemetry.operationTrace,
     clock,

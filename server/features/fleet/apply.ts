@@ -127,7 +127,7 @@ export const applyFleetAction = (deps: ApplyFleetDeps) => {
         locks: [fleetLockKey(deps.clusters.find(clusterId ?? '')?.name ?? parsed.cluster)],
       };
     },
-    isReachable: async ({ clusterId }) => clusterId === null || deps.change.reachable(clusterId),
+    isReachable: async ({ clusterId }) => clusterId === null || deps.change.isReachable(clusterId),
     validate: async (plan, operation) => {
       const document = await planFleet.parse(plan.document);
       const currentPlan = await planFleet.plan(document, getRequester(operation), stackFilesByPlan.get(plan));

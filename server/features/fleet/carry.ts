@@ -7,7 +7,7 @@ import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
-import type { ChangeNode } from '../../swarm/nodes/change.ts';
+import type { NodeUpdater } from '../../swarm/nodes/change.ts';
 import {
   type ChildRecord,
   findExistingChild,
@@ -27,7 +27,7 @@ export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'clock'> & {
   authorize: Authorize;
   planFleet: FleetPlanner;
   declarations: Declarations;
-  change: ChangeNode;
+  change: NodeUpdater;
 };
 
 export type ApplyPlan = {

@@ -6,7 +6,7 @@ import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
-import { awaitEmpty, restore } from '../../swarm/nodes/empty.ts';
+import { awaitEmpty, restoreAvailability } from '../../swarm/nodes/empty.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
 import { waitForRecovery } from './await-back.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
@@ -57,7 +57,7 @@ export const maintainNode = async (
     await run.persist();
   };
   const cancelAndRestore = async (): Promise<void> => {
-    if (work.earlier !== 'DRAIN') await restore(deps, run, plan.clusterId, nodeId, work.earlier);
+    if (work.earlier !== 'DRAIN') await restoreAvailability(deps, run, plan.clusterId, nodeId, work.earlier);
     skipTarget(target, `cancelled; ${target.name} is ${work.earlier} again`);
   };
   await run.persist();
@@ -82,5 +82,7 @@ export const maintainNode = async (
     run.skip('activate', nodeId, `${target.name} was already in drain`);
     return;
   }
-  await run.step('activate', nodeId, () => restore(deps, run, plan.clusterId, nodeId, work.earlier));
+  await run.step('activate', nodeId, () =>
+    restoreAvailability(deps, run, plan.clusterId, nodeId, work.earlier),
+  );
 };

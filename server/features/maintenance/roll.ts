@@ -84,7 +84,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
     input: maintenanceInputSchema,
     namedTargets: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     resolve: async (input, requester) => resolveMaintenanceNodes(deps, input, requester),
-    isReachable: ({ clusterId }) => deps.change.reachable(clusterId),
+    isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds }, operation) => {
       const { nodes, ...state } = await deps.change.readForRoles(clusterId);
       const targets = presentNodes({ ...state, nodes }, nodeIds);

@@ -3,7 +3,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { sh } from '../../../shared/shell-word.ts';
 import { nextStep } from '../../operations/next-step.ts';
-import { whyNowhere } from '../../swarm/nodes/explain-placement.ts';
+import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { stepFor } from '../../swarm/nodes/placement-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { byPlace, isComplete, isJob } from '../../swarm/services/standing.ts';
@@ -127,7 +127,7 @@ const detectUnplaceable = (
 ): Finding[] => {
   const needs = { constraints, platforms: [], maxReplicas: 0, nanoCpus: 0, memoryBytes: 0 };
   const placement = whyTask.placement(clusterId, needs, id);
-  const reason = whyNowhere(placement);
+  const reason = explainUnschedulable(placement);
   return reason === null
     ? []
     : [

@@ -13,7 +13,7 @@ import { requireCluster } from '../../swarm/clusters/find.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { findSuitableManagers } from '../../swarm/clusters/managers/suitable-managers.ts';
 import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
-import { reasonsOf } from '../../swarm/nodes/explain-placement.ts';
+import { formatExclusionReasons } from '../../swarm/nodes/explain-placement.ts';
 import { needsOf } from '../../swarm/nodes/needs.ts';
 import { type Given, nothingGiven, seenOf } from '../../swarm/services/options.ts';
 import type { ServicesDeps } from '../../swarm/services/parts.ts';
@@ -172,7 +172,7 @@ export const explainPendingTasks = (
   );
   const { nodes, excluded, room } = placement;
   if (nodes === 0 || excluded.length === 0 || desiredTasks === 0) return null;
-  const placementSummary = `${nodes - excluded.length} of ${nodes} nodes can run it: ${reasonsOf(placement, true)}`;
+  const placementSummary = `${nodes - excluded.length} of ${nodes} nodes can run it: ${formatExclusionReasons(placement, true)}`;
   if (excluded.length === nodes) return `${placementSummary}. Its tasks wait until a node fits`;
   return desiredTasks !== null && room < desiredTasks
     ? `there is room for ${room} of ${desiredTasks} tasks. ${placementSummary}`

@@ -5,7 +5,7 @@ import type { Operation } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { StoredEvent, Topic } from '../../platform/events/event.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
-import type { ChangeNode } from '../../swarm/nodes/change.ts';
+import type { NodeUpdater } from '../../swarm/nodes/change.ts';
 import { isSetByPeople } from '../../swarm/objects/compare.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { planNetworkUndo } from './networks.ts';
@@ -17,7 +17,7 @@ import { planStackUndo } from './stacks.ts';
 
 export type UndoDeps = {
   db: Database;
-  change: Pick<ChangeNode, 'readForChange' | 'reachable'>;
+  change: Pick<NodeUpdater, 'readForChange' | 'reachable'>;
   services: Pick<ReadServices, 'singular'>;
 };
 

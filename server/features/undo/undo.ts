@@ -112,7 +112,7 @@ export const undoOperationAction = ({
         locks: [`undo:${id}`],
       };
     },
-    isReachable: async ({ clusterId }) => clusterId === null || deps.change.reachable(clusterId),
+    isReachable: async ({ clusterId }) => clusterId === null || deps.change.isReachable(clusterId),
     validate: async ({ id, clusterId, restores, left }, operation) => {
       const undone = await find(id);
       const { since } = undone ? await planUndo(undone, find) : { since: [] };

@@ -14,7 +14,7 @@ import { isFormerManager } from '../clusters/cluster.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability } from '../nodes/availability.ts';
 import { createTaskProgress, type DrainDeps, deadlineSeconds } from '../nodes/drain.ts';
-import { awaitEmpty, restore } from '../nodes/empty.ts';
+import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
 import {
   asAsked,
   type NodesPlan,
@@ -149,7 +149,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
         });
     if (drainResult === 'EMPTY' && !run.cancel.aborted) return true;
     const earlier = plan.earlier[id] ?? 'ACTIVE';
-    if (earlier !== 'DRAIN') await restore(deps, run, plan.clusterId, id, earlier);
+    if (earlier !== 'DRAIN') await restoreAvailability(deps, run, plan.clusterId, id, earlier);
     return false;
   };
 

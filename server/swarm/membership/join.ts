@@ -34,7 +34,7 @@ import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { engineAvailability, setAvailability } from '../nodes/availability.ts';
+import { setAvailability, toEngineAvailability } from '../nodes/availability.ts';
 import { hasLabels, labelsInput, lastOfEach } from '../nodes/labels.ts';
 import { evenOrMany, impactOf } from '../nodes/role-rules.ts';
 import type { RoleDeps } from '../nodes/roles.ts';
@@ -293,7 +293,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
           if (existingNodeId && !run.resumed) return;
           const hasLabelsToSet = requested.labels.length > 0;
           const availability = plan.availability ?? requested.kept ?? 'ACTIVE';
-          const initialAvailability = engineAvailability(hasLabelsToSet ? 'DRAIN' : availability);
+          const initialAvailability = toEngineAvailability(hasLabelsToSet ? 'DRAIN' : availability);
           const nodeId =
             existingNodeId ??
             (await run.step(

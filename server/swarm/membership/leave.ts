@@ -17,7 +17,7 @@ import { isLeavingRaft, isRaftMember } from '../clusters/health/quorum.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { parseSwarmSettings } from '../clusters/settings.ts';
-import { judgeAvailability } from '../nodes/drain-guards.ts';
+import { checkLastActiveNode } from '../nodes/drain-guards.ts';
 import { demotionOrder } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
@@ -138,7 +138,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
   ): Promise<Required<ValidationResult>> => {
     const leaving = nodes.filter(({ id }) => ids.has(id));
     const roles = await weighDemotion(deps, clusterId, nodes, leaving);
-    const availabilityGuards = judgeAvailability(nodes, leaving, 'DRAIN', findLeftNodeIds(hosts));
+    const availabilityGuards = checkLastActiveNode(nodes, leaving, 'DRAIN', findLeftNodeIds(hosts));
     return { ...roles, guards: [...roles.guards, ...availabilityGuards] };
   };
 

@@ -14,7 +14,7 @@ import { isFormerManager } from '../clusters/cluster.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { judgeAvailability } from '../nodes/drain-guards.ts';
+import { checkLastActiveNode } from '../nodes/drain-guards.ts';
 import { namedNodes, nodesInput, presentNodes, resolveNodes } from '../nodes/plan.ts';
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
@@ -121,7 +121,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
           status.state === 'DOWN' && !hasLeft(deps, id) && findHostToLeave(deps, id) === null,
       )
       .map(mayStillRunWarning),
-    guards: judgeAvailability(
+    guards: checkLastActiveNode(
       nodes,
       targets.filter(({ id, status }) => status.state === 'READY' && !findLeftNodeIds(hosts).has(id)),
       'DRAIN',
@@ -143,7 +143,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
         { allowPrefix: false },
       ),
-    isReachable: ({ clusterId }) => change.reachable(clusterId),
+    isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds, force }) => {
       const state = await change.readForChange(clusterId);
       const targets = presentNodes(state, nodeIds);

@@ -268,9 +268,9 @@ export const createNetworkAction = (deps: NetworkDeps) => {
             setDetail,
           ),
         );
-        const made = outcome === 'DONE' ? result.networkId : null;
-        target.id = made;
-        const observed = await run.step('observe', made, () => observe(run, plan, made));
+        const createdId = outcome === 'DONE' ? result.networkId : null;
+        target.id = createdId;
+        const observed = await run.step('observe', createdId, () => observe(run, plan, createdId));
         target.id = observed.id;
       }),
   });

@@ -1,4 +1,4 @@
-// removeNetwork: docker network rm, of a network that nothing uses any more.
+// The removeNetwork action runs `docker network rm` on an unused network.
 
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
@@ -10,13 +10,13 @@ import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-man
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { findNetwork, listAttachedServices, readNetworks } from './network.ts';
 
-const input = z.object({ cluster: z.string().min(1), network: z.string().trim().min(1) });
+const inputSchema = z.object({ cluster: z.string().min(1), network: z.string().trim().min(1) });
 
 export const removeNetworkAction = (deps: ObjectDeps) =>
   defineAction({
     name: 'removeNetwork',
     permission: 'network:write',
-    input,
+    input: inputSchema,
     namedTargets: ({ network }) => [{ kind: 'NETWORK', name: network }],
     resolve: async ({ cluster, network: ref }, requester) => {
       findWritableCluster(deps, cluster, requester);
@@ -24,7 +24,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
       const { id, name } = before;
       return {
         clusterId: cluster,
-        // `before`: what an undo makes it of.
+        // An undo recreates the network from `before`.
         plan: { cluster, networkId: id, name, before },
         targets: [{ kind: 'NETWORK', id, name }],
         locks: [`networks:${cluster}`],
@@ -53,8 +53,8 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
     execute: (run, { cluster, networkId }) =>
       run.forEachTarget(async () => {
         const body = { kind: 'RemoveNetwork', network: networkId } as const;
-        await run.step('remove', networkId, (tell) =>
-          changeThroughManager(deps, run, cluster, { step: 'remove', body }, tell),
+        await run.step('remove', networkId, (setDetail) =>
+          changeThroughManager(deps, run, cluster, { step: 'remove', body }, setDetail),
         );
         await run.step('observe', networkId, async () => {
           await waitUntilObserved(

@@ -1,4 +1,4 @@
-// Networks in GraphQL: the type, list and lookup, and the mutations.
+// GraphQL schema of networks: the type, its queries and its mutations.
 import './schema/network.ts';
 import './schema/queries.ts';
 import './schema/mutations.ts';

@@ -1,4 +1,4 @@
-// Changing one node: the write through a manager, and the reads until the change is seen.
+// Updates one node: writes through a manager, then polls until the change is observed.
 
 import type { Clock } from '../../../shared/clock.ts';
 import { hints } from '../../../shared/hints.ts';
@@ -21,46 +21,56 @@ export type NodeChange = {
   removeLabels?: readonly string[];
 };
 
-/** What is made of the reads that do not show the wanted state yet, and of the one that does. */
-export type Watching = {
-  /** Why waiting on leads nowhere. */
-  hopeless?(): Failure | null;
-  /** In plain words why it takes its time, for the step. */
-  why?(node: NodeObservation, waitedMs: number): string | null;
-  /** What became of it when the time is over. @default NOT_OBSERVED */
-  late?(node: NodeObservation): Failure | null;
-  /** What was seen in the end, for the step. */
-  told?(state: FreshRead): string;
+/** Hooks that interpret the reads while a change is awaited. */
+export type ObserveHooks = {
+  /** Returns a failure if further waiting cannot succeed. */
+  findFailure?(): Failure | null;
+  /** Explains the delay, for the step's detail. */
+  explainDelay?(node: NodeObservation, waitedMs: number): string | null;
+  /**
+   * Returns the failure to throw on timeout.
+   * @default NOT_OBSERVED
+   */
+  explainTimeout?(node: NodeObservation): Failure | null;
+  /** Describes the final state, for the step's detail. */
+  describeResult?(state: FreshRead): string;
 };
 
-/** Little more than the watcher takes from read to read: engines without a leader do not answer it. */
+/**
+ * Slightly more than the watcher's interval. Engines without a leader do not respond to the watcher, so their
+ * data is older.
+ */
 const recentMs = 2_500;
 
-export type ChangeNode = ReturnType<typeof createChangeNode>;
+export type NodeUpdater = ReturnType<typeof createNodeUpdater>;
 
-const setByPeople = ({ role, availability, labels }: NodeObservation) => ({ role, availability, labels });
+const pickUserFields = ({ role, availability, labels }: NodeObservation) => ({ role, availability, labels });
 
-/** What the watcher will see of the change, so that it is not taken for somebody else's. */
-const expected = (clusterId: string, nodeId: string, change: NodeChange) => {
-  const about = { clusterId, subjectId: nodeId };
+/** Returns the changes that the watcher will observe, so that they are not recorded as external. */
+const toExpectations = (clusterId: string, nodeId: string, change: NodeChange) => {
+  const subject = { clusterId, subjectId: nodeId };
   return [
-    ...(change.role ? [{ ...about, path: 'role', value: change.role.toUpperCase() }] : []),
+    ...(change.role ? [{ ...subject, path: 'role', value: change.role.toUpperCase() }] : []),
     ...(change.availability
-      ? [{ ...about, path: 'availability', value: change.availability.toUpperCase() }]
+      ? [{ ...subject, path: 'availability', value: change.availability.toUpperCase() }]
       : []),
-    ...(change.setLabels ?? []).map(({ key, value }) => ({ ...about, path: `labels.${key}`, value })),
-    ...(change.removeLabels ?? []).map((key) => ({ ...about, path: `labels.${key}`, value: null })),
+    ...(change.setLabels ?? []).map(({ key, value }) => ({ ...subject, path: `labels.${key}`, value })),
+    ...(change.removeLabels ?? []).map((key) => ({ ...subject, path: `labels.${key}`, value: null })),
   ];
 };
 
-const commandOf = (clusterId: string, nodeId: string, change: NodeChange): ManagerChange<'UpdateNode'> => {
-  // Drain and its undoing are two steps of one operation.
-  const what = Object.keys(change)
+const toUpdateCommand = (
+  clusterId: string,
+  nodeId: string,
+  change: NodeChange,
+): ManagerChange<'UpdateNode'> => {
+  // The step name includes the availability, because a drain and its reversal are two steps of one operation.
+  const changeKey = Object.keys(change)
     .sort()
-    .map((part) => (part === 'availability' ? `availability=${change.availability}` : part))
+    .map((field) => (field === 'availability' ? `availability=${change.availability}` : field))
     .join('+');
   return {
-    step: `update:${nodeId}:${what}:1`,
+    step: `update:${nodeId}:${changeKey}:1`,
     body: {
       kind: 'UpdateNode',
       node: nodeId,
@@ -69,16 +79,16 @@ const commandOf = (clusterId: string, nodeId: string, change: NodeChange): Manag
       setLabels: change.setLabels ?? [],
       removeLabels: change.removeLabels ?? [],
     },
-    expectations: expected(clusterId, nodeId, change),
+    expectations: toExpectations(clusterId, nodeId, change),
   };
 };
 
-export const createChangeNode = ({
+export const createNodeUpdater = ({
   read,
   readConfirmed,
   unlessLeaderless,
   clock,
-  ...parts
+  ...deps
 }: ManagerDeps & {
   read: ClusterReader;
   readConfirmed: ConfirmedRead;
@@ -87,67 +97,75 @@ export const createChangeNode = ({
 }) => {
   return {
     /** Whether the cluster can be read now. */
-    reachable: read.isReachable,
-    /** A fresh read that the judge works on. @throws Failure NOT_ADOPTED and what a read throws. */
+    isReachable: read.isReachable,
+    /**
+     * Reads the cluster for validation, bypassing the cache.
+     * @throws Failure NOT_ADOPTED, or the read's error.
+     */
     readForChange: async (clusterId: string): Promise<FreshRead> => {
-      getWritableCluster(parts, clusterId);
+      getWritableCluster(deps, clusterId);
       return unlessLeaderless(clusterId, read.fresh(clusterId));
     },
     /**
-     * For a change that nothing refuses: as the watcher saw it last, if that was a moment ago; otherwise a fresh read. The
-     * agent reads the node itself before it writes. @throws Failure as above.
+     * For a change that no check refuses: returns the watcher's last read if it is recent, otherwise a new
+     * one. The agent reads the node itself before it writes.
+     * @throws Failure as `readForChange`.
      */
-    seenForChange: async (clusterId: string): Promise<Pick<FreshRead, 'nodes'>> => {
-      const { observedAt, readError, nodes } = getWritableCluster(parts, clusterId);
+    readRecentForChange: async (clusterId: string): Promise<Pick<FreshRead, 'nodes'>> => {
+      const { observedAt, readError, nodes } = getWritableCluster(deps, clusterId);
       const isRecent = observedAt !== null && clock.now().getTime() - observedAt.getTime() < recentMs;
       if (isRecent && readError === null) return { nodes: [...nodes.values()] };
       return unlessLeaderless(clusterId, read.fresh(clusterId));
     },
-    /** The same for a change of managers. @throws Failure NO_LEADER too, where managers contradict each other. */
+    /**
+     * Like `readForChange`, for a change of managers.
+     * @throws Failure also NO_LEADER, if the managers contradict each other.
+     */
     readForRoles: async (clusterId: string): Promise<FreshRead> => {
-      getWritableCluster(parts, clusterId);
+      getWritableCluster(deps, clusterId);
       return unlessLeaderless(clusterId, readConfirmed(clusterId));
     },
     /**
-     * Carries out and observes.
-     * @param seen the wanted state, asked of each fresh read; of the node alone, as its agent read it after the write, too,
-     * unless its role changes, which others have a part in.
-     * @throws Failure NODE_NOT_FOUND, NOT_OBSERVED, OUTCOME_UNKNOWN, CLUSTER_UNREACHABLE, or the engine's.
+     * Sends the change and waits until it is observed.
+     * @param isApplied tests each read for the desired state. It is also called with the node alone, as its
+     * agent read it after the write, except for a role change, which involves the other managers.
+     * @throws Failure NODE_NOT_FOUND, NOT_OBSERVED, OUTCOME_UNKNOWN, CLUSTER_UNREACHABLE, or the engine's
+     * error.
      */
     apply: async (
       run: Run,
       clusterId: string,
       nodeId: string,
       change: NodeChange,
-      seen: (node: NodeObservation, state?: FreshRead) => boolean,
-      observeMs: number = 30_000,
-      watching: Watching = {},
+      isApplied: (node: NodeObservation, state?: FreshRead) => boolean,
+      observeTimeoutMs: number = 30_000,
+      hooks: ObserveHooks = {},
     ): Promise<void> => {
-      const before = requireCluster(parts.clusters, clusterId).nodes.get(nodeId);
-      const observed = (after: NodeObservation | undefined, at: Date): void => {
+      const before = requireCluster(deps.clusters, clusterId).nodes.get(nodeId);
+      const recordObserved = (after: NodeObservation | undefined, at: Date): void => {
         run.observed(at);
-        if (before && after) run.changed(nodeId, diffValues(setByPeople(before), setByPeople(after)));
+        if (before && after) run.changed(nodeId, diffValues(pickUserFields(before), pickUserFields(after)));
       };
-      let shown: SingleNodeRead | null = null;
-      const unknown = await run.step('update', nodeId, async (tell) => {
-        const command = commandOf(clusterId, nodeId, change);
+      let writtenNode: SingleNodeRead | null = null;
+      const isOutcomeUnknown = await run.step('update', nodeId, async (setDetail) => {
+        const command = toUpdateCommand(clusterId, nodeId, change);
         const { outcome, seen: afterwards } = await changeThroughManager(
-          parts,
+          deps,
           run,
           clusterId,
           command,
-          tell,
+          setDetail,
         );
         if (change.role === undefined && afterwards !== undefined)
-          shown = read.publishWrittenNode(clusterId, nodeId, afterwards);
+          writtenNode = read.publishWrittenNode(clusterId, nodeId, afterwards);
         return outcome === 'UNKNOWN';
       });
-      await run.step('observe', nodeId, async (tell) => {
-        if (shown && seen(shown.node)) {
-          observed(shown.node, shown.at);
+      await run.step('observe', nodeId, async (setDetail) => {
+        if (writtenNode && isApplied(writtenNode.node)) {
+          recordObserved(writtenNode.node, writtenNode.at);
           return;
         }
-        const began = run.clock.monotonicMs();
+        const startedMs = run.clock.monotonicMs();
         let missing = false;
         let last: NodeObservation | undefined;
         const state = await waitFor(
@@ -156,15 +174,15 @@ export const createChangeNode = ({
             const fresh = await read.fresh(clusterId).catch(ignoreFailure);
             const node = fresh?.nodes.find(({ id }) => id === nodeId);
             missing = fresh !== null && !node;
-            if (fresh && node && seen(node, fresh)) return fresh;
-            const hopeless = watching.hopeless?.();
-            if (hopeless) throw hopeless;
+            if (fresh && node && isApplied(node, fresh)) return fresh;
+            const failure = hooks.findFailure?.();
+            if (failure) throw failure;
             last = node ?? last;
-            const why = node && watching.why?.(node, run.clock.monotonicMs() - began);
-            if (why) tell(why);
+            const reason = node && hooks.explainDelay?.(node, run.clock.monotonicMs() - startedMs);
+            if (reason) setDetail(reason);
             return missing ? 'gone' : null;
           },
-          { timeoutMs: observeMs, intervalMs: 50 },
+          { timeoutMs: observeTimeoutMs, intervalMs: 50 },
         );
         run.setUnknown(false);
         if (state === 'gone')
@@ -173,10 +191,10 @@ export const createChangeNode = ({
             `the cluster no longer has node ${nodeId}`,
             hints.listNodes.api,
           );
-        const late = state === null && last && watching.late?.(last);
-        if (late) throw late;
+        const timeoutFailure = state === null && last && hooks.explainTimeout?.(last);
+        if (timeoutFailure) throw timeoutFailure;
         if (state === null)
-          throw unknown
+          throw isOutcomeUnknown
             ? new Failure(
                 'OUTCOME_UNKNOWN',
                 'the engine did not answer, and the change did not appear',
@@ -187,8 +205,8 @@ export const createChangeNode = ({
                 'the engine accepted the change, but it did not appear in time',
                 'check the node: skep node ls',
               );
-        if (watching.told) tell(watching.told(state));
-        observed(
+        if (hooks.describeResult) setDetail(hooks.describeResult(state));
+        recordObserved(
           state.nodes.find(({ id }) => id === nodeId),
           state.began,
         );

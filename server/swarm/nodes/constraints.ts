@@ -1,18 +1,20 @@
-// Placement constraints, evaluated as swarmkit does: manager/constraint/constraint.go. Pure.
+// Evaluates placement constraints as swarmkit does (manager/constraint/constraint.go). All functions are
+// pure.
 
 import { BlockList, isIP, isIPv4 } from 'node:net';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { type Predicate, predicate } from './predicate.ts';
 
-const nodeLabel = 'node.labels.';
-const engineLabel = 'engine.labels.';
+const nodeLabelPrefix = 'node.labels.';
+const engineLabelPrefix = 'engine.labels.';
 
-/** What a constraint looks at; undefined: there is no such key. */
-const attributeOf = (node: NodeObservation, key: string): string | undefined => {
+/** Returns the attribute that a constraint's key refers to, or undefined for an unknown key. */
+const getAttribute = (node: NodeObservation, key: string): string | undefined => {
   const lower = key.toLowerCase();
-  // The name of a label counts with its case, what stands before it does not.
-  if (lower.startsWith(nodeLabel)) return node.labels[key.slice(nodeLabel.length)] ?? '';
-  if (lower.startsWith(engineLabel)) return node.engineLabels[key.slice(engineLabel.length)] ?? '';
+  // A label's name is case-sensitive, but its prefix is not.
+  if (lower.startsWith(nodeLabelPrefix)) return node.labels[key.slice(nodeLabelPrefix.length)] ?? '';
+  if (lower.startsWith(engineLabelPrefix))
+    return node.engineLabels[key.slice(engineLabelPrefix.length)] ?? '';
   switch (lower) {
     case 'node.id':
       return node.id;
@@ -29,9 +31,12 @@ const attributeOf = (node: NodeObservation, key: string): string | undefined => 
   }
 };
 
-/** An address, or a subnet such as 10.0.0.0/8. Null: neither, which no node matches. */
-const isAddressIn = (address: string, wanted: string): boolean | null => {
-  const [subnet = '', prefix, ...rest] = wanted.split('/');
+/**
+ * `range` is an address or a subnet such as 10.0.0.0/8. Returns null if it is neither, in which case no node
+ * matches.
+ */
+const isAddressIn = (address: string, range: string): boolean | null => {
+  const [subnet = '', prefix, ...rest] = range.split('/');
   const bits = isIPv4(subnet) ? 32 : 128;
   const length = prefix === undefined ? bits : /^\d+$/.test(prefix) ? Number(prefix) : -1;
   if (isIP(subnet) === 0 || rest.length > 0 || length < 0 || length > bits) return null;
@@ -44,43 +49,46 @@ const isAddressIn = (address: string, wanted: string): boolean | null => {
 
 export type Constraint = { key: string; isEqual: boolean; value: string };
 
-/** `key == value` or `key != value`; null: neither, which the managers refuse at creation. */
-export const constraintOf = (text: string): Constraint | null => {
+/**
+ * Parses `key == value` or `key != value`. Returns null for anything else, which the managers reject at
+ * creation.
+ */
+export const parseConstraint = (text: string): Constraint | null => {
   const [, key = '', operator, value = ''] = /^\s*(\S+?)\s*(==|!=)\s*(.*?)\s*$/.exec(text) ?? [];
   return operator === undefined ? null : { key, isEqual: operator === '==', value };
 };
 
-/** The case of the value does not count. An unknown key matches no node, with either operator. */
-export const holds = (text: string, node: NodeObservation): boolean => {
-  const constraint = constraintOf(text);
+/** Values are compared case-insensitively. An unknown key matches no node, with either operator. */
+export const matchesConstraint = (text: string, node: NodeObservation): boolean => {
+  const constraint = parseConstraint(text);
   if (!constraint) return true;
   const { key, isEqual, value } = constraint;
   if (key.toLowerCase() === 'node.ip') return isAddressIn(node.status.address, value) === isEqual;
-  const actual = attributeOf(node, key);
+  const actual = getAttribute(node, key);
   return actual !== undefined && (actual.toLowerCase() === value.toLowerCase()) === isEqual;
 };
 
 /** Whether all constraints let a task run on the node. */
-export const meets = (constraints: readonly string[], node: NodeObservation): boolean =>
-  constraints.every((constraint) => holds(constraint, node));
+export const matchesAllConstraints = (constraints: readonly string[], node: NodeObservation): boolean =>
+  constraints.every((constraint) => matchesConstraint(constraint, node));
 
-/** The label that a node must have; null: the constraint asks for something else. */
-export const labelOf = (text: string): { key: string; value: string } | null => {
-  const { key, isEqual, value } = constraintOf(text) ?? {};
-  return isEqual && key?.toLowerCase().startsWith(nodeLabel)
-    ? { key: key.slice(nodeLabel.length), value: value ?? '' }
+/** Returns the label that a node must have, or null for any other kind of constraint. */
+export const getRequiredLabel = (text: string): { key: string; value: string } | null => {
+  const { key, isEqual, value } = parseConstraint(text) ?? {};
+  return isEqual && key?.toLowerCase().startsWith(nodeLabelPrefix)
+    ? { key: key.slice(nodeLabelPrefix.length), value: value ?? '' }
     : null;
 };
 
-/** What is wrong with a node that does not match: `lacks disk=ssd`. */
-export const mismatchOf = (text: string): Predicate => {
-  const constraint = constraintOf(text);
+/** Describes why a node does not match, such as `lacks disk=ssd`. */
+export const describeMismatch = (text: string): Predicate => {
+  const constraint = parseConstraint(text);
   if (!constraint) return predicate('does', `not match ${text}`);
   const { key, isEqual, value } = constraint;
   const lower = key.toLowerCase();
-  const label = [nodeLabel, engineLabel].find((prefix) => lower.startsWith(prefix));
+  const label = [nodeLabelPrefix, engineLabelPrefix].find((prefix) => lower.startsWith(prefix));
   if (label) {
-    const name = `${label === engineLabel ? 'engine label ' : ''}${key.slice(label.length)}=${value}`;
+    const name = `${label === engineLabelPrefix ? 'engine label ' : ''}${key.slice(label.length)}=${value}`;
     return predicate(isEqual ? 'lacks' : 'has', name);
   }
   const negation = isEqual ? 'not ' : '';

@@ -1,4 +1,4 @@
-// What stands in the way of taking a node's tasks away, whichever mutation asks for it.
+// Guards against removing a node's tasks, shared by all mutations that do so.
 
 import type { IsOwnHost } from '../../hosts/own-host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -6,19 +6,22 @@ import type { Guard, Operation } from '../../operations/operation.ts';
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 
-const takesTasks = ({ availability, status }: NodeObservation): boolean =>
+const acceptsTasks = ({ availability, status }: NodeObservation): boolean =>
   availability === 'ACTIVE' && status.state === 'READY';
 
-/** @param leaving ids of nodes that others take away at the same time, or whose hosts have left: not counted on. */
-export const judgeAvailability = (
+/**
+ * @param leaving ids of nodes that cannot be counted on, because other operations are taking them out of
+ * service or their hosts have left.
+ */
+export const checkLastActiveNode = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
-  wanted: Availability,
+  desired: Availability,
   leaving: ReadonlySet<string> = new Set(),
 ): Guard[] => {
-  if (wanted === 'ACTIVE') return [];
+  if (desired === 'ACTIVE') return [];
   const ids = new Set(targets.map(({ id }) => id));
-  const before = nodes.filter(takesTasks);
+  const before = nodes.filter(acceptsTasks);
   const isLast = !before.some(({ id }) => !ids.has(id) && !leaving.has(id));
   return isLast && before.some(({ id }) => ids.has(id))
     ? [
@@ -33,17 +36,20 @@ export const judgeAvailability = (
 export type DrainGuards = ReturnType<typeof createDrainGuards>;
 
 /** Operations that wait until nodes are empty. */
-const drains: ReadonlySet<string> = new Set(['drainNodes', 'decommissionNodes', 'rollMaintenance']);
-/** Those that take their nodes one by one, over hours: what is not begun yet is not counted. */
-const oneByOne: ReadonlySet<string> = new Set(['rollMaintenance']);
-const takesAway: ReadonlySet<string> = new Set([
-  ...drains,
+const drainActions: ReadonlySet<string> = new Set(['drainNodes', 'decommissionNodes', 'rollMaintenance']);
+/**
+ * Actions that process their nodes one at a time, over hours. Nodes that they have not started on are not
+ * counted.
+ */
+const sequentialActions: ReadonlySet<string> = new Set(['rollMaintenance']);
+const nodeRemovingActions: ReadonlySet<string> = new Set([
+  ...drainActions,
   'setNodeAvailability',
   'removeNodes',
   'leaveSwarm',
 ]);
 
-/** @param open all open operations, in the order in which they came. */
+/** @param open returns all open operations in order of arrival. */
 export const createDrainGuards = ({
   open,
   hosts,
@@ -53,53 +59,60 @@ export const createDrainGuards = ({
   hosts: Hosts;
   isOwnHost: IsOwnHost;
 }) => {
-  /** Of two that come at once only the later sees the other; one that has begun is seen by all. */
+  /**
+   * Of two queued operations, only the later one sees the other. An operation that has started is visible to
+   * all.
+   */
   const before = (operation: Operation): Operation[] => {
     const all = open();
     const own = all.findIndex(({ id }) => id === operation.id);
     return all.filter(
-      (other, at) =>
+      (other, index) =>
         other.id !== operation.id &&
         other.clusterId === operation.clusterId &&
-        (own === -1 || at < own || other.state !== 'QUEUED'),
+        (own === -1 || index < own || other.state !== 'QUEUED'),
     );
   };
 
-  const nodesOf = ({ action, plan, targets }: Operation): string[] => {
-    if (!takesAway.has(action)) return [];
-    const stays =
+  const getAffectedNodeIds = ({ action, plan, targets }: Operation): string[] => {
+    if (!nodeRemovingActions.has(action)) return [];
+    const staysActive =
       plan !== null && typeof plan === 'object' && 'availability' in plan && plan.availability === 'ACTIVE';
-    if (stays) return [];
+    if (staysActive) return [];
     return targets.flatMap(({ kind, id, state }) => {
       if (id === null || state === 'SKIPPED' || state === 'FAILED') return [];
-      if (oneByOne.has(action) && state !== 'RUNNING') return [];
+      if (sequentialActions.has(action) && state !== 'RUNNING') return [];
       const nodeId = kind === 'NODE' ? id : hosts.find(id)?.membership?.nodeId;
       return nodeId ? [nodeId] : [];
     });
   };
 
-  const drainsNow = (other: Operation): boolean =>
-    drains.has(other.action) && (!oneByOne.has(other.action) || nodesOf(other).length > 0);
+  const isDraining = (other: Operation): boolean =>
+    drainActions.has(other.action) &&
+    (!sequentialActions.has(other.action) || getAffectedNodeIds(other).length > 0);
 
   const leaving = (operation: Operation): ReadonlySet<string> =>
-    new Set([...findLeftNodeIds(hosts), ...before(operation).flatMap(nodesOf)]);
+    new Set([...findLeftNodeIds(hosts), ...before(operation).flatMap(getAffectedNodeIds)]);
 
   return {
-    /** Ids of the nodes that other open operations are about to take out of service, or just have, and of those that left. */
+    /**
+     * Returns the ids of nodes that have left, or that other open operations are taking out of service or
+     * just did.
+     */
     leaving,
-    /** @param operation the one that is judged. */
+    /** @param operation the operation that is being validated. */
     validate: (
       operation: Operation,
       nodes: readonly NodeObservation[],
       targets: readonly NodeObservation[],
     ): Guard[] => {
-      const concurrent = before(operation).find(drainsNow);
+      const concurrent = before(operation).find(isDraining);
       const own = targets.find(({ id }) => {
         const host = hosts.findByMember(id);
         return host !== null && isOwnHost(host.id);
       });
       return [
-        ...judgeAvailability(nodes, targets, 'DRAIN', leaving(operation)),
+        ...checkLastActiveNode(nodes, targets, 'DRAIN', leaving(operation)),
         ...(concurrent
           ? [
               {

@@ -1,5 +1,5 @@
-// drainNodes: sets nodes in drain and waits until each is empty; one after the other, so that few tasks move at once.
-// https://docs.docker.com/engine/swarm/swarm-tutorial/drain-node/
+// The drainNodes action sets nodes to drain and waits until each is empty. By default it drains one at a
+// time, so that few tasks move at once. https://docs.docker.com/engine/swarm/swarm-tutorial/drain-node/
 
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
@@ -12,7 +12,7 @@ import { Failure } from '../../platform/failure.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import { setAvailability } from './availability.ts';
 import type { DrainGuards } from './drain-guards.ts';
-import { awaitEmpty, type EmptyDeps, restore } from './empty.ts';
+import { awaitEmpty, type EmptyDeps, restoreAvailability } from './empty.ts';
 import { type NodesPlan, namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
 import { previewDrain } from './preview.ts';
 import type { FindNodes } from './reference.ts';
@@ -20,27 +20,27 @@ import { hasNotEnded } from './tasks.ts';
 
 export const deadlineSeconds = optional(z.number().int().min(1).max(86_400), 600);
 
-const input = nodesInput.extend({
+const inputSchema = nodesInput.extend({
   deadlineSeconds,
   parallel: optional(z.boolean(), false),
 });
 type Plan = NodesPlan & {
   deadlineSeconds: number;
   parallel: boolean;
-  /** What cancelling gives back: by node id, as of the judgement. */
+  /** Each node's availability at validation, by node id. Cancelling restores it. */
   earlier: Record<string, Availability>;
 };
 
 export type DrainDeps = EmptyDeps & { find: FindNodes; guards: DrainGuards };
 
-/** Tasks that have ended, of all that the nodes had when they were looked at first. */
+/** Reports progress as the number of ended tasks, out of all that the nodes had when first read. */
 export const createTaskProgress = (run: Run) => {
-  const nodes = new Map<string, { had: number; left: number }>();
+  const nodes = new Map<string, { initial: number; left: number }>();
   return (nodeId: string, left: number): void => {
     const before = nodes.get(nodeId);
-    nodes.set(nodeId, { had: Math.max(left, before?.had ?? 0), left });
+    nodes.set(nodeId, { initial: Math.max(left, before?.initial ?? 0), left });
     const all = [...nodes.values()];
-    const total = all.reduce((sum, { had }) => sum + had, 0);
+    const total = all.reduce((sum, { initial }) => sum + initial, 0);
     const done = total - all.reduce((sum, node) => sum + node.left, 0);
     const { progress } = run.operation;
     if (progress?.done !== done || progress.total !== total) run.progress({ done, total, unit: 'tasks' });
@@ -50,7 +50,7 @@ export const createTaskProgress = (run: Run) => {
 export const drainNodesAction = (deps: DrainDeps) => {
   const { change, workload, clock } = deps;
 
-  const drainOne = async (
+  const drainNode = async (
     run: Run,
     plan: Plan,
     target: Target,
@@ -62,15 +62,15 @@ export const drainNodesAction = (deps: DrainDeps) => {
     const deadline = computeDeadline(clock, run.operation.startedAt, plan.deadlineSeconds);
     const state = await change.readForChange(clusterId);
     const [node] = presentNodes(state, [nodeId]);
-    const begun = run.resumed && node?.availability === 'DRAIN';
-    if (!begun && clock.now() > deadline)
+    const hasStarted = run.resumed && node?.availability === 'DRAIN';
+    if (!hasStarted && clock.now() > deadline)
       throw new Failure(
         'DRAIN_DEADLINE',
         `the deadline passed before ${target.name} began; its availability did not change`,
         'use a longer deadline, or parallel',
       );
-    if (!run.cancel.aborted && !begun && node) {
-      // Those before it took a while: the rule is applied to what is so now.
+    if (!run.cancel.aborted && !hasStarted && node) {
+      // The previous nodes took time, so validate again against the current state.
       const guards = deps.guards
         .validate(run.operation, state.nodes, [node])
         .filter(({ guard }) => guard === 'LAST_ACTIVE_NODE');
@@ -79,18 +79,16 @@ export const drainNodesAction = (deps: DrainDeps) => {
         run.warn({ code: 'ALREADY_DRAINED', message: `${target.name} was already in drain`, target: nodeId });
       else await setAvailability(deps, run, clusterId, nodeId, 'DRAIN');
     }
-    const emptied = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (left) =>
-      progress(nodeId, left),
-    );
-    if (emptied === 'EMPTY') return;
-    if (earlier !== 'DRAIN') await restore(deps, run, clusterId, nodeId, earlier);
+    const result = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (left) => progress(nodeId, left));
+    if (result === 'EMPTY') return;
+    if (earlier !== 'DRAIN') await restoreAvailability(deps, run, clusterId, nodeId, earlier);
     skipTarget(target, `cancelled; ${target.name} is ${earlier} again`);
   };
 
   return defineAction({
     name: 'drainNodes',
     permission: 'node:availability',
-    input,
+    input: inputSchema,
     namedTargets: namedNodes,
     resolve: async ({ deadlineSeconds: seconds, parallel, ...nodes }, requester) =>
       resolveNodes(deps.find, nodes, requester, {
@@ -98,14 +96,14 @@ export const drainNodesAction = (deps: DrainDeps) => {
         parallel,
         earlier: {},
       }),
-    isReachable: ({ clusterId }) => change.reachable(clusterId),
+    isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async (plan, operation) => {
       const state = await change.readForChange(plan.clusterId);
       const targets = presentNodes(state, plan.nodeIds);
-      // Under the locks of the nodes: nobody else of ours changes it from now on.
+      // The nodes are locked, so no other operation changes their availability from here on.
       plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
       const preview = await previewDrain(workload, plan.clusterId, state.nodes, targets);
-      const silent = targets
+      const notReadyWarnings = targets
         .filter(({ status }) => status.state !== 'READY')
         .map(({ id, hostname, status }) => ({
           code: 'NODE_NOT_READY',
@@ -114,13 +112,13 @@ export const drainNodesAction = (deps: DrainDeps) => {
         }));
       return {
         impact: preview.impact,
-        warnings: [...preview.warnings, ...silent],
+        warnings: [...preview.warnings, ...notReadyWarnings],
         guards: deps.guards.validate(operation, state.nodes, targets),
       };
     },
     execute: async (run, plan) => {
       const progress = createTaskProgress(run);
-      // What is still to come counts, too.
+      // Count the tasks of the pending nodes too.
       for (const { id, state } of run.operation.targets) {
         if (id === null || state !== 'PENDING') continue;
         const tasks = await workload.ofNode(plan.clusterId, id).catch(() => []);
@@ -128,7 +126,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
       }
       await run.forEachTarget(
         async (target) => {
-          if (target.id !== null) await drainOne(run, plan, target, target.id, progress);
+          if (target.id !== null) await drainNode(run, plan, target, target.id, progress);
         },
         { parallel: plan.parallel },
       );

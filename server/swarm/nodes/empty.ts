@@ -1,4 +1,4 @@
-// Emptying one node: drain is asked for and seen, then its tasks are read until none is left that has not ended.
+// Waits for a node in drain to become empty, by polling its tasks until all of them have ended.
 
 import type { Clock } from '../../../shared/clock.ts';
 import { hints } from '../../../shared/hints.ts';
@@ -8,21 +8,21 @@ import { Failure } from '../../platform/failure.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import { setAvailability } from './availability.ts';
-import type { ChangeNode } from './change.ts';
+import type { NodeUpdater } from './change.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 import type { ReadWorkload } from './workload.ts';
 
-export type EmptyDeps = { change: ChangeNode; read: ClusterReader; workload: ReadWorkload; clock: Clock };
+export type EmptyDeps = { change: NodeUpdater; read: ClusterReader; workload: ReadWorkload; clock: Clock };
 
-/** EMPTY: no task is left. CANCELLED: somebody cancelled before, the node is still in drain. */
-export type Emptied = 'EMPTY' | 'CANCELLED';
+/** EMPTY: no task is left. CANCELLED: the operation was cancelled first, and the node is still in drain. */
+export type DrainResult = 'EMPTY' | 'CANCELLED';
 
-const lookEveryMs = 500;
-/** Named in a failure; all are counted. */
-const namedTasks = 10;
+const pollIntervalMs = 500;
+/** A failure names at most this many tasks, but counts all of them. */
+const maxNamedTasks = 10;
 
-/** Gives the node the availability back that it had before the operation. */
-export const restore = (
+/** Restores the availability that the node had before the operation. */
+export const restoreAvailability = (
   deps: EmptyDeps,
   run: Run,
   clusterId: string,
@@ -31,8 +31,8 @@ export const restore = (
 ): Promise<void> =>
   run.step('restore availability', nodeId, () => setAvailability(deps, run, clusterId, nodeId, earlier));
 
-/** Tasks by the names of their services, where those can be read. */
-const nameTasks = async (
+/** Formats tasks with their services' names, if those can be read. */
+const formatTasks = async (
   { workload }: EmptyDeps,
   clusterId: string,
   tasks: readonly Task[],
@@ -41,20 +41,21 @@ const nameTasks = async (
     (read) => new Map(read.services.map(({ id, name }) => [id, name])),
     () => new Map<string, string>(),
   );
-  const named = tasks.slice(0, namedTasks).map(({ id, serviceId, slot, state }) => {
+  const named = tasks.slice(0, maxNamedTasks).map(({ id, serviceId, slot, state }) => {
     const service = serviceId === null ? 'a task' : (services.get(serviceId) ?? serviceId);
     return `${service}${slot ? `.${slot}` : ''} (${id}, ${state})`;
   });
   return `${named.join(', ')}${tasks.length > named.length ? ` and ${tasks.length - named.length} more` : ''}`;
 };
 
-type Look = { node: NodeObservation; left: Task[]; began: Date };
+type DrainSnapshot = { node: NodeObservation; left: Task[]; began: Date };
 
 /**
- * Waits until the node, in drain, has no task that has not ended. At least one look is taken, also after the deadline:
- * after a restart it may be empty already.
- * @param left hears how many tasks are left, at each look.
- * @throws Failure DRAIN_DEADLINE with the tasks left, NODE_NOT_FOUND, NOT_OBSERVED when it is no longer in drain.
+ * Waits until all tasks of a node in drain have ended. It polls at least once, even after the deadline,
+ * because the node may already be empty after a restart.
+ * @param onProgress receives the number of remaining tasks after each poll.
+ * @throws Failure DRAIN_DEADLINE with the remaining tasks, NODE_NOT_FOUND, or NOT_OBSERVED if the node is no
+ * longer in drain.
  */
 export const awaitEmpty = (
   deps: EmptyDeps,
@@ -62,13 +63,13 @@ export const awaitEmpty = (
   clusterId: string,
   nodeId: string,
   deadline: Date,
-  left: (tasks: number) => void,
-): Promise<Emptied> =>
-  run.step('await empty', nodeId, async (tell) => {
-    let wasAway = false;
-    const seen: { last: Look | null; trouble: Failure | null } = { last: null, trouble: null };
-    /** Both reads begin now: the node is seen in drain, then its tasks. */
-    const look = async (): Promise<Look | null> => {
+  onProgress: (tasks: number) => void,
+): Promise<DrainResult> =>
+  run.step('await empty', nodeId, async (setDetail) => {
+    let wasDown = false;
+    const polled: { last: DrainSnapshot | null; readError: Failure | null } = { last: null, readError: null };
+    /** Neither read is cached. The node is read first, to confirm that it is in drain, then its tasks. */
+    const readSnapshot = async (): Promise<DrainSnapshot | null> => {
       try {
         const state = await deps.read.fresh(clusterId);
         const node = state.nodes.find(({ id }) => id === nodeId);
@@ -82,58 +83,58 @@ export const awaitEmpty = (
         return { node, left: tasks.filter(hasNotEnded), began: state.began };
       } catch (error) {
         if (!(error instanceof Failure) || error.code === 'NODE_NOT_FOUND') throw error;
-        seen.trouble = error;
+        polled.readError = error;
         return null;
       }
     };
-    const emptied = await waitFor<Emptied>(
+    const result = await waitFor<DrainResult>(
       run,
       async () => {
         if (run.cancel.aborted) return 'CANCELLED';
-        const now = await look();
-        if (!now) return null;
-        seen.last = now;
-        if (now.node.availability !== 'DRAIN')
+        const snapshot = await readSnapshot();
+        if (!snapshot) return null;
+        polled.last = snapshot;
+        if (snapshot.node.availability !== 'DRAIN')
           throw new Failure(
             'NOT_OBSERVED',
-            `someone set ${now.node.hostname} to ${now.node.availability} during the drain`,
+            `someone set ${snapshot.node.hostname} to ${snapshot.node.availability} during the drain`,
             'check the node, then try again',
           );
-        left(now.left.length);
-        const { hostname, status } = now.node;
-        if (now.left.length > 0) {
-          const isAway = status.state !== 'READY';
-          if (isAway) tell(`${hostname} is down; its tasks can end only when it is back`);
-          else if (wasAway) tell(`${hostname} is back; its tasks are ending`);
-          wasAway ||= isAway;
+        onProgress(snapshot.left.length);
+        const { hostname, status } = snapshot.node;
+        if (snapshot.left.length > 0) {
+          const isDown = status.state !== 'READY';
+          if (isDown) setDetail(`${hostname} is down; its tasks can end only when it is back`);
+          else if (wasDown) setDetail(`${hostname} is back; its tasks are ending`);
+          wasDown ||= isDown;
           return null;
         }
-        run.observed(now.began);
+        run.observed(snapshot.began);
         return 'EMPTY';
       },
-      { deadline, intervalMs: lookEveryMs },
+      { deadline, intervalMs: pollIntervalMs },
     );
-    if (emptied !== null) return emptied;
-    throw await tooLate(deps, clusterId, nodeId, seen.last, seen.trouble);
+    if (result !== null) return result;
+    throw await createDeadlineFailure(deps, clusterId, nodeId, polled.last, polled.readError);
   });
 
-const tooLate = async (
+const createDeadlineFailure = async (
   deps: EmptyDeps,
   clusterId: string,
   nodeId: string,
-  last: Look | null,
-  trouble: Failure | null,
+  last: DrainSnapshot | null,
+  readError: Failure | null,
 ): Promise<Failure> => {
   if (!last)
     return new Failure(
       'DRAIN_DEADLINE',
-      `node ${nodeId} is in drain, but its tasks could not be read: ${trouble?.message ?? 'no answer'}`,
+      `node ${nodeId} is in drain, but its tasks could not be read: ${readError?.message ?? 'no answer'}`,
       'check the node, then try again',
     );
   const { node, left } = last;
   return new Failure(
     'DRAIN_DEADLINE',
-    `${node.hostname} stays in drain with ${left.length} tasks left: ${await nameTasks(deps, clusterId, left)}`,
+    `${node.hostname} stays in drain with ${left.length} tasks left: ${await formatTasks(deps, clusterId, left)}`,
     `run it again to keep waiting, check why the tasks do not stop, or run: skep node update --availability active ${node.hostname}`,
   );
 };

@@ -1,4 +1,5 @@
-// Why no node, or only some, can take a task: in one sentence with numbers, and node by node. Pure.
+// Explains why no node, or only some nodes, can run a task: as one sentence with counts, and per node. All
+// functions are pure.
 
 import type { Needs } from './needs.ts';
 import { type Refusal, type Room, refusalsOf, roomFor } from './placement.ts';
@@ -6,17 +7,21 @@ import type { Cause } from './task-cause.ts';
 
 export type ExcludedNode = { id: string; hostname: string; refusals: Refusal[] };
 export type Placement = {
-  /** How many nodes were looked at. */
+  /** The number of nodes that were considered. */
   nodes: number;
   excluded: ExcludedNode[];
-  /** How many more of its tasks there is room for. */
+  /** How many more of the service's tasks fit. */
   room: number;
-  /** How many it has on nodes now. */
+  /** How many of the service's tasks are on nodes now. */
   placed: number;
 };
 
-/** @param rooms of all nodes; of a task of a global service: of its node alone. */
-export const placementOf = (needs: Needs, serviceId: string | null, rooms: readonly Room[]): Placement => ({
+/** @param rooms the capacity of all nodes or, for a task of a global service, of its node only. */
+export const computePlacement = (
+  needs: Needs,
+  serviceId: string | null,
+  rooms: readonly Room[],
+): Placement => ({
   nodes: rooms.length,
   excluded: rooms.flatMap((room) => {
     const refusals = refusalsOf(needs, serviceId, room);
@@ -27,7 +32,7 @@ export const placementOf = (needs: Needs, serviceId: string | null, rooms: reado
   placed: rooms.reduce((sum, room) => sum + (room.replicas.get(serviceId ?? '') ?? 0), 0),
 });
 
-const namedNodes = 3;
+const maxNamedNodes = 3;
 
 /** The excluded nodes by their first refusal, the largest group first. */
 const groupByRefusal = ({ excluded }: Placement): { refusal: Refusal; names: string[] }[] => {
@@ -42,18 +47,21 @@ const groupByRefusal = ({ excluded }: Placement): { refusal: Refusal; names: str
   return [...groups.values()].sort((a, b) => b.names.length - a.names.length);
 };
 
-/** @param named with the names of some nodes. */
-export const reasonsOf = (placement: Placement, named = false): string =>
+/** @param withNames whether to include some of the nodes' names. */
+export const formatExclusionReasons = (placement: Placement, withNames = false): string =>
   groupByRefusal(placement)
     .map(({ refusal, names }) => {
-      const some = names.slice(0, namedNodes).join(', ');
-      const more = names.length > namedNodes ? ` and ${names.length - namedNodes} more` : '';
-      return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${named ? ` (${some}${more})` : ''}`;
+      const listed = names.slice(0, maxNamedNodes).join(', ');
+      const more = names.length > maxNamedNodes ? ` and ${names.length - maxNamedNodes} more` : '';
+      return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${withNames ? ` (${listed}${more})` : ''}`;
     })
     .join(', ');
 
-/** `none of the 12 nodes can run it: 9 lack disk=ssd, 3 are drained`. Null: a node can take it. */
-export const whyNowhere = (placement: Placement): Pick<Cause, 'summary' | 'text'> | null => {
+/**
+ * Returns a text such as `none of the 12 nodes can run it: 9 lack disk=ssd, 3 are drained`, or null if a node
+ * can run the task.
+ */
+export const explainUnschedulable = (placement: Placement): Pick<Cause, 'summary' | 'text'> | null => {
   const { nodes, excluded } = placement;
   const [first] = excluded;
   if (!first || excluded.length < nodes) return null;
@@ -63,5 +71,5 @@ export const whyNowhere = (placement: Placement): Pick<Cause, 'summary' | 'text'
   const [largest] = groupByRefusal(placement);
   return largest?.names.length === nodes
     ? explain('no node can run it', `all ${nodes} nodes ${largest.refusal.pluralText}`)
-    : explain(`none of the ${nodes} nodes can run it`, reasonsOf(placement));
+    : explain(`none of the ${nodes} nodes can run it`, formatExclusionReasons(placement));
 };

@@ -1,5 +1,6 @@
-// Through which manager each host joined its swarm. An older engine enters the raft group through that address and no
-// other, as long as its process runs: https://github.com/moby/moby/pull/47854. Measured: 20.10 does, 26.1.5 and 28.5 do not.
+// Tracks the manager through which each host joined its swarm. As long as its process runs, an older engine
+// enters the raft group only through that address: https://github.com/moby/moby/pull/47854. Measured: 20.10
+// does this, 26.1.5 and 28.5 do not.
 
 import * as z from 'zod';
 import { resultSchemas } from '../../../protocol/results.ts';
@@ -9,11 +10,14 @@ import type { Database } from '../../platform/database/database.ts';
 import { isReachable } from '../clusters/health/quorum.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 
-/** Node id to the address, with port, that it joined by; only of nodes that Skep let join. */
+/**
+ * Maps a node id to the address (with port) that it joined through. Covers only nodes that joined through
+ * Skep.
+ */
 export type JoinAddresses = ReadonlyMap<string, string>;
 export type ReadJoinAddresses = () => Promise<JoinAddresses>;
 
-const argsShape = z.object({ remoteAddrs: z.array(z.string()).min(1) });
+const argsSchema = z.object({ remoteAddrs: z.array(z.string()).min(1) });
 
 export const createReadJoinAddresses =
   ({ db }: { db: Database }): ReadJoinAddresses =>
@@ -22,62 +26,66 @@ export const createReadJoinAddresses =
       where: { kind: 'JoinSwarm', state: 'DONE' },
       select: { argsJson: true, resultJson: true },
     });
-    const known = new Map<string, string>();
+    const addresses = new Map<string, string>();
     for (const { argsJson, resultJson } of joins) {
-      const args = argsShape.safeParse(JSON.parse(argsJson));
+      const args = argsSchema.safeParse(JSON.parse(argsJson));
       const result = resultSchemas.JoinSwarm.safeParse(JSON.parse(resultJson ?? 'null'));
-      const through = args.data?.remoteAddrs[0];
-      // The engine takes the first and forgets the others.
-      if (through !== undefined && result.success) known.set(result.data.nodeId, through);
+      const joinAddress = args.data?.remoteAddrs[0];
+      // The engine uses the first address and discards the others.
+      if (joinAddress !== undefined && result.success) addresses.set(result.data.nodeId, joinAddress);
     }
-    return known;
+    return addresses;
   };
 
 export const keepsJoinAddress = (engineVersion: string): boolean =>
   hasEngineFault(engineVersion, 'JOIN_ADDRESS');
 
-const hostPart = (address: string): string => address.replace(/:\d+$/, '');
+const stripPort = (address: string): string => address.replace(/:\d+$/, '');
 
-/** A manager that is to be had at this address. */
-const managerAt = (address: string, nodes: readonly NodeObservation[]): boolean =>
+/** Whether a reachable manager has this address. */
+const hasManagerAt = (address: string, nodes: readonly NodeObservation[]): boolean =>
   nodes.some((node) => isReachable(node) && node.managerStatus?.address === address);
 
-const nodeAt = (address: string, node: NodeObservation): boolean =>
-  node.managerStatus?.address === address || node.status.address === hostPart(address);
+const isNodeAt = (address: string, node: NodeObservation): boolean =>
+  node.managerStatus?.address === address || node.status.address === stripPort(address);
 
 /**
- * Puts a promotion that another waits for before it: the way into the raft group may be promoted in the same call.
- * @returns `stranded`: those that joined through an address where no manager is, nor will be by then.
+ * Orders promotions so that each node comes after the node it joined through, which may be promoted in the
+ * same call.
+ * @returns in `stranded` the nodes whose join address has no manager and will not have one by then.
  */
-export const promotionOrder = (
+export const planPromotionOrder = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
   joined: JoinAddresses,
 ): { order: NodeObservation[]; stranded: { node: NodeObservation; address: string }[] } => {
   const order: NodeObservation[] = [];
-  const hasWayIn = (node: NodeObservation): boolean => {
+  const canJoinRaft = (node: NodeObservation): boolean => {
     const address = joined.get(node.id);
     return (
       address === undefined ||
       !keepsJoinAddress(node.engineVersion) ||
       node.role === 'MANAGER' ||
-      managerAt(address, nodes) ||
-      order.some((earlier) => nodeAt(address, earlier))
+      hasManagerAt(address, nodes) ||
+      order.some((earlier) => isNodeAt(address, earlier))
     );
   };
-  let left = [...targets];
-  for (let next = left.find(hasWayIn); next; next = left.find(hasWayIn)) {
+  let remaining = [...targets];
+  for (let next = remaining.find(canJoinRaft); next; next = remaining.find(canJoinRaft)) {
     order.push(next);
-    left = left.filter((node) => node !== next);
+    remaining = remaining.filter((node) => node !== next);
   }
-  const stranded = left.map((node) => ({ node, address: joined.get(node.id) ?? '' }));
-  return { order: [...order, ...left], stranded };
+  const stranded = remaining.map((node) => ({ node, address: joined.get(node.id) ?? '' }));
+  return { order: [...order, ...remaining], stranded };
 };
 
-const namedAtMost = 5;
+const maxNamedNodes = 5;
 
-/** Says of managers that are to be workers who joined through them, and has no other way into the raft group. */
-export const joinedThrough = (
+/**
+ * Warns, for each manager that will be demoted, about the nodes that joined through it and have no other way
+ * into the raft group.
+ */
+export const warnAboutJoinAddresses = (
   nodes: readonly NodeObservation[],
   leaving: readonly NodeObservation[],
   joined: JoinAddresses,
@@ -94,11 +102,11 @@ export const joinedThrough = (
       .map(({ hostname }) => hostname)
       .sort();
     if (manager.managerStatus === null || others.length === 0) return [];
-    const more = others.length > namedAtMost ? ` and ${others.length - namedAtMost} more` : '';
+    const more = others.length > maxNamedNodes ? ` and ${others.length - maxNamedNodes} more` : '';
     return [
       {
         code: 'OTHERS_JOINED_BY_IT',
-        message: `${others.slice(0, namedAtMost).join(', ')}${more} joined the swarm through ${manager.hostname}; once it is not a manager, you may have to restart their engines before you can promote them`,
+        message: `${others.slice(0, maxNamedNodes).join(', ')}${more} joined the swarm through ${manager.hostname}; once it is not a manager, you may have to restart their engines before you can promote them`,
         target: manager.id,
       },
     ];

@@ -1,27 +1,27 @@
-// Who took a label from nodes, from the events that are kept.
+// Finds out from the retained events who removed a label from nodes.
 import type { Actor } from '../../audit/actor.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 
-/** `by`: null: it was done without Skep. */
+/** `by` is null if the label was removed outside Skep. */
 export type LabelLoss = { nodes: NodeObservation[]; at: Date; by: string | null; reason: string | null };
 export type FindLabelLoss = (
   nodes: readonly NodeObservation[],
   label: { key: string; value: string },
 ) => Promise<LabelLoss | null>;
 
-/** A cluster of thousands would be read for one sentence. */
+/** Without a limit, one sentence could require reading the events of thousands of nodes. */
 const maxNodes = 100;
 const maxEvents = 50;
 
-/** The newest change that took the label from nodes which do not have it now; null: none is known. */
+/** Finds the latest change that removed the label from nodes that lack it now, or null if none is known. */
 export const createFindLabelLoss =
   ({ db }: { db: Database }): FindLabelLoss =>
   async (nodes, { key, value }) => {
-    const without = nodes.filter(({ labels }) => labels[key] !== value).slice(0, maxNodes);
+    const unlabelled = nodes.filter(({ labels }) => labels[key] !== value).slice(0, maxNodes);
     const losses: { node: NodeObservation; at: Date; operationId: string | null }[] = [];
-    for (const node of without) {
+    for (const node of unlabelled) {
       const events = await readPastEvents(db.sql, { topic: 'NODE', subjectId: node.id, first: maxEvents });
       const found = events.find(({ changes }) =>
         changes.some((change) => change.path === `labels.${key}` && change.old === value),
@@ -48,7 +48,7 @@ export const createFindLabelLoss =
   };
 
 /** `platform removed disk=ssd from w-8 at 02:58 UTC: new disks`. */
-export const lossInWords = (
+export const formatLabelLoss = (
   { nodes, at, by, reason }: LabelLoss,
   { key, value }: { key: string; value: string },
 ): string => {
@@ -56,6 +56,6 @@ export const lossInWords = (
   const more = nodes.length > names.length ? ` and ${nodes.length - names.length} more` : '';
   const label = value === '' ? key : `${key}=${value}`;
   const time = at.toISOString().replace('T', ' ').slice(0, 16);
-  const what = `removed ${label} from ${names.join(', ')}${more} at ${time} UTC`;
-  return `${by ?? 'Someone'} ${what}${by === null ? ' without Skep' : reason ? `: ${reason}` : ''}`;
+  const description = `removed ${label} from ${names.join(', ')}${more} at ${time} UTC`;
+  return `${by ?? 'Someone'} ${description}${by === null ? ' without Skep' : reason ? `: ${reason}` : ''}`;
 };

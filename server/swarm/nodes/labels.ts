@@ -4,13 +4,13 @@
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
-import type { ChangeNode } from './change.ts';
+import type { NodeUpdater } from './change.ts';
 import {
-  isConstrainedByNone,
-  type KnownServices,
-  nothingRuns,
-  warnOfMoves,
-  workloadNow,
+  type CachedServices,
+  emptyWorkload,
+  isUnusedByConstraints,
+  tryReadWorkload,
+  warnAboutTaskMoves,
 } from './label-moves.ts';
 import { type NodesPlan, namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
 import type { FindNodes } from './reference.ts';
@@ -74,9 +74,9 @@ export const updateNodeLabelsAction = ({
   state: known,
 }: {
   find: FindNodes;
-  change: ChangeNode;
+  change: NodeUpdater;
   workload: ReadWorkload;
-  state: KnownServices;
+  state: CachedServices;
 }) =>
   defineAction({
     name: 'updateNodeLabels',
@@ -85,14 +85,14 @@ export const updateNodeLabelsAction = ({
     namedTargets: namedNodes,
     resolve: async ({ set, remove, ...nodes }, requester) =>
       resolveNodes(find, nodes, requester, { set, remove }),
-    isReachable: ({ clusterId }) => change.reachable(clusterId),
+    isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds, set, remove }, { dryRun }) => {
       // Nothing here refuses, so only a dry run reads the cluster again.
       const [state, running] = await Promise.all([
-        dryRun ? change.readForChange(clusterId) : change.seenForChange(clusterId),
-        !dryRun && isConstrainedByNone(known, clusterId, { set, remove })
-          ? nothingRuns
-          : workloadNow(workload, clusterId),
+        dryRun ? change.readForChange(clusterId) : change.readRecentForChange(clusterId),
+        !dryRun && isUnusedByConstraints(known, clusterId, { set, remove })
+          ? emptyWorkload
+          : tryReadWorkload(workload, clusterId),
       ]);
       const nodes = presentNodes(state, nodeIds);
       const warnings = nodes.flatMap((node) =>
@@ -104,7 +104,7 @@ export const updateNodeLabelsAction = ({
             target: node.id,
           })),
       );
-      return { warnings: [...warnings, ...warnOfMoves(running, nodes, { set, remove })] };
+      return { warnings: [...warnings, ...warnAboutTaskMoves(running, nodes, { set, remove })] };
     },
     onlyCommands: true,
     execute: (run, { clusterId, set, remove }) =>

@@ -2,7 +2,12 @@
 // scheduler: manager/scheduler/filter.go and nodeinfo.go. Not evaluated: network drivers, and cluster volumes (CSI).
 import type { GenericResources } from '../clusters/observe/generic-resources.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { holds, labelOf, meets, mismatchOf } from './constraints.ts';
+import {
+  describeMismatch,
+  getRequiredLabel,
+  matchesAllConstraints,
+  matchesConstraint,
+} from './constraints.ts';
 import type { Needs } from './needs.ts';
 import { type Predicate, predicate } from './predicate.ts';
 import { hasNotEnded } from './tasks.ts';
@@ -184,8 +189,11 @@ export const refusalsOf = (needs: Needs, serviceId: string | null, room: Room): 
       .filter((plugin) => !hasPlugin(node, plugin))
       .map((plugin) => same('PLUGIN', predicate('lacks', `the plugin ${plugin.replace(/^\w+\//, '')}`))),
     ...needs.constraints
-      .filter((constraint) => !holds(constraint, node))
-      .map((constraint) => ({ ...same('CONSTRAINT', mismatchOf(constraint)), label: labelOf(constraint) })),
+      .filter((constraint) => !matchesConstraint(constraint, node))
+      .map((constraint) => ({
+        ...same('CONSTRAINT', describeMismatch(constraint)),
+        label: getRequiredLabel(constraint),
+      })),
     ...(fitsPlatform(needs, node)
       ? []
       : [
@@ -210,7 +218,7 @@ export const refusalsOf = (needs: Needs, serviceId: string | null, room: Room): 
 
 /** Whether constraints and platforms let its tasks run on the node. */
 export const fits = (service: Needs, node: NodeObservation): boolean =>
-  meets(service.constraints, node) && fitsPlatform(service, node);
+  matchesAllConstraints(service.constraints, node) && fitsPlatform(service, node);
 
 /** A service of which each node runs one: its tasks stop and start, they do not move. */
 export const isGlobal = ({ modes }: Pick<Service, 'modes'>): boolean =>

@@ -7,8 +7,8 @@ import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
 import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
-import type { ChangeNode, Watching } from './change.ts';
-import { promotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
+import type { NodeUpdater, ObserveHooks } from './change.ts';
+import { planPromotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
 import { asAsked, namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
 import type { FindNodes } from './reference.ts';
 import { demotionOrder } from './role-rules.ts';
@@ -25,7 +25,7 @@ const putOffMs = 2_000;
 
 export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts'> & {
   find: FindNodes;
-  change: ChangeNode;
+  change: NodeUpdater;
   settle: Settle;
   read: ClusterReader;
   joinAddresses: ReadJoinAddresses;
@@ -54,15 +54,15 @@ const promoteOne = async (
 ): Promise<void> => {
   await settle.demotion(run, nodeId);
   const began = run.clock.monotonicMs();
-  const watching: Watching = {
-    hopeless: settle.stuckPromotion(nodeId),
-    why: ({ status, managerStatus }, waitedMs) =>
+  const watching: ObserveHooks = {
+    findFailure: settle.stuckPromotion(nodeId),
+    explainDelay: ({ status, managerStatus }, waitedMs) =>
       waitedMs < slowMs
         ? null
         : managerStatus === null
           ? `not in the raft group yet, and ${status.state}; after a recent demotion this takes about 30 seconds`
           : `in the raft group, but ${managerStatus.reachability} for the others`,
-    told: standing,
+    describeResult: standing,
   };
   await change.apply(
     run,
@@ -90,12 +90,12 @@ const promoteOne = async (
 };
 
 /** What is made of a demotion that does not show: the managers may put it off, and say so to nobody. */
-const watchDemotion: Watching = {
-  why: ({ role, managerStatus }, waitedMs) =>
+const watchDemotion: ObserveHooks = {
+  explainDelay: ({ role, managerStatus }, waitedMs) =>
     role === 'WORKER' && managerStatus !== null && waitedMs > putOffMs
       ? 'Docker delays the demotion until a majority would remain, and checks again every few seconds'
       : null,
-  late: ({ hostname, role, managerStatus }) =>
+  explainTimeout: ({ hostname, role, managerStatus }) =>
     role === 'WORKER' && managerStatus !== null
       ? new Failure(
           'DEMOTION_PUT_OFF',
@@ -103,7 +103,7 @@ const watchDemotion: Watching = {
           'bring the unreachable managers back, and Docker demotes it; to undo the demotion, run promoteNodes',
         )
       : null,
-  told: standing,
+  describeResult: standing,
 };
 
 /** From then on what is read of the cluster is read through another manager. @returns when that is so. */
@@ -191,14 +191,14 @@ export const promoteNodesAction = (deps: RoleDeps) =>
     input: nodesInput,
     namedTargets: namedNodes,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
-    isReachable: ({ clusterId }) => deps.change.reachable(clusterId),
+    isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
       return weighPromotion(deps, state.nodes, presentNodes(state, nodeIds));
     },
     execute: async (run, { clusterId, nodeIds }) => {
       const first = await deps.change.readForChange(clusterId);
-      const { order } = promotionOrder(
+      const { order } = planPromotionOrder(
         first.nodes,
         asAsked(first.nodes, nodeIds),
         await deps.joinAddresses(),

@@ -8,8 +8,8 @@ import { isRaftMember } from '../clusters/health/quorum.ts';
 import type { Managers } from '../clusters/managers/managers.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import type { ChangeNode } from './change.ts';
-import { joinedThrough, promotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
+import type { NodeUpdater } from './change.ts';
+import { planPromotionOrder, type ReadJoinAddresses, warnAboutJoinAddresses } from './join-addresses.ts';
 import type { NodesPlan } from './plan.ts';
 import { judgeDemotion, judgePromotion } from './role-rules.ts';
 
@@ -22,7 +22,7 @@ export const weighPromotion = async (
   targets: readonly NodeObservation[],
 ): Promise<Required<ValidationResult>> => {
   const verdict = judgePromotion(nodes, targets);
-  const { stranded } = promotionOrder(nodes, targets, await joinAddresses());
+  const { stranded } = planPromotionOrder(nodes, targets, await joinAddresses());
   const guards: Guard[] = stranded.map(({ node, address }) => ({
     guard: 'JOIN_ADDRESS_GONE',
     message: `${node.hostname} joined the swarm through ${address}, where no manager is now. Its engine could not reach the raft group, and the node would go Down. Promote the node at that address first, or restart the engine of ${node.hostname} and override this guard`,
@@ -39,7 +39,7 @@ const isSeenWithout = (managers: Managers, cluster: Cluster, leaving: readonly s
  * manager would stay there is nobody to wait for, and the judgement says so.
  */
 export const demotionReachable = async (
-  { clusters, managers, change }: Pick<Deps, 'clusters' | 'managers'> & { change: ChangeNode },
+  { clusters, managers, change }: Pick<Deps, 'clusters' | 'managers'> & { change: NodeUpdater },
   { clusterId, nodeIds }: NodesPlan,
 ): Promise<boolean> => {
   const cluster = clusters.find(clusterId);
@@ -47,7 +47,7 @@ export const demotionReachable = async (
   const othersStay = [...cluster.nodes.values()].some(
     (node) => isRaftMember(node) && !nodeIds.includes(node.id),
   );
-  return (!othersStay || isSeenWithout(managers, cluster, nodeIds)) && change.reachable(clusterId);
+  return (!othersStay || isSeenWithout(managers, cluster, nodeIds)) && change.isReachable(clusterId);
 };
 
 /** The whole rule for demotions: role-rules.ts, who else loses by it, and whether Skep could see how it ends. */
@@ -70,6 +70,6 @@ export const weighDemotion = async (
     );
   return {
     ...verdict,
-    warnings: [...verdict.warnings, ...joinedThrough(nodes, leaving, await joinAddresses())],
+    warnings: [...verdict.warnings, ...warnAboutJoinAddresses(nodes, leaving, await joinAddresses())],
   };
 };

@@ -1,7 +1,7 @@
 // Which nodes cannot take the tasks of a service that is created or changed, and why: said before it is done.
 import type { Json } from '../../../shared/json.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
-import { reasonsOf } from '../nodes/explain-placement.ts';
+import { formatExclusionReasons } from '../nodes/explain-placement.ts';
 import { type Needs, needsOf } from '../nodes/needs.ts';
 import { changedBy, changeOf, type Given } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
@@ -41,7 +41,7 @@ export const warnOfPlacement = (
   );
   const { nodes, excluded, room } = placement;
   if (excluded.length === 0 || replicas === 0) return [];
-  const fitting = `${nodes - excluded.length} of ${nodes} nodes can run it: ${reasonsOf(placement, true)}`;
+  const fitting = `${nodes - excluded.length} of ${nodes} nodes can run it: ${formatExclusionReasons(placement, true)}`;
   const warning = (code: string, message: string): Warning[] => [{ code, message, target: null }];
   if (excluded.length === nodes)
     return warning('NO_NODE_FITS', `${fitting}. Its tasks wait until a node fits`);

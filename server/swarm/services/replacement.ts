@@ -3,7 +3,7 @@
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import { meets } from '../nodes/constraints.ts';
+import { matchesAllConstraints } from '../nodes/constraints.ts';
 import type { Given } from './options.ts';
 import type { ServiceRead } from './read.ts';
 import type { Service } from './swarm-service.ts';
@@ -36,7 +36,7 @@ export const whyNeverReplaced = (
     (node) =>
       node.availability === 'ACTIVE' &&
       node.status.state === 'READY' &&
-      meets(constraints, node) &&
+      matchesAllConstraints(constraints, node) &&
       !taken.has(node.id),
   );
   // A task of a global service has no other node to go to.

@@ -2,8 +2,13 @@
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { type ExcludedNode, type Placement, placementOf, whyNowhere } from '../nodes/explain-placement.ts';
-import { type FindLabelLoss, lossInWords } from '../nodes/label-history.ts';
+import {
+  computePlacement,
+  type ExcludedNode,
+  explainUnschedulable,
+  type Placement,
+} from '../nodes/explain-placement.ts';
+import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
 import { hostPortsOf, type Needs, needsOf } from '../nodes/needs.ts';
 import { fits, type PlacedTask, type Room, roomsOf } from '../nodes/placement.ts';
 import { stepFor, stepForStartFirst } from '../nodes/placement-step.ts';
@@ -95,7 +100,7 @@ export const createWhyTask = ({
     const key = JSON.stringify([serviceId, nodeId, needs, stacks]);
     const found =
       placements.get(key) ??
-      placementOf(
+      computePlacement(
         needs,
         serviceId,
         withVisibleNames(
@@ -117,7 +122,7 @@ export const createWhyTask = ({
     stacks: Stacks,
   ): Promise<TaskReason> => {
     const { excluded, nodes } = found;
-    const why = whyNowhere(found);
+    const why = explainUnschedulable(found);
     if (why === null) {
       const summary = 'waits for a node';
       return { summary, text: summary, next: stepFor(found, { cluster, service }), excluded, nodes };
@@ -128,7 +133,7 @@ export const createWhyTask = ({
     const lost = loss?.nodes.map(({ id }) => id);
     return {
       summary: why.summary,
-      text: `${why.text}${loss && label ? `. ${lossInWords(loss, label)}` : ''}`,
+      text: `${why.text}${loss && label ? `. ${formatLabelLoss(loss, label)}` : ''}`,
       next: stepFor(found, { cluster, service }, lost),
       excluded,
       nodes,
@@ -159,7 +164,7 @@ export const createWhyTask = ({
       // A plan asks this for each of its services. Without tasks to leave out, the cached rooms are the same.
       const hasTasks = instead !== null && state.tasks(clusterId, instead).length > 0;
       const rooms = hasTasks ? roomsNow(clusterId, instead) : knownOf(clusterId).rooms;
-      return placementOf(needs, instead, withVisibleNames(clusterId, rooms, stacks));
+      return computePlacement(needs, instead, withVisibleNames(clusterId, rooms, stacks));
     },
     displaced: (clusterId, needs, serviceId) => {
       const nodes = clusters.find(clusterId)?.nodes;

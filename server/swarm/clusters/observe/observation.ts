@@ -28,7 +28,9 @@ const upperCaseSchema = z.string().transform((value) => value.toUpperCase());
 const roleSchema = upperCaseSchema.pipe(z.enum(['MANAGER', 'WORKER']).catch('WORKER'));
 const availabilitySchema = upperCaseSchema.pipe(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']));
 /** Skep treats `disconnected` and `unknown` alike: the node is neither ready nor known to be down. */
-const state = upperCaseSchema.pipe(z.enum(['READY', 'DOWN', 'DISCONNECTED', 'UNKNOWN']).catch('UNKNOWN'));
+const nodeStateSchema = upperCaseSchema.pipe(
+  z.enum(['READY', 'DOWN', 'DISCONNECTED', 'UNKNOWN']).catch('UNKNOWN'),
+);
 const reachabilitySchema = upperCaseSchema.pipe(
   z.enum(['REACHABLE', 'UNREACHABLE', 'UNKNOWN']).catch('UNKNOWN'),
 );
@@ -60,7 +62,7 @@ const engineNodeSchema = z.object({
       TLSInfo: tlsSchema,
     })
     .nullish(),
-  Status: z.object({ State: state, Message: textSchema, Addr: textSchema }),
+  Status: z.object({ State: nodeStateSchema, Message: textSchema, Addr: textSchema }),
   ManagerStatus: z
     .object({ Leader: z.boolean().nullish(), Reachability: reachabilitySchema, Addr: textSchema })
     .nullish(),

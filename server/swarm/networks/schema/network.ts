@@ -1,4 +1,4 @@
-// A network and its parts.
+// The Network type and its nested types.
 
 import type { AttachedService, Network, Subnet } from '../../../../protocol/results/networks.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
@@ -12,7 +12,7 @@ import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
 import { type DiscoveryName, type discoveryKinds, listDiscoveryNames } from '../discovery.ts';
 import { listAttachedServices } from '../network.ts';
 
-/** With what was read beside it, so that who is attached is told of the same moment. */
+/** A network with the services from the same read, so that its attachments are consistent with it. */
 export type NetworkView = Network & { clusterId: string; services: readonly AttachedService[] };
 
 const SubnetRef = builder.objectRef<Subnet>('NetworkSubnet').implement({

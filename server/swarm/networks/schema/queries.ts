@@ -22,15 +22,19 @@ const NetworkFilterInput = builder.inputType('NetworkFilter', {
 
 type Filter = typeof NetworkFilterInput.$inferInput;
 
-const matches = ({ text, ...flags }: Filter, network: Network): boolean =>
+const matchesFilter = ({ text, ...flags }: Filter, network: Network): boolean =>
   (text == null || network.name.toLowerCase().includes(text.toLowerCase())) &&
   (['encrypted', 'attachable', 'ingress'] as const).every(
-    (each) => flags[each] == null || flags[each] === network[each],
+    (flag) => flags[flag] == null || flags[flag] === network[flag],
   );
 
-const whichCluster = 'Default: all clusters that you can see. If one cannot be read, the query fails.';
+const clusterArgDescription =
+  'Default: all clusters that you can see. If one cannot be read, the query fails.';
 
-const readAll = async (context: Context, cluster: string | null | undefined): Promise<NetworkView[]> => {
+const readVisibleNetworks = async (
+  context: Context,
+  cluster: string | null | undefined,
+): Promise<NetworkView[]> => {
   const all = await Promise.all(
     listQueriedClusters(context, cluster).map(async ({ id: clusterId }) => {
       const { networks, services } = await readNetworks(context, clusterId);
@@ -49,13 +53,13 @@ builder.queryFields((t) => ({
     ),
     extensions: { cost: 500 },
     args: {
-      cluster: t.arg.id({ description: whichCluster }),
+      cluster: t.arg.id({ description: clusterArgDescription }),
       filter: t.arg({ type: NetworkFilterInput }),
       ...pageArgs(t.arg),
     },
     resolve: async (_, { cluster, filter, ...page }, context) => {
-      const found = (await readAll(context, cluster)).filter(
-        (network) => !filter || matches(filter, network),
+      const found = (await readVisibleNetworks(context, cluster)).filter(
+        (network) => !filter || matchesFilter(filter, network),
       );
       return pageOfSorted(sortedBy(found, byName), byName, page);
     },
@@ -65,8 +69,8 @@ builder.queryFields((t) => ({
     nullable: true,
     ...guarded('cluster:read', 'One network, read live. Null if it does not exist or you may not see it.'),
     extensions: { cost: 500 },
-    args: { id: t.arg.id({ required: true }), cluster: t.arg.id({ description: whichCluster }) },
+    args: { id: t.arg.id({ required: true }), cluster: t.arg.id({ description: clusterArgDescription }) },
     resolve: async (_, { id, cluster }, context) =>
-      (await readAll(context, cluster)).find((each) => each.id === id) ?? null,
+      (await readVisibleNetworks(context, cluster)).find((each) => each.id === id) ?? null,
   }),
 }));

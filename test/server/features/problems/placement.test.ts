@@ -4,7 +4,11 @@ import {
   type NodeObservation,
   nodeObservationSchema,
 } from '../../../../server/swarm/clusters/observe/observation.ts';
-import { placementOf, reasonsOf, whyNowhere } from '../../../../server/swarm/nodes/explain-placement.ts';
+import {
+  computePlacement,
+  explainUnschedulable,
+  formatExclusionReasons,
+} from '../../../../server/swarm/nodes/explain-placement.ts';
 import { hostPortsOf, needsOf } from '../../../../server/swarm/nodes/needs.ts';
 import { type PlacedTask, refusalsOf, roomsOf } from '../../../../server/swarm/nodes/placement.ts';
 import { stepFor, stepForStartFirst } from '../../../../server/swarm/nodes/placement-step.ts';
@@ -124,7 +128,7 @@ it('names who has a port of the node, and counts replicas that stay', () => {
 it('names the next step: a command that works as it stands', () => {
   const stepOf = (spec: object, nodes: NodeObservation[], tasks: PlacedTask[] = [], ports: string[] = []) => {
     const needs = { ...needsOf(spec as never, []), hostPorts: ports };
-    const placement = placementOf(needs, 'web', roomsOf(nodes, [web], tasks));
+    const placement = computePlacement(needs, 'web', roomsOf(nodes, [web], tasks));
     const of = { cluster: 'c', service: 'web' };
     return [stepFor(placement, of), stepForStartFirst(placement, of)].map((step) => step?.command ?? null);
   };
@@ -152,15 +156,15 @@ it('says it in one sentence, each node charged to the first rule that refuses it
     node('g', { spec: { Labels: { disk: 'ssd' } }, status: { State: 'down' } }),
   ];
   const needs = needsOf(constraint('node.labels.disk==ssd') as never, []);
-  const placement = placementOf(needs, null, roomsOf(nodes, [], []));
-  expect(whyNowhere(placement)?.text).toBe(
+  const placement = computePlacement(needs, null, roomsOf(nodes, [], []));
+  expect(explainUnschedulable(placement)?.text).toBe(
     'none of the 7 nodes can run it: 4 lack disk=ssd, 2 are drained, 1 is down',
   );
-  expect(reasonsOf(placement, true)).toBe(
+  expect(formatExclusionReasons(placement, true)).toBe(
     '4 lack disk=ssd (a, b, c and 1 more), 2 are drained (e, f), 1 is down (g)',
   );
   expect(placement).toMatchObject({ nodes: 7, room: 0 });
-  const one = placementOf(needs, null, roomsOf(nodes.slice(4, 5), [], []));
-  expect(whyNowhere(one)?.text).toBe('no node can run it: e is drained and lacks disk=ssd');
-  expect(whyNowhere(placementOf(needsOf({}, []), null, roomsOf(nodes, [], [])))).toBeNull();
+  const one = computePlacement(needs, null, roomsOf(nodes.slice(4, 5), [], []));
+  expect(explainUnschedulable(one)?.text).toBe('no node can run it: e is drained and lacks disk=ssd');
+  expect(explainUnschedulable(computePlacement(needsOf({}, []), null, roomsOf(nodes, [], [])))).toBeNull();
 });
