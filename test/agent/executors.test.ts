@@ -196,7 +196,7 @@ describe.each([
     await expect(readNode(id)).resolves.toMatchObject({ ID: id });
   });
 
-  test.skipIf(isSkipped)('the only manager cannot be demoted', async () => {
+  test.skipIf(isSkipped)('the only manager cannot be demoted or removed, and cannot leave', async () => {
     await expect(update(nodeIds[0] ?? '', { role: 'worker' })).rejects.toMatchObject({
       outcome: 'FAILED',
       code: 'LAST_MANAGER',

@@ -1,5 +1,5 @@
-// What a key for one cluster sees: every query and every subscription with all that it can select, asked by such a key,
-// and nothing in the answers that is of another cluster or of none. The documents are made from the schema.
+// Sends every query and subscription, with all selectable fields, using a key for one cluster. No response
+// may contain data of another cluster or of no cluster. The documents are generated from the schema.
 import { readFileSync } from 'node:fs';
 import {
   buildSchema,
@@ -215,7 +215,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   });
 
   it.each(fieldsOf('Query').map(({ name }) => name))(
-    '%s tells nothing of what is out of scope',
+    '%s reveals nothing that is out of scope',
     async (name) => {
       const field = fieldsOf('Query').find((one) => one.name === name);
       if (!field) throw new Error(name);
@@ -248,7 +248,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     },
   );
 
-  it('counts count what is in scope, filters find nothing beyond it, and cursors lead to nothing beyond it', async () => {
+  it('counts, filters and cursors cover only what is in scope', async () => {
     const ask = system.as(scopedKey);
     const { nodes, hosts } = await ask(
       '{ nodes { totalCount pageInfo { hasNextPage } } hosts { totalCount pageInfo { hasNextPage } } }',
@@ -382,7 +382,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   });
 
   it.each(Object.keys(naming).filter((name) => naming[name] !== null))(
-    '%s refuses what is out of scope as what is not there: the same code and words, nothing done',
+    '%s refuses an out-of-scope target like a missing one: the same code and message, and no change',
     async (mutation) => {
       const known = fieldsOf('Mutation').some(({ name }) => name === mutation);
       const input = naming[mutation];
@@ -425,7 +425,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     expect(answer).toEqual({ code: null, data: { node: null } });
   });
 
-  it('every subscription is silent on what is out of scope, and tells that a host left', async () => {
+  it('every subscription omits what is out of scope, and reports that a host left', async () => {
     const logs = subscribeSse(
       system.server.url,
       scopedKey,
@@ -489,7 +489,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     }
   });
 
-  it('a key for no cluster holds nothing anywhere, but may ask who it is', async () => {
+  it('a key for no cluster has no permissions anywhere, but may query its own identity', async () => {
     const answers = await Promise.all(
       [
         '{ clusters { id } }',

@@ -1,5 +1,5 @@
-// A key that ends, revoked or expired, ends what is open with it: sockets and streams, within a second, with the right
-// code; and at the right time, however far away that is.
+// When a key is revoked or expires, its sockets and streams close within a second and with the right code,
+// however far in the future the expiry is.
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import WebSocket from 'ws';
@@ -14,7 +14,7 @@ import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { temporaryDatabase } from '../platform/temporary-database.ts';
 
-describe(`what is open with a key that ends (${enginesLabel})`, () => {
+describe(`open connections of a key that ends (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   const document = 'subscription { auditRecorded { cursor } }';
@@ -102,7 +102,7 @@ describe(`what is open with a key that ends (${enginesLabel})`, () => {
   });
 });
 
-it('an end further away than a timer can be set is heard of too', async () => {
+it('an expiry beyond the maximum timer delay is also detected', async () => {
   const { db } = await temporaryDatabase();
   let now = new Date('2030-01-01T00:00:00Z').getTime();
   const clock = { ...createClock(), now: () => new Date(now) };

@@ -1,4 +1,4 @@
-// Keys: what one may give, when it ends, and what it sees when it is for one cluster only.
+// API keys: what a key may grant, when it ends, and what it sees when it is limited to one cluster.
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
@@ -76,7 +76,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
     };
     const countKeys = async () => (await system.graphql('{ apiKeys { id } }')).apiKeys.length;
 
-    it('gives no permission that its maker does not hold', async () => {
+    it('grants no permission that its creator lacks', async () => {
       const admin = await create({ name: 'an admin', role: 'ADMIN' });
       const before = await countKeys();
       await mayNotGive(admin.payload.key, { role: 'VIEWER', permissions: ['secret:reveal'] });
@@ -87,7 +87,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       expect(await countKeys()).toBe(before + 1);
     });
 
-    it('gives no cluster beyond its maker’s', async () => {
+    it('grants no cluster beyond its creator’s', async () => {
       const before = await countKeys();
       await mayNotGive(scopedKey, { role: 'VIEWER' });
       await mayNotGive(scopedKey, { role: 'VIEWER', clusters: [theirs.cluster] });
@@ -102,7 +102,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       expect(less).toMatchObject({ state: 'SUCCEEDED', payload: { apiKey: { clusters: [mine.cluster] } } });
     });
 
-    it('takes an end in the next 365 days, which is the default, and nothing else', async () => {
+    it('accepts only an expiry within 365 days, which is the default', async () => {
       const inDays = (days: number) => new Date(Date.now() + days * 86_400_000).toISOString();
       for (const expiresAt of [inDays(-1), inDays(366), 'soon'])
         expect(await perform.error('createApiKey', { name: 'x', role: 'VIEWER', expiresAt })).toMatchObject({
@@ -223,7 +223,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       });
     });
 
-    it('sees the operations and the history of that cluster, and no other', async () => {
+    it('sees the operations and the audit log of that cluster, and no other', async () => {
       const { operations } = await scoped(
         '{ operations(first: 100) { edges { node { id cluster { id } } } } }',
       );
@@ -243,7 +243,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       expect(await readAuditRecords(scoped, { target: theirs.node })).toEqual([]);
     });
 
-    it('hears of that cluster, and of no other', async () => {
+    it('receives events of that cluster, and of no other', async () => {
       const label = async ({ node }: { node: string }, key: string) =>
         expect(await perform('updateNodeLabels', { nodes: [node], set: [{ key }] })).toMatchObject({
           state: 'SUCCEEDED',
@@ -284,7 +284,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       }
     });
 
-    it('changes that cluster, and what belongs to none is not there for it', async () => {
+    it('changes that cluster, and cannot see what belongs to no cluster', async () => {
       const own = as(scopedKey);
       expect(await own('updateNodeLabels', { nodes: [mine.node], set: [{ key: 'own' }] })).toMatchObject({
         state: 'SUCCEEDED',

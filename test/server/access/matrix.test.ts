@@ -20,7 +20,7 @@ type Row = (typeof entries)[number];
 const documentOf = ({ kind, ask }: Row): string =>
   kind === 'Subscription' ? `subscription($after: String) { ${ask} }` : `${kind.toLowerCase()} { ${ask} }`;
 
-describe('the table of rights', () => {
+describe('the permission table', () => {
   const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
 
   it.each(kinds)('has every field of %s, and no other', (kind) => {
@@ -29,7 +29,7 @@ describe('the table of rights', () => {
     expect(Object.keys(matrix[kind]).sort()).toEqual(fields.sort());
   });
 
-  it('says of each field what its description says', () => {
+  it('matches the description of each field', () => {
     for (const { kind, field, permission } of entries) {
       const type = schema.getType(kind);
       const description = type && 'getFields' in type ? type.getFields()[field]?.description : '';
@@ -42,7 +42,7 @@ describe('the table of rights', () => {
   });
 });
 
-describe(`rights (${enginesLabel})`, () => {
+describe(`permissions (${enginesLabel})`, () => {
   let system: System;
   let after: string;
   /** The last record of what is made here: what follows is of the callers. */
@@ -86,18 +86,21 @@ describe(`rights (${enginesLabel})`, () => {
     { way: 'HTTP', call: overHttp },
     { way: 'a WebSocket', call: overWebSocket },
   ])('over $way', ({ call }) => {
-    it.each(callers)('$caller may ask what the table says, and nothing else', async ({ caller, holds }) => {
-      for (const row of entries) {
-        const may = row.permission === null || holds.includes(row.permission);
-        const { code, data } = await ask(call, caller, row);
-        expect({ field: row.field, code }).toEqual({ field: row.field, code: may ? null : 'FORBIDDEN' });
-        if (may) expect(data, row.field).toHaveProperty(row.field);
-        else expect(data?.[row.field] ?? null, row.field).toBeNull();
-      }
-    });
+    it.each(callers)(
+      '$caller may request what the table allows, and nothing else',
+      async ({ caller, holds }) => {
+        for (const row of entries) {
+          const may = row.permission === null || holds.includes(row.permission);
+          const { code, data } = await ask(call, caller, row);
+          expect({ field: row.field, code }).toEqual({ field: row.field, code: may ? null : 'FORBIDDEN' });
+          if (may) expect(data, row.field).toHaveProperty(row.field);
+          else expect(data?.[row.field] ?? null, row.field).toBeNull();
+        }
+      },
+    );
   });
 
-  it('each refused field is on record as DENIED, with who asked, and nothing else is', async () => {
+  it('each refused field is recorded as DENIED with its caller, and nothing else is', async () => {
     const expected = callers.flatMap(({ caller, holds }) =>
       entries
         .filter(({ permission }) => permission && !holds.includes(permission))
@@ -126,7 +129,7 @@ describe(`rights (${enginesLabel})`, () => {
     ).toEqual([]);
   });
 
-  it('without a valid key nothing is answered, over HTTP with status 401', async () => {
+  it('every request without a valid key is refused, over HTTP with status 401', async () => {
     const wrong = system.server.adminKey.replace(/.$/, (last) => (last === 'A' ? 'B' : 'A'));
     const perform = createPerform(system.server.url, system.server.adminKey);
     const ended = { role: 'ADMIN', permissions: ['secret:reveal', 'cluster:force'] };
@@ -167,7 +170,7 @@ describe(`rights (${enginesLabel})`, () => {
     expect(response.status).toBe(401);
   });
 
-  it('the viewer is told who it is', async () => {
+  it('the viewer can query its own identity', async () => {
     for (const { caller, holds, key } of callers) {
       const { viewer } = await system.as(keys.get(caller) ?? '')(
         '{ viewer { name role permissions clusters } }',

@@ -1,4 +1,4 @@
-// The settings of signing in at a provider, and the file that says which groups may do what: checked at the start.
+// The OpenID settings and the file that maps groups to permissions are validated at startup.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -97,7 +97,7 @@ describe('settings are refused', () => {
     expect(() => readConfig({ ...settings(), ...change() })).toThrow(says);
   });
 
-  it('at the start, by a sentence and the code 2', () => {
+  it('at startup, with a message and exit code 2', () => {
     const server = fileURLToPath(new URL('../../../dist/server.cjs', import.meta.url));
     const env = {
       ...process.env,
@@ -118,11 +118,11 @@ describe('settings are refused', () => {
 });
 
 describe('settings', () => {
-  it('of nothing are nothing', () => {
+  it('are absent if nothing is configured', () => {
     expect(readConfig({}).oidc).toBeNull();
   });
 
-  it('have defaults, and a secret from a file alone', () => {
+  it('have defaults, and read the secret only from a file', () => {
     expect(readConfig(settings()).oidc).toEqual({
       client: {
         issuer: 'https://id.example/',
@@ -155,7 +155,7 @@ describe('settings', () => {
   });
 });
 
-describe('the file of groups', () => {
+describe('the groups file', () => {
   it.each([
     ['nothing', '', 'array'],
     ['no entry', '[]', '1'],
@@ -182,7 +182,7 @@ describe('the file of groups', () => {
     expect(() => parseGroupRules(text)).toThrow(says);
   });
 
-  it('is YAML or JSON; the example of the documents is one', () => {
+  it('is YAML or JSON, and the documented example is valid', () => {
     const rules = parseGroupRules(example);
     expect(rules.map(({ group, role, clusters }) => [group, role, clusters])).toEqual([
       ['platform-admins', 'admin', null],
@@ -198,7 +198,7 @@ describe('the file of groups', () => {
     ]);
   });
 
-  it('gives the rights of the first entry that fits, for clusters by name or id', () => {
+  it('grants the permissions of the first matching entry, for clusters by name or id', () => {
     const rules: readonly GroupRule[] = parseGroupRules(example);
     const ids = (name: string): string[] => (name === 'shop' ? ['id-of-shop'] : [name]);
     const rights = (...of: string[]) => resolveGroupGrants(rules, of, ids);
@@ -219,7 +219,7 @@ describe('the file of groups', () => {
   });
 });
 
-it('a cluster that is called by the id of another takes nothing of its rights', () => {
+it('a cluster named after the id of another gets none of its permissions', () => {
   const clusters = [
     { id: 'a', name: 'b' },
     { id: 'b', name: 'shop' },
@@ -229,7 +229,7 @@ it('a cluster that is called by the id of another takes nothing of its rights', 
   expect([ids('b'), ids('shop'), ids('later')]).toEqual([['b'], ['b', 'c'], ['later']]);
 });
 
-it('a person’s id is of issuer and subject together', () => {
+it('a user’s id is derived from issuer and subject', () => {
   const ids = [
     deriveUserId('https://a.example', 'b'),
     deriveUserId('https://a.exampleb', ''),
@@ -251,6 +251,6 @@ it.each([
   ['/%2f%2fevil.example', '/%2f%2fevil.example'],
   [null, '/'],
   ['', '/'],
-])('of the return %j comes %j', (asked, path) => {
+])('the return path %j becomes %j', (asked, path) => {
   expect(sanitizeReturnPath(asked)).toBe(path);
 });

@@ -1,4 +1,5 @@
-// Signing in at a provider, attacked: answers that are not of this sign-in, not of this provider or not as they should be.
+// Attacks on the OpenID sign-in: responses from another sign-in, from another provider, or with invalid
+// content.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +23,7 @@ import { until } from '../../support/until.ts';
 const rules = '- { group: ops, role: OPERATOR, clusters: ["*"] }\n';
 const accounts = { olga: { preferred_username: 'olga', groups: ['ops'] } };
 
-describe('a provider that answers what it should not', () => {
+describe('a provider with invalid responses', () => {
   let dir: string;
   let server: ServerProcess;
   let forger: ForgingProvider;
@@ -98,7 +99,7 @@ describe('a provider that answers what it should not', () => {
     expect(sessions).toEqual([]);
   });
 
-  it('an ID token with groups that were written in later', async () => {
+  it('an ID token whose groups were added after signing', async () => {
     const tamper = withClaims((claims) => {
       claims.groups = ['ops'];
     });
@@ -106,7 +107,7 @@ describe('a provider that answers what it should not', () => {
     expect(await signInWithOidc(server, 'somebody')).toMatchObject({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
 
-  it('on record as of nobody, and the log says why and has no token', async () => {
+  it('is recorded as anonymous, and the log has the reason but no token', async () => {
     forger.set({ claims: { aud: 'another' } });
     await signInWithOidc(server, 'somebody');
     const denied = await until(async () => {
@@ -136,7 +137,7 @@ describe('a provider that answers what it should not', () => {
     await until(() => readFileSync(server.logPath, 'utf8').includes(reason), 'the log says why');
   });
 
-  it('and the log quotes nothing of an answer that is none', async () => {
+  it('and the log quotes nothing from a malformed response', async () => {
     forger.set({ token: { status: 200, body: 'a-token-where-there-is-none' } });
     expect(await signInWithOidc(server, 'somebody')).toMatchObject({ cookie: null, code: 'SIGN_IN_INVALID' });
     forger.set({ tamper: () => 'a-token-where-there-is-none' });
@@ -148,7 +149,7 @@ describe('a provider that answers what it should not', () => {
     expect(readFileSync(server.logPath, 'utf8')).not.toContain('a-token');
   });
 
-  it('while it is in trouble: PROVIDER_UNREACHABLE', async () => {
+  it('while it is failing: PROVIDER_UNREACHABLE', async () => {
     forger.set({ token: { status: 503, body: { trouble: true } } });
     expect(await signInWithOidc(server, 'somebody')).toMatchObject({
       cookie: null,
@@ -156,7 +157,7 @@ describe('a provider that answers what it should not', () => {
     });
   });
 
-  it('and lets in when all is as it should be, its clock half a minute off or not', async () => {
+  it('and signs in when all is valid, even with its clock half a minute off', async () => {
     forger.set({ claims: { iat: now() + 20, exp: now() - 10 } });
     expect((await signInWithOidc(server, 'somebody')).cookie).not.toBeNull();
     // Groups and name may come by userinfo alone.
@@ -174,7 +175,7 @@ describe('a provider that answers what it should not', () => {
     expect(await signInWithOidc(server, 'somebody')).toMatchObject({ cookie: null, code: 'NO_GROUP_FITS' });
   });
 
-  it('is sent what proves who asks, and the secret in the header', async () => {
+  it('receives the proof of the requester, and the secret in the header', async () => {
     await signInWithOidc(server, 'somebody');
     const { body, authorization } = forger.tokenRequests.at(-1) ?? {};
     const [name, secret] = Buffer.from(authorization?.replace('Basic ', '') ?? '', 'base64')
@@ -187,7 +188,7 @@ describe('a provider that answers what it should not', () => {
   });
 });
 
-describe('the way to the provider and back', () => {
+describe('the redirect to the provider and back', () => {
   let world: Awaited<ReturnType<typeof startOidcFixture>>;
   let own: string;
   beforeAll(async () => {
@@ -196,7 +197,7 @@ describe('the way to the provider and back', () => {
   });
   afterAll(() => world.stop());
 
-  it('begins with all that binds the answer to it, in a cookie for ten minutes', async () => {
+  it('starts by storing the values that bind the response in a ten-minute cookie', async () => {
     const { status, location, setCookies } = await createHeadlessBrowser().request(`${own}/session/oidc`);
     expect(status).toBe(303);
     const asked = Object.fromEntries(new URL(location ?? '').searchParams);
@@ -221,7 +222,7 @@ describe('the way to the provider and back', () => {
   const answered = async (browser: ReturnType<typeof createHeadlessBrowser>, url: string) =>
     parseSignInResult(await browser.request(url));
 
-  it('with another state, without one, in another browser, or a second time, leads nowhere', async () => {
+  it('fails with another state, without one, in another browser, or a second time', async () => {
     const browser = createHeadlessBrowser();
     const back = await authenticateAtProvider(browser, world.server, 'olga');
     const changed = (change: (search: URLSearchParams) => void): string => {
@@ -259,7 +260,7 @@ describe('the way to the provider and back', () => {
     expect(await answered(browser, fresh.href)).toEqual({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
 
-  it('with a code that another browser got, whose verifier is not known here', async () => {
+  it('with a code issued to another browser, whose verifier is unknown here', async () => {
     const [theirs, ours] = [createHeadlessBrowser(), createHeadlessBrowser()];
     const stolen = new URL(await authenticateAtProvider(theirs, world.server, 'olga'));
     const begun = new URL(await authenticateAtProvider(ours, world.server, 'olga'));
@@ -267,7 +268,7 @@ describe('the way to the provider and back', () => {
     expect(await answered(ours, begun.href)).toEqual({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
 
-  it('names another issuer: the answer was mixed up', async () => {
+  it('names another issuer: the response was mixed up', async () => {
     const browser = createHeadlessBrowser();
     const back = new URL(await authenticateAtProvider(browser, world.server, 'olga'));
     expect(back.searchParams.get('iss')).toBe(world.provider.issuer);
@@ -287,14 +288,14 @@ describe('the way to the provider and back', () => {
     'nodes',
     '/session/oidc',
     '/graphql',
-  ])('goes on to the overview where it was asked to return to %j', async (path) => {
+  ])('redirects to the overview when the return path is %j', async (path) => {
     const told = await signInWithOidc(world.server, 'olga', {
       path: `/session/oidc?return=${encodeURIComponent(path)}`,
     });
     expect([told.status, told.location]).toEqual([303, `${own}/`]);
   });
 
-  it('is by GET alone, kept by no cache, and tells no address on', async () => {
+  it('uses only GET, is not cached, and sends no referrer', async () => {
     for (const path of ['/session/oidc', '/session/callback', '/session/oidc/end']) {
       const response = await fetch(`${own}${path}`, { method: 'POST', redirect: 'manual' });
       expect([response.status, response.headers.get('allow')]).toEqual([405, 'GET']);
@@ -303,7 +304,7 @@ describe('the way to the provider and back', () => {
     }
   });
 
-  it('ends at the provider where that is asked for, and comes back to the console', async () => {
+  it('signs out at the provider if configured, and returns to the console', async () => {
     const { status, location } = await createHeadlessBrowser().request(`${own}/session/oidc/end`);
     const url = new URL(location ?? '');
     expect([status, url.origin, Object.fromEntries(url.searchParams)]).toEqual([
@@ -313,7 +314,7 @@ describe('the way to the provider and back', () => {
     ]);
   });
 
-  it('tells the provider who signs out, so that it need not ask', async () => {
+  it('identifies the user to the provider at sign-out, so that it need not prompt', async () => {
     const browser = createHeadlessBrowser();
     const back = await authenticateAtProvider(browser, world.server, 'olga');
     await browser.request(back);
@@ -328,7 +329,7 @@ describe('the way to the provider and back', () => {
     expect((await end()).searchParams.has('id_token_hint')).toBe(false);
   });
 
-  it('is told to the sign-in page, by name', async () => {
+  it('is announced to the sign-in page by name', async () => {
     const response = await fetch(`${own}/session`, { headers: { 'sec-fetch-site': 'same-origin' } });
     expect(await response.json()).toEqual({
       oidc: { name: 'Example', start: '/session/oidc' },
@@ -337,7 +338,7 @@ describe('the way to the provider and back', () => {
     expect((await fetch(`${own}/session`)).status).toBe(403);
   });
 
-  it('is not begun too often from one address', async () => {
+  it('is rate limited by address', async () => {
     const browser = createHeadlessBrowser();
     let last = '';
     for (let count = 0; count <= signInStartsPerMinute; count += 1)
@@ -346,7 +347,7 @@ describe('the way to the provider and back', () => {
   });
 });
 
-it('a provider that is down when the server starts: it starts all the same, and asks again at each sign-in', async () => {
+it('the server starts while the provider is down, and retries at each sign-in', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const port = await reservePort();
   const provider = await startProvider({
@@ -379,7 +380,7 @@ it('a provider that is down when the server starts: it starts all the same, and 
   }
 });
 
-it('a public client has no secret, and PKCE alone', async () => {
+it('a public client has no secret and uses only PKCE', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const port = await reservePort();
   const provider = await startProvider({
@@ -401,7 +402,7 @@ it('a public client has no secret, and PKCE alone', async () => {
   }
 });
 
-it('behind TLS the cookies are for TLS alone, and the provider is told the address that browsers see', async () => {
+it('behind TLS the cookies are Secure, and the provider gets the public address', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const forger = await startForgingProvider({ clientId: 'skep', secret: clientSecret });
   const console1 = 'https://skep.example';
@@ -431,7 +432,7 @@ it('behind TLS the cookies are for TLS alone, and the provider is told the addre
   }
 });
 
-it('a server without a provider has no such way in, and says so to its page', async () => {
+it('a server without a provider has no OpenID sign-in, and reports that to its page', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const server = await startServer({ dir });
   try {

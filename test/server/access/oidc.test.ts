@@ -1,4 +1,5 @@
-// People who sign in at an OpenID provider, a real one: who is let in, as whom, with what rights, and what ends it.
+// Users who sign in at a real OpenID provider: who is admitted, as whom, with which permissions, and what
+// ends the session.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -74,11 +75,11 @@ const connected = async ({ cookie }: SignedInUser): Promise<RawSocket> => {
   return socket;
 };
 
-describe('not let in', () => {
+describe('sign-in is refused for', () => {
   it.each([
     ['whose groups may do nothing here', 'nemo', 'Nemo'],
     ['without groups', 'none', 'none'],
-  ])('a person %s, on record by name', async (_, login, name) => {
+  ])('a user %s, recorded by name', async (_, login, name) => {
     expect(await signInWithOidc(world.server, login)).toMatchObject({
       status: 303,
       cookie: null,
@@ -100,20 +101,20 @@ describe('not let in', () => {
     await until(() => line.test(readFileSync(world.server.logPath, 'utf8')), 'the log names the groups');
   });
 
-  it('a person whose groups are no list', async () => {
+  it('a user whose groups are not a list', async () => {
     expect(await signInWithOidc(world.server, 'odd')).toMatchObject({
       cookie: null,
       code: 'SIGN_IN_INVALID',
     });
   });
 
-  it('who cancels at the provider', async () => {
+  it('a user who cancels at the provider', async () => {
     expect(await signInWithOidc(world.server, '')).toMatchObject({ cookie: null, code: 'SIGN_IN_REFUSED' });
   });
 });
 
-describe('a person', () => {
-  it('is let in with the role of the group, under the same id each time, with a cookie that no script reads', async () => {
+describe('a user', () => {
+  it('signs in with the role of the group, under the same id each time, with an HttpOnly cookie', async () => {
     const before = Date.now();
     const { status, location, setCookies, cookie } = await signInWithOidc(world.server, 'olga');
     const after = Date.now();
@@ -148,18 +149,18 @@ describe('a person', () => {
     expect(await idOf(oleg)).not.toBe(viewer.id);
   });
 
-  it('of two groups has the rights of the first entry, and no sum of both', async () => {
+  it('in two groups has the permissions of the first entry, not their union', async () => {
     const { viewer } = await (await enter('both')).graphql(who);
     expect(viewer).toMatchObject({ name: 'Both of them', role: 'OPERATOR', clusters: null });
   });
 
-  it('has the permissions beyond the role that the entry gives', async () => {
+  it('has the extra permissions that the entry grants', async () => {
     const { viewer } = await (await enter('anna')).graphql(who);
     expect(viewer.permissions).toContain('secret:reveal');
     expect(viewer.permissions).not.toContain('cluster:force');
   });
 
-  it('signs in and out on record, as whom the provider knows it', async () => {
+  it('is recorded at sign-in and sign-out under the provider’s identity', async () => {
     const rita = await enter('rita');
     const id = await idOf(rita);
     const [begun] = await readAuditRecords(world.graphql, { actor: id, action: 'signIn' });
@@ -185,7 +186,7 @@ describe('a person', () => {
     ]);
   });
 
-  it('is refused what the group does not allow, on record', async () => {
+  it('is refused what the group does not allow, which is recorded', async () => {
     const olga = await enter('olga');
     const id = await idOf(olga);
     expect(await olga.expectRefusal('{ apiKeys { id } }')).toEqual(['FORBIDDEN']);
@@ -197,7 +198,7 @@ describe('a person', () => {
     expect(denied.map(({ action }) => action).sort()).toEqual(['apiKeys', 'createApiKey']);
   });
 
-  it('makes an API key, on record as its maker, and none beyond its own rights', async () => {
+  it('creates an API key, is recorded as its creator, and cannot exceed their own permissions', async () => {
     const anna = await enter('anna');
     const id = await idOf(anna);
     expect(
@@ -236,7 +237,7 @@ describe('a person', () => {
     });
   });
 
-  it('has idempotency keys of its own', async () => {
+  it('has separate idempotency keys', async () => {
     const [olga, anna] = [await enter('olga'), await enter('anna')];
     const input = { idempotencyKey: 'mine', reason: 'once' };
     const first = await olga.perform('createSignInLink', input);
@@ -249,7 +250,7 @@ describe('a person', () => {
     expect(new Set([first.id, others.id, byKey.id]).size).toBe(3);
   });
 
-  it('is limited as a key is, by itself and over all of its sessions', async () => {
+  it('is rate limited like a key, individually and across all sessions', async () => {
     const [one, other] = [await enter('moves'), await enter('moves')];
     const id = await idOf(one);
     const ask = (person: SignedInUser) =>
@@ -269,7 +270,7 @@ describe('a person', () => {
     expect(await ask(await enter('anna'))).toBe('answered');
   });
 
-  it('makes a link that signs in as itself, until its own time is over', async () => {
+  it('creates a link that signs in as the same user, until the original sign-in expires', async () => {
     const olga = await enter('olga');
     const made = await olga.perform('createSignInLink', {});
     expect(made.targets).toMatchObject([{ kind: 'PERSON', id: await idOf(olga), name: 'olga' }]);
@@ -285,7 +286,7 @@ describe('a person', () => {
     expect(latest).toContain(current.expiresAt);
   });
 
-  it('exports the history with the permission for it, and is found by the filter of actors', async () => {
+  it('exports the audit log with the permission for it, and is found by the actor filter', async () => {
     const [anna, olga] = [await enter('anna'), await enter('olga')];
     const id = await idOf(anna);
     const download = (cookie: string) =>
@@ -302,7 +303,7 @@ describe('a person', () => {
     expect(new Set(actors.map(String))).toEqual(new Set([`PERSON,${id}`]));
   });
 
-  it('is told of events over a socket and a stream, by its own rights', async () => {
+  it('receives events over a socket and a stream, according to their permissions', async () => {
     const socket = await connected(await enter('olga'));
     socket.subscribe('s', 'subscription { auditRecorded { record { action } } }');
     await perform('createApiKey', { name: 'an event', role: 'VIEWER' });
@@ -318,7 +319,7 @@ describe('a person', () => {
     expect(JSON.stringify(narrow.messages)).not.toContain('of no cluster');
   });
 
-  it('goes on to the page where it was', async () => {
+  it('returns to the page they came from', async () => {
     const path = '/session/oidc?return=%2Fnodes%3Ffilter%3Ddown';
     expect(await signInWithOidc(world.server, 'olga', { path })).toMatchObject({
       location: `${own}/nodes?filter=down`,
@@ -326,7 +327,7 @@ describe('a person', () => {
   });
 });
 
-describe('a session of a person', () => {
+describe('a user’s session', () => {
   const sessionsOf = async (person: SignedInUser): Promise<any[]> =>
     (
       await person.graphql(
@@ -334,7 +335,7 @@ describe('a session of a person', () => {
       )
     ).sessions;
 
-  it('is listed to its owner, and to who administers keys', async () => {
+  it('is listed for its owner and for key administrators', async () => {
     const [olga, other] = [await enter('olga'), await enter('olga')];
     const id = await idOf(olga);
     const listed = await sessionsOf(olga);
@@ -350,7 +351,7 @@ describe('a session of a person', () => {
     expect(all.map(({ actor }: any) => actor.id)).toContain(id);
   });
 
-  it('of another is no session to who may not see it', async () => {
+  it('does not exist for another user who may not see it', async () => {
     const [olga, anna] = [await enter('olga'), await enter('anna')];
     const [hers] = (await sessionsOf(anna)).filter(({ isCurrent }) => isCurrent);
     for (const id of [hers.id, 'nosuch'])
@@ -362,7 +363,7 @@ describe('a session of a person', () => {
     expect((await anna.graphql(who)).viewer.name).toBe('anna');
   });
 
-  it('that is revoked ends at once, with what is open over it, and no other of its person', async () => {
+  it('ends immediately when revoked, with its connections, but the user’s other sessions do not', async () => {
     const [olga, staying] = [await enter('olga'), await enter('olga')];
     const [socket, open] = [await connected(olga), await connected(staying)];
     socket.subscribe('s', waiting);
@@ -389,7 +390,7 @@ describe('a session of a person', () => {
     await until(() => open.messages.some(({ type }) => type === 'next'), 'the other is told on');
   });
 
-  it('that is the last one and revoked by an admin ends what the person may do', async () => {
+  it('ends the user’s permissions when it is the last one and an admin revokes it', async () => {
     const kim = await enter('kim');
     const link = await kim.perform('createSignInLink', {});
     secrets.push(link.payload.ticket);
@@ -405,7 +406,7 @@ describe('a session of a person', () => {
     expect((await (await enter('kim')).graphql(who)).viewer.name).toBe('kim');
   });
 
-  it('ends when its person comes back with other rights, which count from then on', async () => {
+  it('ends when its user signs in with other permissions, which apply from then on', async () => {
     const { accounts } = world.provider;
     accounts.set('moves', { groups: ['ops'] });
     const before = await enter('moves');
@@ -423,7 +424,7 @@ describe('a session of a person', () => {
     expect(await idOf(await enter('moves'))).toBe(await idOf(after));
   });
 
-  it('ends when its person comes back with no rights at all', async () => {
+  it('ends when its user signs in again with no permissions at all', async () => {
     const { accounts } = world.provider;
     accounts.set('leaves', { groups: ['admins'] });
     const before = await enter('leaves');
@@ -440,7 +441,7 @@ describe('a session of a person', () => {
     expect(ended).toMatchObject([{ phase: 'OBSERVED', actor: { id } }]);
   });
 
-  it('outlives a restart of the server, with its rights', async () => {
+  it('survives a server restart, with its permissions', async () => {
     const olga = await enter('olga');
     const browser = createHeadlessBrowser();
     const begun = await browser.request(`${own}/session/oidc`);
@@ -455,7 +456,7 @@ describe('a session of a person', () => {
   });
 });
 
-it('no secret of all this is in the database, the log or the history', async () => {
+it('none of these secrets is in the database, the log or the audit log', async () => {
   expect(secrets.length).toBeGreaterThan(30);
   const files = readdirSync(world.dir, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile() && entry.name !== 'client-secret')

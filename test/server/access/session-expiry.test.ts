@@ -1,4 +1,5 @@
-// Sessions and tickets by the clock, and when the history cannot be written: what a running server shows in hours only.
+// Tests the expiry of sessions and tickets, which takes hours on a running server, and their behaviour when
+// the audit log cannot be written.
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
 import { createPrincipals } from '../../../server/access/holders.ts';
@@ -66,7 +67,7 @@ const codeOf = (refused: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => (error as { code: unknown }).code,
   );
 
-it('a session ends after its hours, used or not, and who listens is told', async () => {
+it('a session expires after its lifetime, used or not, and listeners are notified', async () => {
   const { start, key, requester, pass } = await createParts();
   const sessions = await start();
   const { session, secret } = await sessions.signIn(key, requester, 'KEY');
@@ -91,7 +92,7 @@ it('a session ends after its hours, used or not, and who listens is told', async
   await new Promise<void>((resolve) => void sessions.onEnd(session.id, resolve));
 });
 
-it('what is not on record does not happen', async () => {
+it('what cannot be recorded does not happen', async () => {
   const { start, key, requester, breakAudit, db } = await createParts();
   const sessions = await start();
   breakAudit(true);
@@ -116,7 +117,7 @@ it('what is not on record does not happen', async () => {
   expect(actions).toEqual(['signIn', 'signOut']);
 });
 
-it('of one key so many are open, and begin in a minute; the oldest goes for the next', async () => {
+it('limits a key’s open sessions and new sessions per minute, and evicts the oldest', async () => {
   const { start, key, requester } = await createParts();
   const sessions = await start();
   const secrets: string[] = [];
@@ -128,7 +129,7 @@ it('of one key so many are open, and begin in a minute; the oldest goes for the 
   expect(open.lastIndexOf(false)).toBe(signInsPerMinute - maxSessions - 1);
 });
 
-it('a start keeps what lives and deletes the rest; after a restore nothing is kept', async () => {
+it('startup retains valid sessions and deletes the rest; after a restore none is retained', async () => {
   const { start, key, requester, pass, apiKeys, db } = await createParts();
   const before = await start();
   const old = await before.signIn(key, requester, 'KEY');
@@ -148,7 +149,7 @@ it('a start keeps what lives and deletes the rest; after a restore nothing is ke
   expect(await db.read.session.count()).toBe(0);
 });
 
-it('a ticket is good for five minutes, once, and of one key there are few', () => {
+it('a ticket is valid once, for five minutes, and their number per key is limited', () => {
   const { clock, pass } = createClockByHand();
   const tickets = createTickets(clock);
   expect(tickets.take('nosuch')).toBeNull();

@@ -1,4 +1,5 @@
-// Signing in to the console: who is let in, what the cookie opens and to whose pages, and what ends it.
+// Signing in to the console: who is admitted, what the cookie authorizes and from which origins, and what
+// ends a session.
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -129,7 +130,7 @@ describe('signing in is refused', () => {
     expect([response.status, response.headers.get('allow')]).toEqual([405, 'GET, POST, DELETE']);
   });
 
-  it('with a wrong key and a made-up ticket, which are on record as the wrong keys of others are', async () => {
+  it('with a wrong key or an invented ticket, which are recorded like other wrong keys', async () => {
     const { id, key } = await newKey('guessed');
     const wrong = key.replace(/.$/, (last) => (last === 'A' ? 'B' : 'A'));
     for (const body of [{ key: wrong }, { key: 'nosuch' }, { ticket: `skep_ticket_${'a'.repeat(43)}` }])
@@ -153,7 +154,7 @@ describe('signing in is refused', () => {
     });
   });
 
-  it('when there were too many wrong ones, but never with the right key', async () => {
+  it('after too many failures, but never with the right key', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'skep-'));
     const strict = await startServer({ dir: folder, env: { SKEP_WRONG_KEYS_PER_MINUTE: '2' } });
     try {
@@ -176,7 +177,7 @@ describe('signing in is refused', () => {
 });
 
 describe('a ticket', () => {
-  it('signs in once, as the key that made it, however many try at once', async () => {
+  it('signs in once, as the key that created it, however many try at once', async () => {
     const { key } = await newKey('linked');
     const ticket = await newTicket(createPerform(server.url, key));
     const told = await Promise.all(
@@ -188,7 +189,7 @@ describe('a ticket', () => {
     await signOut(server, cookie);
   });
 
-  it('is told once, in a link whose server never sees it', async () => {
+  it('is returned once, in a link that does not send it to the server', async () => {
     const idempotencyKey = 'one link';
     const { payload, ...operation } = await perform('createSignInLink', {
       idempotencyKey,
@@ -212,7 +213,7 @@ describe('a ticket', () => {
     expect(phases).toEqual(['INTENT', 'OUTCOME']);
   });
 
-  it('of a key that has ended is nothing', async () => {
+  it('of a key that has ended is invalid', async () => {
     const { id, key } = await newKey('gone');
     const ticket = await newTicket(createPerform(server.url, key));
     await perform('revokeApiKey', { id });
@@ -227,7 +228,7 @@ describe('a ticket', () => {
     expect(told.data).toEqual({ viewer: { name: 'scoped', clusters: ['somewhere'] } });
   });
 
-  it('of a key for no cluster is not made', async () => {
+  it('is not created for a key without clusters', async () => {
     const { key } = await newKey('nowhere', { role: 'ADMIN', clusters: [] });
     expect(await createPerform(server.url, key).error('createSignInLink', {})).toMatchObject({
       code: 'FORBIDDEN',
@@ -236,7 +237,7 @@ describe('a ticket', () => {
 });
 
 describe('a session', () => {
-  it('begins and ends on record, in a cookie that no script reads', async () => {
+  it('is recorded at its start and end, and uses an HttpOnly cookie', async () => {
     const { id, key } = await newKey('on record');
     const begun = Date.now();
     const told = await requestSession(server, { body: { key } });
@@ -269,7 +270,7 @@ describe('a session', () => {
     expect(records[0]?.targets[1].id).toBe(records[1]?.targets[1].id);
   });
 
-  it('ends with its key: what is over it is closed', async () => {
+  it('ends with its key, which closes its connections', async () => {
     const { id, key } = await newKey('revoked');
     const cookie = await enter({ key });
     const socket = await connected(cookie);
@@ -321,7 +322,7 @@ describe('the cookie', () => {
     cookie = await enter({ key: (await newKey(name, { role: 'ADMIN' })).key });
   });
 
-  it.each([...elsewhere, ''])('opens nothing to a page of %j', async (origin) => {
+  it.each([...elsewhere, ''])('authorizes nothing for a page of %j', async (origin) => {
     const from = { ...(origin === '' ? {} : { origin }), 'sec-fetch-site': 'cross-site' };
     expect((await query(cookie, from)).codes).toEqual(['FORBIDDEN']);
     const download = await exported({ cookie, ...from });
@@ -336,7 +337,7 @@ describe('the cookie', () => {
     expect(socket.messages).toEqual([]);
   });
 
-  it('misused by another page is on record, with whose it is', async () => {
+  it('is recorded with its owner when another page misuses it', async () => {
     await query(cookie, { origin: 'https://evil.example' });
     const records = await until(async () => {
       const denied = await readAuditRecords(graphql, { phase: ['DENIED'], action: 'authenticate' });
@@ -346,7 +347,7 @@ describe('the cookie', () => {
     expect(records[0]).toMatchObject({ actor: { kind: 'API_KEY' }, failure: { code: 'FORBIDDEN' } });
   });
 
-  it('is not asked for where a key is presented', async () => {
+  it('is ignored when a key is presented', async () => {
     const byKey = await query(cookie, { origin: 'https://evil.example' }, server.adminKey);
     expect(byKey.data).toEqual({ viewer: { name: 'first admin' } });
     expect((await query(cookie, { origin: own }, 'nosuch')).codes).toEqual(['UNAUTHENTICATED']);
@@ -359,7 +360,7 @@ describe('the cookie', () => {
     expect(await wrong.closed).toMatchObject({ code: 4403 });
   });
 
-  it('that is of no session opens nothing', async () => {
+  it('of an unknown session authorizes nothing', async () => {
     for (const made of [
       'skep_session=nosuch',
       `skep_session=skep_session_${'a'.repeat(43)}`,
@@ -372,7 +373,7 @@ describe('the cookie', () => {
     }
   });
 
-  it('is the key: over HTTP, again and again', async () => {
+  it('acts as the key over HTTP, repeatedly', async () => {
     for (const asked of [cookie, `a=b; ${cookie}`, `${cookie}; skep=1`])
       expect((await query(asked)).data).toEqual({ viewer: { name } });
     const mutation =
@@ -385,14 +386,14 @@ describe('the cookie', () => {
     expect(told.data).toEqual({ createEnrolment: { operation: { actor: { kind: 'API_KEY', name } } } });
   });
 
-  it('is the key: over SSE', async () => {
+  it('acts as the key over SSE', async () => {
     const events = await stream(cookie);
     expect(events.status).toBe(200);
     await newKey('something that happens');
     await until(() => events.text.includes('auditRecorded'), 'the stream tells');
   });
 
-  it('is the key: over a socket, without a payload', async () => {
+  it('acts as the key over a socket, without a payload', async () => {
     const socket = await connected(cookie);
     socket.subscribe('q', '{ viewer { name } }');
     const told = await until(() => socket.messages.find(({ type }) => type === 'next'), 'it is answered');
@@ -402,7 +403,7 @@ describe('the cookie', () => {
     await until(() => socket.messages.some(({ id, type }) => id === 's' && type === 'next'), 'it tells');
   });
 
-  it('is the key: for an export, which a browser asks for without an Origin', async () => {
+  it('acts as the key for an export, which a browser requests without an Origin', async () => {
     const ways: Record<string, string>[] = [{ origin: own }, { 'sec-fetch-site': 'same-origin' }];
     for (const from of ways) {
       const download = await exported({ cookie, ...from });
@@ -416,7 +417,7 @@ describe('the cookie', () => {
     expect(codes).toEqual(['FORBIDDEN']);
   });
 
-  it('holds what its key holds, and no more', async () => {
+  it('has the permissions of its key, and no more', async () => {
     const less = await enter({
       ticket: await newTicket(createPerform(server.url, (await newKey('less')).key)),
     });
@@ -450,7 +451,7 @@ describe('a restart', () => {
   });
 });
 
-it('no secret of all this is in the database, the log or the history', async () => {
+it('none of these secrets is in the database, the log or the audit log', async () => {
   expect(secrets.length).toBeGreaterThan(10);
   expect(secrets.every((secret) => secret.length > 40)).toBe(true);
   const files = readdirSync(dir, { withFileTypes: true, recursive: true })

@@ -103,7 +103,7 @@ describe('a key for one stack', () => {
     ['removeStack', (of) => ({ stack: of })],
     ['rollbackStack', (of) => ({ stack: of })],
   ];
-  it.each(others)('%s refuses another stack as one that is not there', async (mutation, inputOf) => {
+  it.each(others)('%s refuses another stack like a missing one', async (mutation, inputOf) => {
     const [there, nowhere] = [
       await pipeline(mutation, { cluster, ...inputOf('bank') }),
       await pipeline(mutation, { cluster, ...inputOf('none') }),
@@ -129,7 +129,7 @@ describe('a key for one stack', () => {
       ', networks: [n]',
     ],
     ['volume', 'secrets: {key: {file: key.txt}}\nvolumes: {vol: {name: bank_data}}', ', volumes: ["vol:/v"]'],
-  ])('takes no %s of another stack into its own', async (what, top, own) => {
+  ])('cannot use a %s of another stack in its own', async (what, top, own) => {
     expect(await pipeline('deployStack', deploying('shop', file(own, top)))).toMatchObject({
       state: 'REFUSED',
       failure: { message: expect.stringMatching(new RegExp(`stack.yml:\\d+: .*${what}.*bank_`)) },

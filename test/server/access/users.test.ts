@@ -1,4 +1,4 @@
-// Persons by the clock and over restarts: what a running server shows in hours only.
+// Tests the expiry of users, which takes hours on a running server, and their state across restarts.
 import { expect, it, vi } from 'vitest';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
 import { createPrincipals, toActor } from '../../../server/access/holders.ts';
@@ -62,7 +62,7 @@ const createParts = async () => {
 
 const actor = { kind: 'PERSON', id: deriveUserId('https://id.example', 'a'), name: 'somebody' } as const;
 
-it('a person holds what the sign-in gave, for its clusters, and nothing before it or as another kind', async () => {
+it('a user has the permissions of the sign-in for its clusters, and none before it or as another actor kind', async () => {
   const { start, signIn, personNow } = await createParts();
   const parts = await start();
   const { holders } = parts;
@@ -88,7 +88,7 @@ it('a person holds what the sign-in gave, for its clusters, and nothing before i
     ]).toEqual([false, []]);
 });
 
-it('what it holds outlives its session, for what it began, and a restart; it ends with the hours of the sign-in', async () => {
+it('permissions outlast the session for started operations, survive a restart, and expire with the sign-in', async () => {
   const { start, signIn, personNow, requester, pass } = await createParts();
   const parts = await start();
   const { session } = await signIn(parts, personNow());
@@ -101,7 +101,7 @@ it('what it holds outlives its session, for what it began, and a restart; it end
   expect((await start()).holders.authorize(actor, 'node:promote', 'one')).toBe(false);
 });
 
-it('an ended person holds nothing until it signs in again, also after a restart, and who listens is told', async () => {
+it('an ended user has no permissions until the next sign-in, also after a restart, and listeners are notified', async () => {
   const { start, signIn, personNow } = await createParts();
   const parts = await start();
   const { secret, session } = await signIn(parts, personNow());
@@ -121,7 +121,7 @@ it('an ended person holds nothing until it signs in again, also after a restart,
   expect(parts.holders.authorize(actor, 'node:promote')).toBe(false);
 });
 
-it('a link cannot put the end of a person off', async () => {
+it('a link cannot extend a user’s expiry', async () => {
   const { start, signIn, personNow, requester, pass, clock } = await createParts();
   const parts = await start();
   const { session } = await signIn(parts, personNow());
@@ -136,7 +136,7 @@ it('a link cannot put the end of a person off', async () => {
   expect(parts.sessions.authenticate(linked.secret)).toBeNull();
 });
 
-it('a sign-in that cannot be put on record gives no rights', async () => {
+it('a sign-in that cannot be recorded grants no permissions', async () => {
   const { start, personNow, requester } = await createParts();
   const parts = await start();
   const write: Users['write'] = async (tx, person) => {
@@ -156,7 +156,7 @@ it('a sign-in that cannot be put on record gives no rights', async () => {
   expect((await start()).persons.find(actor.id)).toBeNull();
 });
 
-it('its sessions are closed by themselves when their time is over', async () => {
+it('a user’s sessions close automatically when they expire', async () => {
   const { start, signIn, personNow } = await createParts();
   const parts = await start();
   const { session } = await signIn(parts, personNow());

@@ -1,4 +1,4 @@
-// Documents made by chance of what the lane holds, compiled, against graphql's own execution of the same schema.
+// Compares compiled random documents of fast-path fields with graphql's own execution of the same schema.
 import fc from 'fast-check';
 import {
   executeSync,
@@ -209,7 +209,7 @@ const query = schema.getQueryType();
 if (!query) throw new Error('no query type');
 
 describe('a compiled query', () => {
-  it('answers what graphql does, or leaves it to graphql', () => {
+  it('returns the same result as graphql, or falls back to it', () => {
     const planOf = createCompileQuery(schema);
     const told = { same: 0, left: 0 };
     fc.assert(
@@ -245,7 +245,7 @@ describe('a compiled query', () => {
     expect(told.left).toBeGreaterThan(1);
   });
 
-  it('leaves to graphql what has to be read first, and begins no read', () => {
+  it('falls back to graphql for data that must be read first, and starts no read', () => {
     const document = parse('{ services(cluster: "two") { totalCount } }');
     const operation = getOperationAST(document);
     const plan = operation && createCompileQuery(schema)(document, operation, {});

@@ -1,4 +1,4 @@
-// The console's files: what is answered with them and what never is, with which headers; and its cookie behind TLS.
+// Serving the console's files: which requests get them, with which headers, and its cookie behind TLS.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -81,7 +81,7 @@ describe('the console', () => {
     expect([status, String(bytes)]).toEqual([404, 'GraphQL is at /graphql\n']);
   });
 
-  it('is no answer of the API, whoever asks, nor of another method', async () => {
+  it('is never served for an API request or for another method', async () => {
     expect(String((await get(app, '/healthz', asPage)).bytes)).toBe('ok\n');
     expect(String((await get(app, '/readyz', asPage)).bytes)).toBe('ready\n');
     for (const path of ['/graphql', '/audit/export', '/session', '/agent', '/agent?x=1']) {
@@ -93,19 +93,19 @@ describe('the console', () => {
       expect((await get(app, '/', asPage, method)).status).toBe(404);
   });
 
-  it.each(['bytes=5-2', 'bytes=-', 'bytes=99999999-', 'nosuch'])('bears a Range of %s', async (range) => {
+  it.each(['bytes=5-2', 'bytes=-', 'bytes=99999999-', 'nosuch'])('tolerates a Range of %s', async (range) => {
     const { status, bytes } = await get(app, '/', { range });
     expect([status, String(bytes)]).toEqual([200, page]);
   });
 
-  it('answers what is no request in good order, and goes on', async () => {
+  it('responds to a malformed request and keeps running', async () => {
     expect(
       await sendBytes(app, 'GET constructor HTTP/1.1\r\nHost: skep\r\nConnection: close\r\n\r\n'),
     ).toMatch(/^HTTP\/1\.1 40[04] /);
     expect((await get(app, '/')).status).toBe(200);
   });
 
-  it('is shown at / and at each of its own routes, and asked for anew each time', async () => {
+  it('is served at / and at each of its own routes, and revalidated each time', async () => {
     const first = await get(app, '/');
     expect([first.status, String(first.bytes)]).toEqual([200, page]);
     expect(first.headers).toMatchObject({
@@ -125,7 +125,7 @@ describe('the console', () => {
     ]);
   });
 
-  it('keeps what has its digest in its name for ever, and sends it packed to who takes that', async () => {
+  it('caches files with a digest in their name forever, and compresses them for clients that accept it', async () => {
     const path = '/assets/app-1a2b.js';
     const ways: [string | undefined, string | undefined, Buffer][] = [
       ['gzip, deflate, br', 'br', brotliCompressSync(script)],
@@ -152,7 +152,7 @@ describe('the console', () => {
   });
 
   it.each(['/', '/nodes', '/assets/app-1a2b.js', '/icon.svg'])(
-    'says of %s what a page may do',
+    'sends the security policy with %s',
     async (path) => {
       expect((await get(app, path, asPage)).headers).toMatchObject({
         'content-security-policy':
@@ -165,7 +165,7 @@ describe('the console', () => {
   );
 });
 
-it.each([null, 'assets'])('a console that was not built is missing, and that is said (%s)', async (under) => {
+it.each([null, 'assets'])('reports that the console is missing if it was not built (%s)', async (under) => {
   const app = await start({}, under && join(folder, 'web', under));
   const { status, bytes } = await get(app, '/', asPage);
   expect([status, String(bytes)]).toEqual([
@@ -174,10 +174,10 @@ it.each([null, 'assets'])('a console that was not built is missing, and that is 
   ]);
 });
 
-describe('behind a proxy that speaks TLS', () => {
+describe('behind a TLS proxy', () => {
   const console1 = 'https://console.example';
 
-  it('the cookie is for TLS and this host alone, and pages without TLS are others', async () => {
+  it('the cookie is Secure and host-only, and pages without TLS count as another origin', async () => {
     const app = await start({ SKEP_BEHIND_PROXY: 'yes', SKEP_CONSOLE_URL: `${console1}/` }, null);
     const { host } = new URL(app.url);
     const body = { key: app.adminKey };

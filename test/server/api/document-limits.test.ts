@@ -1,4 +1,4 @@
-// What a document may be, over both transports: big enough for people, too small to hurt.
+// The document limits over both transports are large enough for real use and too small to do harm.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -187,13 +187,13 @@ describe.each(ways)('over $way', ({ ask }) => {
     expect(data ?? null).toBeNull();
   });
 
-  it.each(enough)('$of: answered', async ({ query }) => {
+  it.each(enough)('$of: accepted', async ({ query }) => {
     const { codes, messages } = await ask(server, query);
     expect(messages).toEqual([]);
     expect(codes).toEqual([]);
   });
 
-  it('a page’s size is judged by the field that has it', async () => {
+  it('a page size is validated against the limit of its field', async () => {
     for (const n of [0, 1_001, 2_000_000_000]) {
       const query = 'query($n: Int!) { nodes(first: $n) { totalCount } }';
       const { messages } = await ask(server, query, { n });
@@ -201,7 +201,7 @@ describe.each(ways)('over $way', ({ ask }) => {
     }
   });
 
-  it('a wrong name is not answered with the right ones', async () => {
+  it('an unknown name gets no suggestions', async () => {
     for (const query of [
       '{ viewr { id } }',
       '{ viewer { idd } }',
@@ -222,7 +222,7 @@ describe.each(ways)('over $way', ({ ask }) => {
     ]);
   });
 
-  it('a word in another letter case is answered with the right one', async () => {
+  it('a name in another letter case gets the correct one as a suggestion', async () => {
     const { messages } = await ask(server, 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }', {
       f: { availability: ['drain'] },
     });
@@ -235,7 +235,7 @@ describe.each(ways)('over $way', ({ ask }) => {
     ]);
   });
 
-  it('of many errors three are told, none longer than 500 characters', async () => {
+  it('returns three of many errors, none longer than 500 characters', async () => {
     const { codes } = await ask(server, '{ a b c d e f g h }');
     expect(codes).toEqual(['BAD_USER_INPUT', 'BAD_USER_INPUT', 'BAD_USER_INPUT']);
     const { messages } = await ask(server, `{ ${'x'.repeat(100_000)} }`);
@@ -244,7 +244,7 @@ describe.each(ways)('over $way', ({ ask }) => {
 });
 
 /** What we tell people to send must be taken: each document of the README and of docs/. */
-describe('the documents that we show', () => {
+describe('the documented examples', () => {
   const root = fileURLToPath(new URL('../../..', import.meta.url));
   const files = [
     'README.md',

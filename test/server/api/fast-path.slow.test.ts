@@ -1,5 +1,6 @@
-// The lane before yoga: what it answers, from kept answers or compiled, is what graphql's own execution answers then and
-// to the same key. Each answer is held against the same query with a field beside it that the lane leaves to yoga.
+// The fast path in front of Yoga, cached or compiled, returns what graphql's own execution returns at that
+// time for the same key. Each response is compared with that of the same query plus a field that the fast
+// path leaves to Yoga.
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
@@ -16,7 +17,7 @@ import { send, type Told } from './raw.ts';
 const beside = 'beside: __schema { queryType { name } }';
 type Variables = Record<string, unknown>;
 
-describe(`the lane before yoga (${enginesLabel})`, () => {
+describe(`the fast path (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let clusters: string[];
@@ -85,7 +86,7 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
       for (let turn = 0; turn < 2; turn += 1) expect((await byLane(key, page)).status).toBe(200);
     };
 
-    it('a key that is revoked, from its revocation on, though its answer is kept', async () => {
+    it('a key from the moment it is revoked, although its response is cached', async () => {
       const key = await keyFor('revoked');
       await warm(key);
       await perform('revokeApiKey', { id: key.split('_')[2] });
@@ -105,7 +106,7 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
       expect([told.status, told.codes]).toEqual([401, ['UNAUTHENTICATED']]);
     });
 
-    it('who guesses a key’s secret, and tells him to wait, whatever is kept for that key', async () => {
+    it('a caller who guesses a key’s secret, with a wait time, whatever is cached for that key', async () => {
       const key = at(viewers, 1);
       await warm(key);
       const guess = `skep_key_${key.split('_')[2]}_${'x'.repeat(43)}`;
@@ -115,14 +116,14 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
       await warm(key);
     });
 
-    it('nobody’s request and a body that is too large', async () => {
+    it('an anonymous request and a body that is too large', async () => {
       expect((await byLane(null, page)).status).toBe(401);
       const body = `${bodyOf(page.of(''))}${' '.repeat(1_572_864)}`;
       expect((await send(system.server, { body })).status).toBe(413);
     });
   });
 
-  it('answers as yoga does, whatever is accepted', async () => {
+  it('responds as Yoga does, for any Accept header', async () => {
     const [page] = heldQueries;
     if (!page) throw new Error('no query');
     for (const accept of [
@@ -145,7 +146,7 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
     }
   });
 
-  it('tells what is known now, to each what its rights allow, in any order of changes and questions', async () => {
+  it('returns the current state within each key’s permissions, in any order of changes and queries', async () => {
     const order = fc.record({
       field: fc.constantFrom('HOSTNAME', 'ID', 'ROLE', 'ENGINE_VERSION'),
       direction: fc.constantFrom('ASC', 'DESC'),
@@ -199,7 +200,7 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
     );
   });
 
-  it('never gives a key the bytes that were kept for another with other rights', async () => {
+  it('never returns bytes that were cached for a key with other permissions', async () => {
     for (const query of heldQueries)
       for (const [index, key] of viewers.entries()) {
         const { text } = await byLane(key, query);
@@ -210,7 +211,7 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
       }
   });
 
-  it('tells services as they are now, while they change, to each what its rights allow', async () => {
+  it('returns the current state of changing services, within each key’s permissions', async () => {
     const stacks = ['shop'];
     const askers = [
       ...viewers,

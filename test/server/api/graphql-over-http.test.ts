@@ -1,4 +1,4 @@
-// The audits of graphql-http: what the specification of GraphQL over HTTP says a server must and should do.
+// Runs the graphql-http audits of what a server must and should do under the GraphQL over HTTP specification.
 // https://github.com/graphql/graphql-http#audits
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -42,7 +42,7 @@ it.each(['MUST', 'SHOULD'] as const)('every %s of GraphQL over HTTP holds', asyn
   expect(ran).toBeGreaterThan(10);
 });
 
-it('of what a server MAY do, only GET is not done', async () => {
+it('of the MAY requirements, only GET is unsupported', async () => {
   const { failed } = await failures('MAY');
   expect(failed.map((line) => line.slice(0, 4)).sort()).toEqual(['5A70', '6A70', 'D6D5']);
 });

@@ -1,4 +1,4 @@
-// What the HTTP endpoint does not take, and what it says then: a status, a code, and nothing of what was sent.
+// What the HTTP endpoint rejects. It responds with a status and a code, and echoes nothing from the request.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -141,14 +141,14 @@ describe('is refused, with a status and a code', () => {
     expect(data).toEqual({ enrolments: [] });
   });
 
-  it('a body in pieces that never stops growing', async () => {
+  it('a chunked body that never stops growing', async () => {
     const chunk = `10000\r\n${' '.repeat(65_536)}\r\n`;
     const head = `POST /graphql HTTP/1.1\r\nHost: skep\r\nAuthorization: Bearer ${server.adminKey}\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n`;
     const text = await sendBytes(server, head, ...Array.from({ length: 80 }, () => chunk), '0\r\n\r\n');
     expect(text).toMatch(/^HTTP\/1\.1 413 /);
   });
 
-  it('two lengths, and what else could smuggle a second request', async () => {
+  it('two content lengths, and other forms of request smuggling', async () => {
     for (const head of [
       'Transfer-Encoding: chunked\r\n',
       'Content-Length: 5\r\n',
@@ -168,7 +168,7 @@ describe('is refused, with a status and a code', () => {
   });
 });
 
-it('a Host that is none is as good as any', async () => {
+it('an invalid Host header makes no difference', async () => {
   for (const host of ['', ']]a b:99999', '[::', 'x'.repeat(1_000)]) {
     const sent = post(server.adminKey, typename).replace('Host: skep', `Host: ${host}`);
     const text = await sendBytes(server, sent);
@@ -176,7 +176,7 @@ it('a Host that is none is as good as any', async () => {
   }
 });
 
-it('__proto__ is a name that nothing has', async () => {
+it('__proto__ is treated as an unknown name', async () => {
   for (const variables of [
     '{"__proto__":{"x":1}}',
     '{"f":{"__proto__":{"clusters":["x"]}}}',
@@ -193,7 +193,7 @@ it('__proto__ is a name that nothing has', async () => {
   expect(after.data).toEqual({ __typename: 'Query' });
 });
 
-it('every answer says that it is not to be kept, guessed at, framed or referred to', async () => {
+it('every response forbids caching, MIME sniffing, framing and referrers', async () => {
   for (const sent of [{ body: typename }, { body: '{' }, { method: 'GET' }, { body: typename, key: null }]) {
     const { headers } = await send(server, sent);
     expect(Object.fromEntries(headers)).toMatchObject({
@@ -205,7 +205,7 @@ it('every answer says that it is not to be kept, guessed at, framed or referred 
   }
 });
 
-it('there is no page for people, and nothing to trace or debug with', async () => {
+it('there is no HTML page, tracing or debugging', async () => {
   const page = await send(server, { method: 'GET', headers: { accept: 'text/html' }, key: null });
   expect({ status: page.status, text: page.text }).toEqual({ status: 406, text: '' });
   const traced = await send(server, {
@@ -235,7 +235,7 @@ describe('pages of other origins', () => {
     'http://console.example',
     'https://console.example:444',
     'https://CONSOLE.example',
-  ])('%s is let read nothing', async (origin) => {
+  ])('%s may read nothing', async (origin) => {
     const asked = await preflight(origin);
     expect(asked.status).toBe(405);
     expect(cors(asked.headers)).toEqual([]);
@@ -243,7 +243,7 @@ describe('pages of other origins', () => {
     expect(cors(told.headers)).toEqual([]);
   });
 
-  it('a listed one is, without credentials', async () => {
+  it('a listed origin may read, without credentials', async () => {
     const asked = await preflight(console1);
     expect(asked.status).toBe(204);
     expect(Object.fromEntries(asked.headers)).toMatchObject({
@@ -259,6 +259,6 @@ describe('pages of other origins', () => {
   });
 });
 
-it('the log has no stack of any of this', () => {
+it('the log has no stack trace from any of this', () => {
   expect(readFileSync(server.logPath, 'utf8')).not.toMatch(/"level":"(error|fatal)"/);
 });

@@ -1,4 +1,5 @@
-// A defect inside: its words stay in the log, over every transport, also where NODE_ENV says development.
+// The message of an internal error appears only in the log, over every transport, even if NODE_ENV is
+// development.
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,7 +31,7 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it.each(ways)('a query’s is masked over $way', async ({ ask: graphql }) => {
+  it.each(ways)('a query’s error is masked over $way', async ({ ask: graphql }) => {
     await rename('Enrolment', 'Gone');
     const { text, data } = await graphql(server, '{ enrolments { id } }');
     await rename('Gone', 'Enrolment');
@@ -44,7 +45,7 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
     await until(logged, 'the log has it');
   });
 
-  it.each(transports)('a subscription’s is masked over $transport', async ({ listen }) => {
+  it.each(transports)('a subscription’s error is masked over $transport', async ({ listen }) => {
     const graphql = createRequester(() => server.url, server.adminKey);
     const { eventCursor } = await graphql('{ eventCursor }');
     await graphql('mutation { cancelOperation(input: { id: "none" }) { state } }');

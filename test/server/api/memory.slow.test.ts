@@ -1,5 +1,5 @@
-// What is held for others has a limit: for agents that have not proved who they are, for those that have and send or leave
-// too much, for keys that are counted, for documents that are remembered.
+// Memory held for others is bounded: for unauthenticated agents, for authenticated ones that send or leave
+// too much, for rate-limit counters, and for cached documents.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -68,15 +68,15 @@ const reportOf = (swarm: object | null, labels: string[] = []) => ({
   swarm,
 });
 
-describe('an agent that has not proved who it is', () => {
-  it('is cut off once it has sent more than a greeting and a proof need', async () => {
+describe('an unauthenticated agent', () => {
+  it('is disconnected once it has sent more than a greeting and a proof need', async () => {
     const agent = await connectFakeAgent(url, key);
     // A piece of a message that never ends.
     agent.socket.send(' '.repeat(agentLimits.unattachedBytes), { fin: false });
     expect(await agent.closed).toBe(1006);
   });
 
-  it('and may send as much as any once it has', async () => {
+  it('has the normal size limit once it is authenticated', async () => {
     const agent = await attached();
     expect(
       await agent.request('report', reportOf(null, ['x'.repeat(2 * agentLimits.unattachedBytes)])),
@@ -84,7 +84,7 @@ describe('an agent that has not proved who it is', () => {
     agent.socket.terminate();
   });
 
-  it('is one of so many: the oldest goes for the next, and one that proves itself stays', async () => {
+  it('is limited in number: the oldest is evicted, and one that authenticates stays', async () => {
     const proved = await attached();
     const opened: WebSocket[] = [];
     let closed = 0;
@@ -108,8 +108,8 @@ describe('an agent that has not proved who it is', () => {
   });
 });
 
-describe('an agent that has proved who it is', () => {
-  it('is answered whatever it asks at once, and listens once', async () => {
+describe('an authenticated agent', () => {
+  it('gets a response to all concurrent requests, and listens once', async () => {
     const agent = await attached();
     const many = Array.from({ length: 5 * agentLimits.operations }, () =>
       agent.request('notice', { nodes: [], gap: false }),
@@ -122,7 +122,7 @@ describe('an agent that has proved who it is', () => {
     agent.socket.terminate();
   });
 
-  it('is not believed a report larger than what is kept of a host', async () => {
+  it('cannot send a report larger than the stored size of a host', async () => {
     const agent = await attached();
     const tooMuch = reportOf(
       null,
@@ -134,7 +134,7 @@ describe('an agent that has proved who it is', () => {
     agent.socket.terminate();
   });
 
-  it('cannot bring up clusters without end', async () => {
+  it('cannot create an unlimited number of clusters', async () => {
     const agent = await attached();
     const report = (n: number) =>
       agent.request(
@@ -158,7 +158,7 @@ describe('an agent that has proved who it is', () => {
     agent.socket.terminate();
   });
 
-  it('and lets its commands pile up is cut off', () => {
+  it('is disconnected if its commands pile up', () => {
     const closes: [number, string][] = [];
     const link = createAgentConnection('host-1', 'boot-1', {
       close: (...how) => void closes.push(how),
@@ -181,8 +181,8 @@ describe('an agent that has proved who it is', () => {
   });
 });
 
-describe('what is counted and what is remembered', () => {
-  it('of more addresses than are counted, the one not heard of longest begins anew', async () => {
+describe('counters and caches', () => {
+  it('with more addresses than counters, the least recently seen one is reset', async () => {
     const take = createRateLimiter({ max: 1, seconds: 3_600, message: 'too many' });
     await take('first');
     await take('second');
@@ -192,7 +192,7 @@ describe('what is counted and what is remembered', () => {
     await take('second');
   });
 
-  it('documents are remembered up to so many characters of all together, the last asked for longest', () => {
+  it('documents are cached up to a total size, and the least recently used are evicted first', () => {
     const read = createReadDocument(schema);
     const text = (n: number): string => `{ a${n}: __typename ${'#'.repeat(8_000)}\n}`;
     const first = read(text(0));

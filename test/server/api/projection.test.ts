@@ -1,5 +1,5 @@
-// Which fields are told from the projection: the whole list, so that none is on it by accident; and that the lane holds
-// the queries that its test asks.
+// Lists all fields that are served from the projection, so that none is added by accident, and checks that
+// the fast path covers the queries of its test.
 import { getNamedType, getOperationAST, isLeafType, isObjectType, parse } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { createCompileQuery } from '../../../server/api/compiled/compile-query.ts';
@@ -154,14 +154,14 @@ describe('the allow-list of the projection', () => {
     `);
   });
 
-  it('names no field that there is not', () => {
+  it('names no field that does not exist', () => {
     for (const type of objects)
       expect(Object.keys(type.getFields())).toEqual(
         expect.arrayContaining(Object.keys((type.extensions.projection as object | undefined) ?? {})),
       );
   });
 
-  it('has no field with a permission of its own, but at the root, where each has one', () => {
+  it('has no field with its own permission, except at the root, where each has one', () => {
     for (const { type, field } of listed)
       expect([type.name, field.name, permissionOf(field)]).toEqual([
         type.name,
@@ -170,7 +170,7 @@ describe('the allow-list of the projection', () => {
       ]);
   });
 
-  it('leads to nothing that is told in another way: whatever is listed has something listed in it', () => {
+  it('leads to no type that is served only another way: each listed type has a listed field', () => {
     const types = new Set(listed.map(({ type }) => type.name));
     for (const { field } of listed) {
       const inner = getNamedType(field.type);
@@ -179,14 +179,14 @@ describe('the allow-list of the projection', () => {
   });
 });
 
-describe('the lane', () => {
+describe('the fast path', () => {
   const planOf = createCompileQuery(schema);
   const plan = (query: string) => {
     const document = parse(query);
     const operation = getOperationAST(document);
     return operation && planOf(document, operation, {});
   };
-  it.each([...heldQueries, ...heldServices('one')])('holds $name', ({ of }) => {
+  it.each([...heldQueries, ...heldServices('one')])('covers $name', ({ of }) => {
     expect(plan(of(''))).not.toBeNull();
     expect(plan(of('__schema { queryType { name } }'))).toBeNull();
   });

@@ -1,4 +1,5 @@
-// What the server makes of its public address: the certificate's pin, the command to connect, and warnings.
+// What the server derives from its public address: the certificate's pin, the command to connect, and
+// warnings.
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

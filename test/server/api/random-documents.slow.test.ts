@@ -1,4 +1,5 @@
-// Documents by chance, on a server that has nothing but its first key: no defect, no leak, and it goes on.
+// Sends random documents to a server that has only its first key. There is no internal error and no leak, and
+// it keeps running.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -105,7 +106,7 @@ it(`over one WebSocket, which stays open (seed ${seed})`, async () => {
   socket.close();
 });
 
-it('the server is as it was', async () => {
+it('the server is unchanged', async () => {
   const told = await send(server, {
     body: JSON.stringify({ query: '{ viewer { name } verifyAudit { ok } }' }),
   });

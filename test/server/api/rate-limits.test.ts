@@ -1,4 +1,5 @@
-// How often: wrong keys by address and by key, mutations and revealed secrets by caller. The right key is always taken.
+// Rate limits: wrong keys by address and by key, mutations and revealed secrets by caller. The right key is
+// always accepted.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -39,7 +40,7 @@ describe('wrong keys', () => {
     server = await start({ SKEP_BEHIND_PROXY: 'yes' });
   });
 
-  it('120 from one address: after 20 it is told to wait; the right key is taken, from there and from elsewhere', async () => {
+  it('120 from one address: after 20 it must wait; the right key is accepted, from there and from elsewhere', async () => {
     const statuses: number[] = [];
     await runConcurrently(8, 120, async (n) => {
       const told = await tryKey(guess(`guess${String(n).padStart(3, '0')}`, n), '203.0.113.7');
@@ -80,7 +81,7 @@ describe('wrong keys', () => {
     expect((await tryKey(server.adminKey, '198.51.100.1')).status).toBe(200);
   });
 
-  it('over a WebSocket: closed with 4403, after 20 with 4429; the right key is taken', async () => {
+  it('over a WebSocket: closed with 4403, after 20 with 4429; the right key is accepted', async () => {
     const headers = from('203.0.113.9');
     const codes: number[] = [];
     for (let n = 0; n < 25; n += 1) {
@@ -95,7 +96,7 @@ describe('wrong keys', () => {
     right.close();
   });
 
-  it('an address is what its owner cannot make more of', () => {
+  it('addresses that one owner can multiply count as one', () => {
     expect(toSourceKey('2001:db8:1:2:3:4:5:6')).toBe(toSourceKey('2001:db8:1:2::1'));
     expect(toSourceKey('2001:db8:1:2::1')).not.toBe(toSourceKey('2001:db8:1:3::1'));
     expect(toSourceKey('::ffff:192.0.2.1')).toBe(toSourceKey('192.0.2.1'));
@@ -104,7 +105,7 @@ describe('wrong keys', () => {
     expect(toSourceKey(null)).toBe('local');
   });
 
-  it('there is room again once the window is over', async () => {
+  it('the limit resets once the window is over', async () => {
     const take = createRateLimiter({ max: 2, seconds: 1, message: 'too many' });
     await take('a');
     await take('a');
@@ -124,7 +125,7 @@ describe('mutations and secrets', () => {
     server = await start({ SKEP_MUTATIONS_PER_MINUTE: '12', SKEP_REVEALS_PER_HOUR: '2' });
   });
 
-  it('are limited by caller, over both transports together; what is refused is not begun, and reads go on', async () => {
+  it('are limited by caller, over both transports together; a refused one does not start, and reads continue', async () => {
     const graphql = createRequester(() => server.url, server.adminKey);
     const { createApiKey } = await graphql(
       'mutation { createApiKey(input: { name: "other", role: ADMIN }) { key } }',

@@ -18,7 +18,7 @@ const run = (program: string, args: readonly string[]): { status: number | null;
 };
 
 describe('the printed schemas', () => {
-  it('are what the code says', () => {
+  it('match the code', () => {
     expect(run('server/api/print.ts', ['--check'])).toEqual({ status: 0, output: '' });
   });
 
@@ -33,7 +33,7 @@ describe('the printed schemas', () => {
     expect(silent).toEqual([]);
   });
 
-  it('offer no interface Node: ours is a swarm’s node', () => {
+  it('have no Node interface, because Node is a swarm node', () => {
     expect(readFileSync(join(checkout, 'schema.graphql'), 'utf8')).not.toMatch(/interface Node/);
   });
 });

@@ -1,4 +1,5 @@
-// Connections that are slow on purpose: heads and bodies that never come, answers that nobody reads. Each ends; others go on.
+// Deliberately slow connections: headers and bodies that never arrive, and responses that are never read.
+// Each is closed, and others are unaffected.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -34,7 +35,7 @@ const drip = (server: ServerProcess, head: string, piece: string): Promise<strin
     });
   });
 
-describe('a request that does not come', () => {
+describe('a request that never completes', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   let server: ServerProcess;
   beforeAll(async () => {
@@ -45,7 +46,7 @@ describe('a request that does not come', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it('is ended within its time, a hundred of them at once, while others are answered', async () => {
+  it('times out, a hundred at once, while others are served', async () => {
     const head = `POST /graphql HTTP/1.1\r\nHost: skep\r\nAuthorization: Bearer ${server.adminKey}\r\nContent-Type: application/json\r\n`;
     const slow = [
       ...Array.from({ length: 40 }, () =>
@@ -79,7 +80,7 @@ describe('a request that does not come', () => {
   });
 });
 
-describe('an answer that nobody reads', () => {
+describe('a response that is never read', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   let server: ServerProcess;
   beforeAll(async () => {
@@ -128,7 +129,7 @@ describe('an answer that nobody reads', () => {
       return localPort === Number(new URL(server.url).port) && ports.includes(remotePort ?? 0);
     }).length;
 
-  it('is cut off with its connection, over a WebSocket and SSE; who reads hears all', async () => {
+  it('has its connection closed, over a WebSocket and SSE, while reading clients receive everything', async () => {
     const graphql = createRequester(() => server.url, server.adminKey);
     const { eventCursor: after } = await graphql('{ eventCursor }');
     const sockets = Array.from({ length: 5 }, () => neverReads(after));
@@ -162,7 +163,7 @@ describe('an answer that nobody reads', () => {
     for (const stream of streams) stream.destroy();
   });
 
-  it('a subscriber to whom nothing is said stays', async () => {
+  it('an idle subscriber stays connected', async () => {
     const graphql = createRequester(() => server.url, server.adminKey);
     const quiet = transports.map(({ listen }) =>
       listen({ server }, 'subscription { nodeChanged { cursor } }'),

@@ -1,4 +1,4 @@
-// Sockets that are opened, used and left as no frontend does: each ends with a code that says why, and harms nobody else.
+// Sockets that misuse the protocol are closed with a code that gives the reason, without affecting others.
 // https://github.com/enisdenjo/graphql-ws/blob/master/PROTOCOL.md
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -116,7 +116,7 @@ describe('the protocol’s close codes', () => {
     }
   });
 
-  it('a binary frame with bytes that are no UTF-8, and a text frame of them', async () => {
+  it('a binary frame and a text frame with invalid UTF-8', async () => {
     const bytes = new Uint8Array([0xff, 0xfe, 0xfd]);
     for (const [binary, code] of [
       [true, 4400],
@@ -128,7 +128,7 @@ describe('the protocol’s close codes', () => {
     }
   });
 
-  it('a message in a thousand pieces: 1008', async () => {
+  it('a message in a thousand fragments: 1008', async () => {
     const socket = await acknowledged();
     for (let n = 0; n < 1_000; n += 1) socket.socket.send('x', { fin: false }, () => undefined);
     expect((await socket.closed).code).toBe(1008);
@@ -169,7 +169,7 @@ describe('the protocol’s close codes', () => {
     );
   });
 
-  it('a key in the header of the request is enough; one in the greeting takes precedence', async () => {
+  it('a key in the request header is enough; one in connection_init takes precedence', async () => {
     const headers = { authorization: `Bearer ${server.adminKey}` };
     const socket = open({ headers });
     socket.send({ type: 'connection_init' });
@@ -195,7 +195,7 @@ describe('the protocol’s close codes', () => {
 });
 
 describe('who may open one', () => {
-  it('pages that are listed, and scripts, which name no page', async () => {
+  it('listed origins, and scripts, which send no origin', async () => {
     for (const origin of [listed, undefined]) {
       const socket = open(origin === undefined ? {} : { origin });
       socket.init(server.adminKey);
@@ -214,8 +214,8 @@ describe('who may open one', () => {
   });
 });
 
-describe('so many and no more', () => {
-  it('51 operations on one socket: the last is refused, and taken once another has ended', async () => {
+describe('limits', () => {
+  it('51 operations on one socket: the last is refused, and accepted once another has ended', async () => {
     const socket = await acknowledged();
     for (let n = 0; n < 51; n += 1) socket.subscribe(`s${n}`, waiting);
     const refused = await until(() => socket.messages.find(({ type }) => type === 'error'), 'one is refused');
@@ -229,7 +229,7 @@ describe('so many and no more', () => {
     expect(socket.messages.filter(({ type }) => type === 'error')).toHaveLength(1);
   });
 
-  it('41 that do not greet: the oldest goes at once, and one that greets is let in', async () => {
+  it('41 without connection_init: the oldest is closed at once, and one that sends it is accepted', async () => {
     const idle = Array.from({ length: 41 }, () => open());
     const first = await Promise.race(
       idle.map(({ closed }, index) => closed.then((end) => ({ index, ...end }))),
@@ -239,7 +239,7 @@ describe('so many and no more', () => {
     for (const each of idle) each.close();
   });
 
-  it('200 from one address; the next is refused before it is one', async () => {
+  it('200 from one address; the next is refused before the upgrade', async () => {
     for (const each of opened) each.close();
     const mine: RawSocket[] = [];
     // Twenty at a time, each of them greeted: of silent ones the oldest would go.
@@ -263,7 +263,7 @@ describe('so many and no more', () => {
   };
 });
 
-it('an upgrade that is none, or ends in the middle, is answered or forgotten', async () => {
+it('an invalid or aborted upgrade gets a response or is dropped', async () => {
   const { hostname, port } = new URL(server.url);
   for (const head of [
     'GET /graphql HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n',
@@ -283,7 +283,7 @@ it('an upgrade that is none, or ends in the middle, is answered or forgotten', a
   }
 });
 
-it('a client that asks for an upgrade and is gone before the answer does not end the server', async () => {
+it('a client that disconnects before the upgrade response does not crash the server', async () => {
   const { hostname, port } = new URL(server.url);
   const paths = ['/nothing', '/graphql', '/agent'].flatMap((path) => Array(10).fill(path));
   for (const path of paths) {
@@ -295,7 +295,7 @@ it('a client that asks for an upgrade and is gone before the answer does not end
   expect((await fetch(new URL('/healthz', server.url))).status).toBe(200);
 });
 
-it('none of it was an error of the server’s own', () => {
+it('none of this caused an internal error', () => {
   const log = readFileSync(server.logPath, 'utf8');
   expect(log).not.toMatch(/"level":"(error|fatal)"/);
   expect(log).not.toContain('canary');

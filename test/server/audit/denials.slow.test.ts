@@ -1,4 +1,4 @@
-// Denials are on record, and nobody can fill the history with them.
+// Denials are recorded, but cannot be used to flood the audit log.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postGraphQL } from '../../../lab/client.ts';
 import { createDenials, type Denial } from '../../../server/audit/denials.ts';
@@ -53,7 +53,7 @@ describe('a server without hosts', () => {
     expect(JSON.stringify(records)).not.toContain(wrong.slice(-20));
   });
 
-  it('a wrong key over a WebSocket, and each field that a key may not ask for', async () => {
+  it('records a wrong key over a WebSocket, and each field that a key may not request', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
     const made = await perform('createApiKey', { name: 'looker', role: 'VIEWER' });
     const before = total(await denials());

@@ -1,4 +1,4 @@
-// The history as a download, and its verification by somebody who has neither the server nor its database.
+// Exporting the audit log, and verifying the export without the server or its database.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -43,7 +43,7 @@ describe(`an export (${enginesLabel})`, () => {
       .filter(Boolean)
       .map((line) => JSON.parse(line));
 
-  it('is refused without a key, without the permission, and when it asks for what there is not', async () => {
+  it('is refused without a key, without the permission, and with invalid parameters', async () => {
     expect(await refused(get('', null))).toEqual({ status: 401, code: 'UNAUTHENTICATED' });
     expect(await refused(get('', 'nosuch'))).toEqual({ status: 401, code: 'UNAUTHENTICATED' });
     const made = await perform('createApiKey', { name: 'operator', role: 'OPERATOR' });
@@ -56,12 +56,12 @@ describe(`an export (${enginesLabel})`, () => {
     expect(await readAuditRecords(system.graphql, { phase: ['AUDIT_EXPORT'] })).toEqual([]);
   });
 
-  it('is not taken for valid when its file is empty', async () => {
+  it('is not considered valid when its file is empty', async () => {
     const { code, text } = await verifyOffline([save('empty.ndjson', '')]);
     expect([code, text]).toEqual([2, expect.stringContaining('is empty')]);
   });
 
-  it('is on record, whole, and verified without the server', async () => {
+  it('is recorded, complete, and verifiable without the server', async () => {
     const text = await (await get()).text();
     const lines = linesOf(text);
     const records = lines.filter(({ kind }) => kind === 'record');
@@ -77,7 +77,7 @@ describe(`an export (${enginesLabel})`, () => {
     expect(findings.signedHeads).toBeGreaterThan(0);
   });
 
-  it('whoever changes it is told at which record, and what agents keep is held against it', async () => {
+  it('a modification is located at its record, and the agents’ heads are checked against it', async () => {
     const kept = join(system.members[0]?.agent.stateDir ?? '', 'heads.jsonl');
     const heads = (): number => (existsSync(kept) ? readFileSync(kept, 'utf8').split('\n').length - 1 : 0);
     // A head follows an outcome; what comes within two seconds has one.
@@ -116,7 +116,7 @@ describe(`an export (${enginesLabel})`, () => {
     expect((await verifyOffline([])).code).toBe(64);
   });
 
-  it('a filtered one has what fits, and says that it is filtered', async () => {
+  it('a filtered one has the matching records, and is marked as filtered', async () => {
     const text = await (await get('?action=renameHost&phase=INTENT,OUTCOME')).text();
     const records = linesOf(text).filter(({ kind }) => kind === 'record');
     expect(records.map(({ action, phase }) => `${action} ${phase}`)).toEqual([

@@ -1,4 +1,5 @@
-// The history as a reader of it: what a record says, how it is found and paged, and that an edit of it shows.
+// Reading the audit log: what a record contains, how records are filtered and paged, and that tampering is
+// detected.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { SqliteValue } from '../../../server/platform/database/open-sqlite.ts';
 import { withDatabase } from '../../support/database.ts';
@@ -7,7 +8,7 @@ import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
 
-describe(`the history (${enginesLabel})`, () => {
+describe(`the audit log (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -22,7 +23,7 @@ describe(`the history (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('begins with the first start, and enrolment names the host', async () => {
+  it('starts with the first server start, and enrolment names the host', async () => {
     const records = await readAuditRecords(system.graphql);
     expect(records.map(({ action, phase }) => `${action} ${phase}`).slice(0, 4)).toEqual([
       'firstStart OBSERVED',
@@ -37,7 +38,7 @@ describe(`the history (${enginesLabel})`, () => {
     });
   });
 
-  it('an outcome says what changed, as observed, and how long it took', async () => {
+  it('an outcome has the observed changes and the duration', async () => {
     const set = (value: string) =>
       perform('updateNodeLabels', {
         nodes: [node.id],
@@ -69,7 +70,7 @@ describe(`the history (${enginesLabel})`, () => {
     expect(Math.abs(outcome?.durationMs - took)).toBeLessThan(5);
   });
 
-  it('a refusal of what is not there names what was asked for', async () => {
+  it('a refusal of an unknown target names what was requested', async () => {
     for (const [mutation, input, kind, name] of [
       ['promoteNodes', { nodes: ['nosuch'], cluster }, 'NODE', 'nosuch'],
       ['leaveSwarm', { hosts: ['nosuch'] }, 'HOST', 'nosuch'],
@@ -163,7 +164,7 @@ describe(`the history (${enginesLabel})`, () => {
     expect(oldest.pageInfo).toMatchObject({ hasNextPage: false, hasPreviousPage: true });
   });
 
-  it('verifies with half a character and a NUL in a reason, which databases do not keep', async () => {
+  it('verifies with a lone surrogate and a NUL in a reason, which databases do not preserve', async () => {
     const reason = 'cut \ud83d and \0';
     expect(await perform('updateNodeLabels', { nodes: [node.id], remove: ['none'], reason })).toMatchObject({
       state: 'SUCCEEDED',
@@ -178,7 +179,7 @@ describe(`the history (${enginesLabel})`, () => {
     });
   });
 
-  it('an edit of it shows, even by somebody who took the triggers away for it', async () => {
+  it('detects an edit, even one made with the triggers removed', async () => {
     const verify = async () =>
       (await system.graphql('{ verifyAudit { ok checked head { seq } fault { seq message } } }')).verifyAudit;
     const edit = async (sql: string, ...values: SqliteValue[]) => {

@@ -1,4 +1,5 @@
-// A server with a long history: it answers while the history is verified, and an export is whole while retention deletes.
+// A server with a long audit log responds while it verifies the log, and an export stays complete while
+// retention deletes records.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +12,7 @@ import { writeHistory } from './write-history.ts';
 
 const records = 10_000;
 
-it('answers others while it verifies the history', async () => {
+it('serves other requests while it verifies the audit log', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   mkdirSync(join(dir, 'data'));
   await writeHistory(join(dir, 'data'), records);

@@ -1,4 +1,5 @@
-// Pages of the history: just the records that the filter means, in one statement, found by an index.
+// A page of the audit log has exactly the records that match the filter, and is read with one indexed
+// statement.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { queryOf, readRecords, type WantedRecords } from '../../../server/audit/read-records.ts';
@@ -71,7 +72,7 @@ const anyWanted: fc.Arbitrary<WantedRecords> = fc.record({
   take: fc.integer({ min: 1, max: 60 }),
 });
 
-it('has the records that all of the filter means, within scope and bounds, whole and in order', async () => {
+it('has the records that match the whole filter, within scope and bounds, complete and in order', async () => {
   const { db, rows } = await withHistory();
   await fc.assert(
     fc.asyncProperty(anyWanted, async (wanted) => {

@@ -1,4 +1,4 @@
-// Retention: the older part of the history goes into sealed files, and the history is verified across them.
+// Retention moves older audit records into sealed files, and verification spans them.
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -51,13 +51,13 @@ describe(`sealed segments (${enginesLabel})`, () => {
     return { code, from: findings.from, faults: findings.faults };
   };
 
-  it('nothing is sealed that is not older', async () => {
+  it('seals nothing that is newer than the cutoff', async () => {
     const done = await perform('sealAudit', { before: '2000-01-01T00:00:00Z' });
     expect(done).toMatchObject({ state: 'REFUSED', failure: { code: 'NOT_FOUND' } });
     expect(files()).toEqual([]);
   });
 
-  it('what is older goes into a file that verifies, with what is left and alone', async () => {
+  it('moves older records into a file that verifies, both with the remaining log and alone', async () => {
     await rename('one');
     const before = await readAuditRecords(system.graphql);
     const done = await perform('sealAudit', {
@@ -87,7 +87,7 @@ describe(`sealed segments (${enginesLabel})`, () => {
       expect((await verifyOffline([join(system.dir, 'data', 'skep.db')])).code).toBe(0);
   });
 
-  it('a sealed file that is changed is found out', async () => {
+  it('detects a modified sealed file', async () => {
     const [file = ''] = files();
     const whole = readFileSync(file);
     writeFileSync(file, gzipSync(gunzipSync(whole).toString().replace('createEnrolment', 'somethingElse')));
@@ -160,7 +160,7 @@ describe(`sealed segments (${enginesLabel})`, () => {
     }
   });
 
-  it('a seal that somebody invented, to hide what he deleted below it, is found out', async () => {
+  it('detects a forged seal that hides deleted records', async () => {
     await rename('to be hidden');
     await system.server.stop();
     const hide = async (query: Query): Promise<void> => {

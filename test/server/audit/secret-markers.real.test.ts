@@ -52,7 +52,7 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
       ...more,
     });
 
-  it('say that a template is invalid, without the value', async () => {
+  it('report that a template is invalid, without the value', async () => {
     const env = [{ name: 'PW', value: `${plant('before a template')}{{${plant('in a template')}}}` }];
     const options = {
       type: 'tmpfs',
@@ -66,7 +66,7 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
     ]);
   });
 
-  it('say why a task does not start, without the options of its drivers', async () => {
+  it('report why a task does not start, without the options of its drivers', async () => {
     const failures = await Promise.all([
       create('volume', volume({ type: 'tmpfs', device: 'tmpfs', o: `size=${plant('mount option')}` })),
       create('logs', { LogDriver: { Name: 'json-file', Options: { 'max-size': plant('log option') } } }),

@@ -1,4 +1,5 @@
-// Markers are planted in every sensitive field, through every route. The engine gets them; nothing else keeps or shows one.
+// Markers are planted in every sensitive field, through every route. The engine gets them; nothing else
+// stores or shows one.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
@@ -204,7 +205,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     expect(markersIn(await specOf('updated'))).toEqual(markersIn(first));
   });
 
-  it('are not undone once docker has changed them again, and the undo says why', async () => {
+  it('are not undone once docker has changed them again, and the undo reports why', async () => {
     const events = subscribeSse(
       system.server.url,
       system.server.adminKey,
@@ -233,7 +234,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     expect(markersIn(await specOf('changed'))).toEqual(markersIn(Spec));
   });
 
-  it('reach the engine from the spec of a network, and an undo says that it cannot restore them', async () => {
+  it('reach the engine from the spec of a network, and an undo reports that it cannot restore them', async () => {
     const spec = {
       Options: { token: plant('network option') },
       IPAM: { Options: { key: plant('IPAM option') } },
@@ -346,7 +347,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
       );
   });
 
-  it('still tell two requests with the same idempotency key apart', async () => {
+  it('still distinguish two requests with the same idempotency key', async () => {
     const input = (token: string) => ({
       cluster,
       service: 'flags',

@@ -1,4 +1,5 @@
-// No secret is kept or told again: not in the database, the logs, the agents' journals, the history, the events or errors.
+// No secret is stored or returned again: not in the database, the logs, the agents' journals, the audit log,
+// events or errors.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -54,7 +55,7 @@ describe(`secrets (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('each is told once, by its own mutation, and is the right one', async () => {
+  it('each is returned once, by its own mutation, and is correct', async () => {
     const [first, ...others] = system.members;
     if (!first) throw new Error('a host is needed');
     const api = createEngineApi(first.host);
@@ -125,7 +126,7 @@ describe(`secrets (${enginesLabel})`, () => {
     await perform('leaveSwarm', { hosts: [first.hostId], dryRun: true });
   });
 
-  it('one that somebody wrote where it does not belong is struck out', async () => {
+  it('one that a user put into the wrong field is redacted', async () => {
     const done = await perform('renameCluster', { cluster: pasted, name: 'x', reason: `it was ${pasted}` });
     everSaid.push(done, await perform.error('createApiKey', { name: pasted, role: pasted }));
     for (const query of [
@@ -145,7 +146,7 @@ describe(`secrets (${enginesLabel})`, () => {
     expect(intent?.reason).toMatch(/^it was SWMTKN-1-\[redacted\]$/);
   });
 
-  it('the API tells none again: not in the history, operations, hosts, clusters or events', async () => {
+  it('the API never returns one again: not in the audit log, operations, hosts, clusters or events', async () => {
     const history = await readAuditRecords(system.graphql);
     const answer = await system.graphql(
       `{ operations(first: 100) { edges { node { id action reason failure { message hint } steps { name detail } targets { id name failure { message } } warnings { message } auditRecords { input reason } } } }
@@ -178,7 +179,7 @@ describe(`secrets (${enginesLabel})`, () => {
     ]);
   });
 
-  it('no file that the server or an agent keeps or writes has one, but for the line of the first start', async () => {
+  it('no file of the server or an agent contains one, except for the line of the first start', async () => {
     const rows = await ensureRowsFile(system.dir);
     const files = filesIn(system.dir);
     const names = files.map((file) => relative(system.dir, file));

@@ -1,4 +1,5 @@
-// Agents keep signed heads of the history, so that whoever owns the server's disk and key cannot change it unseen.
+// Agents store signed heads of the audit log, so that even the owner of the server's disk and key cannot
+// change it undetected.
 import { createPublicKey, verify } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -56,7 +57,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
   };
   const serverKey = () => readFileSync(join(system.dir, 'data', 'server-key.pem'));
 
-  it('an outcome’s head is signed, and every agent keeps it', async () => {
+  it('an outcome’s head is signed, and every agent stores it', async () => {
     const { id } = await rename('first');
     const [, outcome] = await readAuditRecords(system.graphql, { operation: id });
     await keptFrom(outcome?.seq);
@@ -91,7 +92,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
     expect((await witnesses()).map(({ contradiction }: any) => contradiction)).toEqual([null, null]);
   });
 
-  it('a tail that was cut off, with its heads, shows by what they keep', async () => {
+  it('their heads reveal a tail that was truncated together with its heads', async () => {
     const before = await verifyAudit();
     const { seq, hash } = (await readAuditRecords(system.graphql)).at(-1) ?? {};
     await keptFrom(seq);
@@ -114,7 +115,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
     expect(found[0]).toMatchObject({ phase: 'OBSERVED', actor: { kind: 'AGENT' } });
   });
 
-  it('a history that was chained and signed anew with the server’s key shows by what they keep', async () => {
+  it('their heads reveal a log that was rebuilt and signed again with the server’s key', async () => {
     const { seq } = (await readAuditRecords(system.graphql, { action: 'renameHost' }))[0] ?? {};
     const { server } = (await system.graphql('{ auditHead { server } }')).auditHead;
     await edit(async (query) => {

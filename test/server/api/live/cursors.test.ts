@@ -1,4 +1,5 @@
-// Query, then subscribe at its cursor: nothing is missed and nothing told twice, whoever writes, whatever breaks.
+// A subscription from a query's cursor misses nothing and duplicates nothing, despite concurrent writes and
+// failures.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -82,7 +83,7 @@ describe(`event cursors, on ${enginesLabel}`, () => {
         (change: Event['changes'][number]) => change.path === 'labels.finish' && change.new === value,
       );
 
-  it('lets each query go on as a subscription that leads to the final state', async () => {
+  it('lets each query continue as a subscription that leads to the final state', async () => {
     const start = await query();
     const reference = at(transports, 0).listen(system, nodeChanged, { after: start.cursor });
     const followers: { state: Map<string, Labels>; events: Event[]; stop(): void }[] = [];
@@ -114,7 +115,7 @@ describe(`event cursors, on ${enginesLabel}`, () => {
   });
 
   it.each(transports)(
-    'tells a subscriber that is cut and resumes over $transport what it tells one that is not',
+    'delivers the same events to a subscriber that resumes over $transport as to an uninterrupted one',
     async ({ transport, listen }) => {
       const { cursor } = await query();
       const steady = listen(system, nodeChanged, { after: cursor });

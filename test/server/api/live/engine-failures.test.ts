@@ -1,4 +1,4 @@
-// What happens to the machines is told: a leader that dies and comes back, by nodeChanged and by clusterChanged.
+// Machine failures are published: a leader that dies and returns appears in nodeChanged and clusterChanged.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
@@ -17,7 +17,7 @@ const documents = {
     'subscription($after: String) { hostChanged(after: $after) { cursor hostId status changes { path new } host { engineFailure } } }',
 };
 
-describe(`engines that break, on ${enginesLabel}`, () => {
+describe(`engine failures, on ${enginesLabel}`, () => {
   let system: System;
 
   beforeAll(async () => {
@@ -26,7 +26,7 @@ describe(`engines that break, on ${enginesLabel}`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('are told when the leader’s engine is killed and when it is back', async () => {
+  it('are published when the leader’s engine is killed and when it is back', async () => {
     const { eventCursor: after } = await system.graphql('{ eventCursor }');
     const [ws, sse] = transports;
     if (!ws || !sse) throw new Error('no transports');

@@ -1,4 +1,4 @@
-// What was seen of a node: status changes too, which are in no audit record.
+// The past events of a node include status changes, which have no audit record.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -27,11 +27,11 @@ describe(`past events of a node (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('are asked for in pages of 1 to 100', async () => {
+  it('are requested in pages of 1 to 100', async () => {
     for (const first of [0, 101]) await expect(events(first)).rejects.toThrow('BAD_USER_INPUT');
   });
 
-  it('tell what was done and what happened, newest first', async () => {
+  it('list what was done and what happened, newest first', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
     await perform('updateNodeLabels', { cluster, nodes: [worker], set: [{ key: 'zone', value: 'a' }] });
     await at(system.members, 1).host.kill9();

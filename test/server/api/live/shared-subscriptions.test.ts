@@ -1,5 +1,5 @@
-// Subscribers that are told the same are told together, and none of them notices: each has its own id, its own rights, its
-// own pace and its own end.
+// Subscribers with the same results share their execution, but each keeps its own id, permissions, pace and
+// end.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -67,7 +67,7 @@ describe('subscribers of one document', () => {
   const expectAllAfter = (seqs: readonly number[], first: number, last: number): void =>
     expect(seqs).toEqual(Array.from({ length: last - first }, (_, index) => first + index + 1));
 
-  it('are each told under their own id, wherever they began', async () => {
+  it('each receive events under their own id, wherever they started', async () => {
     const began = await newest();
     const after = await now();
     await act(3);
@@ -94,7 +94,7 @@ describe('subscribers of one document', () => {
     );
   });
 
-  it('are told what their own rights let them see, whoever came first', async () => {
+  it('receive what their own permissions allow, whoever subscribed first', async () => {
     const { key } = await createKey({ name: 'elsewhere', role: 'VIEWER', clusters: ['elsewhere'] });
     const { key: sameRole } = await createKey({ name: 'everywhere', role: 'VIEWER' });
     const after = await now();
@@ -116,7 +116,7 @@ describe('subscribers of one document', () => {
     }
   });
 
-  it('go on from where they began or were held up, without a gap and once, however each reads', async () => {
+  it('continue from where they started or stalled, without gaps or duplicates, at any reading speed', async () => {
     const began = await newest();
     const watched = await open();
     watched.subscribe('1', thin, { after: await now() });
@@ -164,7 +164,7 @@ describe('subscribers of one document', () => {
     }
   });
 
-  it('end each for itself: by its own wish, or with its key', async () => {
+  it('end independently: on their own request, or with their key', async () => {
     const doomed = await createKey({ name: 'doomed', role: 'ADMIN' });
     const heir = await createKey({ name: 'heir', role: 'ADMIN' });
     // The first of them has what the others' events are executed with.

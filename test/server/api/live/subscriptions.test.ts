@@ -46,7 +46,7 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
     return updateNodeLabels.id;
   };
 
-  it('tells of a node, its operation and the audit', async () => {
+  it('delivers events of a node, its operation and the audit log', async () => {
     const after = await now();
     const nodes = listen(system, nodeChanged, { after });
     const operations = listen(system, document('operationChanged', 'OperationFilter'), { after });
@@ -73,7 +73,7 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
     }
   });
 
-  it('tells of a host and of a cluster', async () => {
+  it('delivers events of a host and of a cluster', async () => {
     const after = await now();
     const hosts = listen(system, document('hostChanged', 'HostFilter'), { after });
     const clusters = listen(system, document('clusterChanged', 'ClusterFilter'), { after });
@@ -105,7 +105,7 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
     clusters.stop();
   });
 
-  it('still tells of a node that leaves the filter, and of one that enters it', async () => {
+  it('still delivers the event of a node that leaves the filter, and of one that enters it', async () => {
     await label(1, [{ key: 'tier', value: 'gold' }]);
     const filter = { labels: [{ key: 'tier', value: 'gold' }] };
     const golden = listen(system, nodeChanged, { after: await now(), filter });
@@ -122,7 +122,7 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
     await label(0, [], ['tier', 'other']);
   });
 
-  it('refuses a bad document, a bad filter and what is no cursor, in words', async () => {
+  it('refuses an invalid document, filter or cursor with a message', async () => {
     const codeOf = async (query: string, variables?: Record<string, unknown>): Promise<string> => {
       const subscriber = listen(system, query, variables);
       await until(() => subscriber.errors.length > 0, `an error for ${query} ${JSON.stringify(variables)}`);

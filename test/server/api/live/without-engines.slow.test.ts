@@ -1,4 +1,5 @@
-// The streams of a server alone: cursors that are too old, readers that do not read, messages that are no GraphQL.
+// Streams of a server without engines: cursors that are too old, clients that do not read, and messages that
+// are not GraphQL.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -152,7 +153,7 @@ describe('streams of a server without engines', () => {
   const init = (authorization: string): string =>
     JSON.stringify({ type: 'connection_init', payload: { authorization } });
 
-  it('close a socket that does not speak the protocol, with the code that says why', async () => {
+  it('close a socket that violates the protocol, with the matching code', async () => {
     const key = `Bearer ${server.adminKey}`;
     const subscribe = JSON.stringify({ type: 'subscribe', id: '1', payload: { query: nodeChanged } });
     expect(await closeCode((socket) => socket.send(init('Bearer wrong')))).toBe(4403);
@@ -169,7 +170,7 @@ describe('streams of a server without engines', () => {
     expect(await closeCode(() => undefined, [])).toBe(4406);
   });
 
-  it('answer a body that is too big, or no JSON, with a status and words', async () => {
+  it('respond to an oversized or non-JSON body with a status and a message', async () => {
     const send = (body: string) =>
       fetch(server.url, {
         method: 'POST',

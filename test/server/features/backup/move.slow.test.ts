@@ -1,4 +1,5 @@
-// `skep-server move`: from SQLite to PostgreSQL and back, with backups on the way. Nothing is lost, and cursors go on.
+// `skep-server move` goes from SQLite to PostgreSQL and back, with backups in between. Nothing is lost, and
+// cursors stay valid.
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
