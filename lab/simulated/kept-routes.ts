@@ -11,8 +11,8 @@ import { parseFilters, parseVersion } from './query.ts';
 type ObjectKind = 'secrets' | 'configs';
 
 const KIND_DETAILS = {
-  secrets: { singular: 'secret', most: 512_000, specField: 'Secrets', id: 'SecretID' },
-  configs: { singular: 'config', most: 1_024_000, specField: 'Configs', id: 'ConfigID' },
+  secrets: { singular: 'secret', maxBytes: 512_000, specField: 'Secrets', id: 'SecretID' },
+  configs: { singular: 'config', maxBytes: 1_024_000, specField: 'Configs', id: 'ConfigID' },
 } as const;
 
 const getStore = (cluster: Cluster, kind: ObjectKind): Map<string, SecretOrConfig> =>
@@ -48,8 +48,8 @@ const emit = (
   });
 
 const requireSecretOrConfig = (cluster: Cluster, kind: ObjectKind, ref: string): SecretOrConfig => {
-  const kept = getStore(cluster, kind);
-  const found = kept.get(ref) ?? [...kept.values()].find(({ spec }) => getString(spec, 'Name') === ref);
+  const store = getStore(cluster, kind);
+  const found = store.get(ref) ?? [...store.values()].find(({ spec }) => getString(spec, 'Name') === ref);
   if (!found) throw new ApiError(404, `${KIND_DETAILS[kind].singular} ${ref} not found`);
   return found;
 };
@@ -87,7 +87,7 @@ export const createSecretOrConfig = async (
   body: JsonObject,
 ): Promise<JsonObject> => {
   const cluster = await accessCluster(world, engine, 'write');
-  const { singular, most } = KIND_DETAILS[kind];
+  const { singular, maxBytes } = KIND_DETAILS[kind];
   const name = getString(body, 'Name');
   if (name.length > 64 || !/^[a-zA-Z0-9]+(?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?$/.test(name))
     throw grpcError(
@@ -95,10 +95,13 @@ export const createSecretOrConfig = async (
       'invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be [a-zA-Z0-9]',
     );
   const bytes = Buffer.from(getString(body, 'Data'), 'base64').length;
-  if (bytes === 0 || bytes >= most)
-    throw grpcError('InvalidArgument', `${singular} data must be larger than 0 and less than ${most} bytes`);
-  const kept = getStore(cluster, kind);
-  if ([...kept.values()].some(({ spec }) => getString(spec, 'Name') === name))
+  if (bytes === 0 || bytes >= maxBytes)
+    throw grpcError(
+      'InvalidArgument',
+      `${singular} data must be larger than 0 and less than ${maxBytes} bytes`,
+    );
+  const store = getStore(cluster, kind);
+  if ([...store.values()].some(({ spec }) => getString(spec, 'Name') === name))
     throw grpcError('AlreadyExists', `${singular} ${name} already exists`);
   cluster.index += 1;
   const created = {
@@ -107,7 +110,7 @@ export const createSecretOrConfig = async (
     createdAt: formatGoTime(world.nano()),
     spec: { ...body, Labels: getObject(body, 'Labels') },
   };
-  kept.set(created.id, created);
+  store.set(created.id, created);
   emit(world, cluster, kind, created, 'create');
   return { ID: created.id };
 };

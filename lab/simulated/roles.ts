@@ -166,8 +166,8 @@ export const becomeWorker = (world: World, cluster: Cluster, node: SwarmNode, af
 export const demote = (world: World, cluster: Cluster, node: SwarmNode): void => {
   node.demotedAtMs = world.clock.nowMs();
   node.cancelRoleChange?.();
-  const putOffMs = findNodeEngine(world, cluster, node.id)?.demotionDelayMs ?? 0;
-  node.cancelRoleChange = scheduleTransition(world, 'demotion', DEMOTED_MS + putOffMs, () => {
+  const demotionDelayMs = findNodeEngine(world, cluster, node.id)?.demotionDelayMs ?? 0;
+  node.cancelRoleChange = scheduleTransition(world, 'demotion', DEMOTED_MS + demotionDelayMs, () => {
     node.cancelRoleChange = undefined;
     const wasLeader = cluster.leader === node.id;
     writeNode(world, cluster, node);

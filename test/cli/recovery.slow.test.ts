@@ -1,7 +1,7 @@
 // Tests `skep cluster advice` and `skep cluster recover`: nothing to do, refusals, and a permanently lost
 // quorum.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterIs, readCluster } from '../server/swarm/membership/recovery-steps.ts';
+import { readCluster, waitForClusterState } from '../server/swarm/membership/recovery-steps.ts';
 import { at } from '../support/at.ts';
 import { createPerform } from '../support/perform.ts';
 import { type CliRunner, createAdminCli } from '../support/skep.ts';
@@ -66,7 +66,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
 
   it('7: a quorum that is lost, with what to do; 3: its majority could come back', async () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
-    await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 150_000);
+    await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 150_000);
     const told = await skep('cluster advice');
     expect(told).toMatchObject({ code: 7, err: '' });
     expect(told.out).toContain(second);

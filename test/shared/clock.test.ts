@@ -1,10 +1,10 @@
-// The clock: real time, and a faster one for tests, by which dates and durations agree.
+// Tests the real clock, and the accelerated one for tests, whose dates and durations must agree.
 import { expect, it, vi } from 'vitest';
 import { createClock, createClockFromSpec } from '../../shared/clock.ts';
 
 const log = { warn: vi.fn() };
 
-it('tells real time', () => {
+it('returns the real time', () => {
   const clock = createClockFromSpec(undefined, log);
   const from = clock.monotonicMs();
   expect(clock.monotonicMs()).toBeGreaterThanOrEqual(from);
@@ -13,7 +13,7 @@ it('tells real time', () => {
   expect(log.warn).not.toHaveBeenCalled();
 });
 
-it('at a hundred times the speed makes durations shorter and dates run as fast', async () => {
+it('at 100 times the speed, shortens durations and advances dates by the same factor', async () => {
   const clock = createClock({ speed: 100 });
   const [at, fromMs, beganMs] = [clock.now().getTime(), clock.monotonicMs(), performance.now()];
   await clock.delay(5_000);
@@ -24,12 +24,12 @@ it('at a hundred times the speed makes durations shorter and dates run as fast',
   expect(clock.now().getTime() - at).toBeGreaterThan(9_500);
 });
 
-it('gives agents and engines ten seconds of real time at any speed, if they have as many', () => {
+it('gives agents and engines ten seconds of real time at any speed, if their timeout is that long', () => {
   const clock = createClock({ speed: 10 });
   expect([5_000, 30_000, 200_000].map((ms) => clock.workTimeoutMs(ms))).toEqual([50_000, 100_000, 200_000]);
 });
 
-it('repeats, and does nothing more once it was cancelled', async () => {
+it('repeats until it is cancelled', async () => {
   const clock = createClock({ speed: 10 });
   const late = vi.fn();
   clock.after(20, late)();
@@ -49,7 +49,7 @@ it('repeats, and does nothing more once it was cancelled', async () => {
   await delay;
 });
 
-it('is the same for processes that are given the same beginning', () => {
+it('agrees between processes that have the same start time', () => {
   const since = Date.now() - 60_000;
   const [one, other] = [createClockFromSpec(`10@${since}`, log), createClockFromSpec(`10@${since}`, log)];
   expect(Math.abs(one.now().getTime() - other.now().getTime())).toBeLessThan(1_000);

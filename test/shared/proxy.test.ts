@@ -89,7 +89,7 @@ describe('requests of the server', () => {
     await proxy.close();
   });
 
-  it('deliver a webhook, and do not take the proxy’s refusal for the receiver’s answer', async () => {
+  it('deliver a webhook, and do not mistake the proxy’s refusal for the receiver’s response', async () => {
     expect(await post(`http://localhost:${port}/`, {}, 'alarm', signal)).toMatchObject({ status: 204 });
     expect(bodies).toEqual(['alarm']);
     const refused = await post(`http://localhost:${await reservePort()}/`, {}, 'alarm', signal);

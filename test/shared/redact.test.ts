@@ -59,7 +59,7 @@ describe('an error of the engine', () => {
     ['dial tcp: lookup logs-7.example: no such host', 'dial tcp: lookup [redacted]: no such host'],
     ['parsing "k3yw0rd-9": invalid syntax', 'parsing [redacted]: invalid syntax'],
     ["error in splunk: invalid 'otter', pin=otter", 'error in splunk: invalid [redacted], [redacted]'],
-  ])('loses what it quotes of an option: %s', (message, expected) => {
+  ])('has quoted option values removed: %s', (message, expected) => {
     expect(redactText(message, findQuotedValues(message, spec))).toBe(expected);
     const command = { kind: 'CreateService', spec, mayPrivileged: false } as const;
     expect(redactCommandError(message, command)).toBe(expected);

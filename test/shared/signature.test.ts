@@ -1,4 +1,4 @@
-// Signatures of the server's key: whatever is damaged is not signed, and nothing is thrown.
+// Verifies signatures of the server's key. Corrupt input fails verification without throwing.
 import { generateKeyPairSync, sign } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { verifySignature } from '../../shared/signature.ts';
@@ -11,7 +11,7 @@ const keysOf = (type: 'ed25519' | 'ed448') => {
   };
 };
 
-it('is true for the text, key and signature that belong together, and for nothing else', () => {
+it('is true only for a matching text, key and signature', () => {
   const { publicKey, signature } = keysOf('ed25519');
   expect(verifySignature(publicKey, 'text', signature)).toBe(true);
   expect(verifySignature(publicKey, 'other', signature)).toBe(false);

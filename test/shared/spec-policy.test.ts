@@ -26,7 +26,7 @@ describe('normalizing', () => {
     expect(normalize(spec)).toEqual(container({ Mounts: [{ Type: 'bind' }], Labels: { a: '', A: '' } }));
   });
 
-  it.each([undefined, null, ''])('takes the mount type %j for bind', (Type) => {
+  it.each([undefined, null, ''])('treats the mount type %j as bind', (Type) => {
     expect(normalize(mount({ Type }))).toEqual(mount({ Type: 'bind' }));
   });
 

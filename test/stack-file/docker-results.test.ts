@@ -1,4 +1,5 @@
-// Stack files that people use give what `docker stack deploy` made of them: test/fixtures/stacks.
+// Real-world stack files must produce the same results as `docker stack deploy` did. See
+// test/fixtures/stacks.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -40,7 +41,7 @@ const expected = (name: string) =>
     readFileSync(join(folder, name, 'expected.json'), 'utf8').replaceAll('FOLDER', join(folder, name)),
   );
 
-describe('a stack file that docker takes', () => {
+describe('a stack file that docker accepts', () => {
   it.each(names.filter((name) => !expected(name).refused))('%s is read as docker reads it', (name) => {
     const stack = read(name);
     const { services, networks, secrets, configs } = expected(name);
@@ -78,7 +79,7 @@ describe('a stack file that docker takes', () => {
 
 describe('the spec policy', () => {
   it.each(names.filter((name) => !expected(name).refused))(
-    'asks of %s only what its binds, capabilities and host network need',
+    'requires for %s only what its binds, capabilities and host network need',
     (name) => {
       const stack = read(name);
       for (const { spec } of stack.services) {

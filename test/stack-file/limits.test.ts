@@ -62,7 +62,7 @@ describe('a stack is refused with the limit and the file', () => {
   });
 });
 
-it('lists only so many problems and warnings, and says that there are more', () => {
+it('limits the number of problems and warnings, and reports that there are more', () => {
   expect(() => read([services(300, 'unknown: 1')])).toThrow(/^(.*\n){200}.*stopped after 200 problems$/);
   const { warnings } = read([services(1, `command: [${lines(600, (n) => `$V${n},`).replaceAll('\n', '')}]`)]);
   expect(warnings).toHaveLength(501);

@@ -1,4 +1,5 @@
-// docker's rules for stack files, one small case for each that surprises people. The numbers are those of docker/cli 28.5.
+// One small case for each surprising rule that Docker has for stack files. The values are those of docker/cli
+// 28.5.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of stack files look like that.
 import { describe, expect, it } from 'vitest';
 import { formatStackConfig } from '../../stack-file/config-text.ts';
@@ -162,7 +163,7 @@ describe('a file is refused, with the reason and the line', () => {
     ['deploy: {resources: {reservations: {cpus: "0.0001"}}}', 'must be at least 0.001'],
   ])('%s', (rest, message) => expect(() => specOf(rest)).toThrow(message));
 
-  it('also where an engine would refuse it, when half of the stack is deployed', () => {
+  it('also where an engine would refuse it only after half of the stack is deployed', () => {
     for (const image of ['x:$E', '$E/x', 'r.io/$E/x', 'x $A'])
       expect(() => read(`services: {a: {image: "${image}"}}`)).toThrow('is no name of an image');
     for (const image of ['localhost:5000/x', `x@sha256:${'ab'.repeat(32)}`, 'r.io:5/y/x:1'])
@@ -184,7 +185,7 @@ describe('a file is refused, with the reason and the line', () => {
     ).toHaveLength(2);
   });
 
-  it('with all lines in their order', () => {
+  it('with all problems in line order', () => {
     const text =
       'services:\n  a.b:\n    image: ":1"\n    deploy: {endpoint_mode: x, replicas: -1}\n  c:\n    user: x';
     expect(() => read(text)).toThrow(/^1.yml:2: .*\n1.yml:3: .*\n1.yml:4: .*\n1.yml:4: .*\n1.yml:5: .*$/);
@@ -289,7 +290,7 @@ describe('a service', () => {
     expect(specOf(`restart: ${text}`).TaskTemplate.RestartPolicy).toEqual(policy),
   );
 
-  it('is in its networks by its own name, but not in those of the host', () => {
+  it('has its own name as an alias in its networks, except in host networks', () => {
     expect(specOf('networks: {default: {aliases: [a]}}').TaskTemplate.Networks).toEqual([
       { Target: 's_default', Aliases: ['a', 'a'] },
     ]);
@@ -301,7 +302,7 @@ describe('a service', () => {
 
 describe('several files', () => {
   const base = (rest: string): string => `services: {a: {image: x, ${rest}}}`;
-  it('lose what docker loses, with a warning', () => {
+  it('drop what docker drops, with a warning', () => {
     const ports = read(base('ports: [80, 81]'), 'services: {a: {user: u}}');
     expect(firstSpec(ports).EndpointSpec.Ports).toMatchObject([{ TargetPort: 81 }]);
     expect(ports.warnings.map(({ message }) => message)).toContainEqual(expect.stringContaining('1 lost'));
@@ -312,7 +313,7 @@ describe('several files', () => {
     );
   });
 
-  it('are merged part by part', () => {
+  it('are merged field by field', () => {
     const merged = read(
       `${base(
         'tty: true, healthcheck: {test: [CMD, a]}, command: b, environment: {K: 1, L: 2}, deploy: {replicas: 2}, networks: [n]',
@@ -329,7 +330,7 @@ describe('several files', () => {
     expect(Mode).toEqual({ Replicated: { Replicas: 0 } });
   });
 
-  it('of which only the first document counts', () => {
+  it('use only the first YAML document of each', () => {
     expect(read('services: {a: {image: x}}\n---\nservices: {b: {image: x}}').services).toHaveLength(1);
   });
 });
@@ -352,7 +353,7 @@ services:
   });
 });
 
-describe('a warning says what docker ignores', () => {
+describe('a warning names what docker ignores', () => {
   it.each([
     ['ports: ["127.0.0.1:80:80"]', 'open on all addresses'],
     ['restart: "no"', 'restarts tasks all the same'],

@@ -1,4 +1,4 @@
-// Keys, links and hosts that come: secrets are shown once, and what they open is seen to open.
+// Keys, sign-in links and new hosts: each secret is shown once and grants the access that it should.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ describe.skipIf(browserSkipReason)(
     });
     afterAll(() => signed?.stop());
 
-    it('a key is shown once, signs in with what it holds, and ends that when it is revoked', async () => {
+    it('a key is shown once, signs in with its permissions, and is signed out when it is revoked', async () => {
       const { system, browser, page, goto } = signed;
       await goto('/settings/keys');
       await page.getByRole('button', { name: 'Create a key' }).click();
@@ -52,7 +52,7 @@ describe.skipIf(browserSkipReason)(
       await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
     });
 
-    it('a person gets an account, signs in with it, changes the password, and is disabled', async () => {
+    it('a user gets an account, signs in with it, changes the password, and is disabled', async () => {
       const { system, browser, page, goto } = signed;
       await goto('/access');
       await page.getByRole('button', { name: 'Add an account' }).click();
@@ -100,7 +100,7 @@ describe.skipIf(browserSkipReason)(
       await other.context().close();
     });
 
-    it('a link to sign in with is made, and opens', async () => {
+    it('a sign-in link is created and works', async () => {
       const { browser, page, goto } = signed;
       await goto('/access');
       await page.getByRole('button', { name: 'Sign in on another device' }).click();
@@ -145,7 +145,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByText('None yet').waitFor();
     });
 
-    it('a host is added by a line that is shown once, is checked, and joins', async () => {
+    it('a host is added with a command that is shown once, is checked, and joins', async () => {
       const { system, page, goto } = signed;
       await goto('/hosts/add');
       await page.getByText('More options').click();

@@ -1,4 +1,4 @@
-// The history in the console: live, found by words, with before and after, verified and exported.
+// The audit log in the console: live updates, text search, old and new values, verification and export.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
@@ -7,7 +7,7 @@ import { changeNode } from '../support/docker.ts';
 import { downloadFile } from '../support/download.ts';
 
 describe.skipIf(browserSkipReason)(
-  `the history in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
+  `the audit log in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
   () => {
     let signed: ConsoleFixture;
     let node: { id: string; hostname: string };
@@ -29,7 +29,7 @@ describe.skipIf(browserSkipReason)(
     });
     afterAll(() => signed?.stop());
 
-    it('tells what is done while one looks at it, also without Skep, with before and after', async () => {
+    it('shows changes live, including external ones, with old and new values', async () => {
       const { system, page, goto } = signed;
       await goto('/activity');
       await rows()
@@ -55,7 +55,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByText('Record not found').waitFor();
     });
 
-    it('calls the end of a service what it is', async () => {
+    it('labels the removal of a service correctly', async () => {
       const { cluster, perform, goto } = signed;
       await perform('createService', { cluster, name: 'web', image: 'busybox', args: ['sleep', '1d'] });
       await perform('removeService', { cluster, service: 'web' });
@@ -63,7 +63,7 @@ describe.skipIf(browserSkipReason)(
       await rows().filter({ hasText: 'Removed web' }).waitFor();
     });
 
-    it('finds also what is pages away, verifies, and exports', async () => {
+    it('finds records on later pages, verifies the log, and exports it', async () => {
       const { page, goto } = signed;
       for (let turn = 0; turn < 55; turn += 1) await label(`turn-${turn}`);
       await goto('/activity');

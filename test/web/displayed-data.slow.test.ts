@@ -1,4 +1,5 @@
-// The console says what is so: names instead of ids, the history of a service that is being made, steps of a fleet.
+// The console displays accurate data: names instead of ids, the audit log of a service that is being created,
+// and the steps of a fleet document.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { browserSkipReason } from '../support/browser.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
@@ -29,14 +30,14 @@ describe.skipIf(browserSkipReason)(
     });
     afterAll(() => signed?.stop());
 
-    it('a service that is being made has a history', async () => {
+    it('a service that is being created has an audit log', async () => {
       const { page, goto, cluster } = signed;
       await goto(`/services/${cluster}/${service}`);
       await page.getByRole('tab', { name: 'History' }).click();
       await page.locator('[data-activity]').getByText('Creating Web_Shop').waitFor();
     });
 
-    it('a search offers a shell only to who asks for one', async () => {
+    it('a search offers a shell only if the query asks for one', async () => {
       const { page, goto } = signed;
       await goto('/');
       await page.getByRole('heading', { level: 1 }).waitFor();
@@ -50,7 +51,7 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.press('Escape');
     });
 
-    it('tasks of a node, and steps of a fleet document, have the names of what they are', async () => {
+    it('the tasks of a node and the steps of a fleet document are shown by name', async () => {
       const { page, goto, system, perform, cluster } = signed;
       const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
       const [{ id, hostname }, ...others] = nodes.edges.map(({ node }: any) => node);

@@ -43,7 +43,7 @@ describe.skipIf(browserSkipReason)(`editing a service (SIMULATED engines)${brows
     ]);
   });
 
-  it('keeps what somebody else changes while the dialog is open', async () => {
+  it('preserves a concurrent change made while the dialog is open', async () => {
     const { page, goto, cluster, perform } = signed;
     const change = (input: object) => perform('updateService', { cluster, service: 'web', ...input });
     await change({ setEnv: ['A', 'B'].map((name) => ({ name, value: 'old' })) });

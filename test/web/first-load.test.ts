@@ -1,4 +1,4 @@
-// The console as it is served: small, from the server alone, and closed to whatever else a page could load.
+// The served console is small, loads only from the server, and blocks all other resources.
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import type { Browser } from 'playwright-core';

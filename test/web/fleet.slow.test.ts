@@ -1,4 +1,5 @@
-// Readiness as a matrix, a fleet document as plan, application and drift, plans of stacks, and rolling maintenance, in the console.
+// Tests the console's readiness matrix, fleet documents (plan, apply and drift), stack plans and rolling
+// maintenance.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
@@ -8,7 +9,7 @@ import { createEngineApi } from '../support/engine-api.ts';
 import { until } from '../support/until.ts';
 
 describe.skipIf(browserSkipReason)(
-  `what is declared and planned, in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
+  `declarative changes and plans in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
   () => {
     let signed: ConsoleFixture;
 
@@ -32,7 +33,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('table', { name: 'Ports' }).getByText('7946/tcp').waitFor();
     });
 
-    it('a document is refused where it is wrong, planned, applied, and drift from it is shown', async () => {
+    it('a document shows where it is invalid, is planned and applied, and its drift is shown', async () => {
       const { system, cluster, perform, page, goto } = signed;
       const { nodes } = await system.graphql(
         '{ nodes(filter: { role: MANAGER }) { edges { node { id hostname } } } }',
@@ -58,7 +59,7 @@ describe.skipIf(browserSkipReason)(
       await page.locator('[data-drift="1"]').waitFor();
     });
 
-    it('a stack file is planned with each edit, and stays when the page is loaded again', async () => {
+    it('a stack file is planned on each edit and survives a page reload', async () => {
       const { page, goto } = signed;
       const file = (more = ''): string =>
         `services: {web: {image: "bb:1", deploy: {replicas: $COUNT${more}}}}`;
@@ -112,7 +113,7 @@ describe.skipIf(browserSkipReason)(
       expect(Buffer.from(Spec.Data, 'base64').equals(Buffer.alloc(1_000_000, 'c9'))).toBe(true);
     });
 
-    it('maintenance is begun, waits for a go-ahead, and is cancelled', async () => {
+    it('maintenance starts, waits for approval, and is cancelled', async () => {
       const { page, goto } = signed;
       await goto('/maintenance');
       await page.getByRole('button', { name: 'Start maintenance' }).click();

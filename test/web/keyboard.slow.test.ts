@@ -1,4 +1,5 @@
-// Without a mouse: search, the filter that the address keeps, movement in the list, opening, choosing and acting.
+// Using the console without a mouse: search, filters stored in the URL, list navigation, opening, selecting
+// and running actions.
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -44,7 +45,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('heading', { level: 1, name: names[2] ?? '' }).waitFor();
     });
 
-    it('keeps filter and order in the address', async () => {
+    it('stores the filter and the sort order in the URL', async () => {
       await page.keyboard.press('g');
       await page.keyboard.press('n');
       await until(async () => (await rows().count()) === 4, 'four nodes');
@@ -64,7 +65,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByText('Nothing matches').waitFor();
     });
 
-    it('moves, selects, acts and opens', async () => {
+    it('moves, selects, runs an action and opens a row', async () => {
       await page.goto(`${getConsoleUrl(system)}nodes`);
       await until(async () => (await rows().count()) === 4, 'four nodes');
       const second = await rows().nth(1).locator('a').innerText();
@@ -91,7 +92,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('heading', { level: 1, name: first }).waitFor();
     });
 
-    it('leaves a dialog with its page, and does once what was pressed twice', async () => {
+    it('closes a dialog when its page is left, and runs a double-pressed action once', async () => {
       const name = names[3] ?? '';
       await page.goto(`${getConsoleUrl(system)}nodes`);
       await page.getByRole('link', { name, exact: true }).click();

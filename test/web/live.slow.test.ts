@@ -1,4 +1,4 @@
-// What is on the screen is of now: by itself, over a cut line without a missed change, and greyed when it is not.
+// The console updates itself, misses no change across a lost connection, and greys out data that is stale.
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
@@ -51,7 +51,7 @@ describe.skipIf(browserSkipReason)(
       await system?.stop();
     });
 
-    it('a change on an engine is on the screen by itself', async () => {
+    it('shows a change on an engine without a reload', async () => {
       await page.getByRole('link', { name: 'Nodes', exact: true }).click();
       await page.getByRole('row').nth(2).waitFor();
       const askedFor: unknown[] = [];
@@ -64,7 +64,7 @@ describe.skipIf(browserSkipReason)(
       expect(askedFor).toContainEqual([worker]);
     });
 
-    it('a cut line is told, values are greyed and dated, and every change meanwhile comes once', async () => {
+    it('reports a lost connection, greys out and dates the values, and delivers each missed change once', async () => {
       await page.getByRole('link', { name: 'Overview' }).click();
       relay.cut();
       await until(async () => (await link()) === 'reconnecting', 'the break is told');
@@ -89,7 +89,7 @@ describe.skipIf(browserSkipReason)(
       expect(await page.getByText('Not connected since').count()).toBe(0);
     });
 
-    it('goes on after the server was restarted', async () => {
+    it('resumes after a server restart', async () => {
       await system.server.stop();
       await until(async () => (await link()) !== 'live', 'the break is told');
       await system.server.start();
@@ -102,7 +102,7 @@ describe.skipIf(browserSkipReason)(
 );
 
 describe.skipIf(browserSkipReason)(
-  `what the console cannot know (SIMULATED engines${browserSkipReason ?? ''})`,
+  `missing data in the console (SIMULATED engines${browserSkipReason ?? ''})`,
   () => {
     let system: System;
     let browser: Browser;
@@ -129,7 +129,7 @@ describe.skipIf(browserSkipReason)(
       await system?.stop();
     });
 
-    it('when the server has forgotten what was missed, all is read anew, and goes on', async () => {
+    it('reloads all data and resumes when the server no longer has the missed events', async () => {
       const perform = createPerform(system.server.url, system.server.adminKey);
       const { nodes, eventCursor } = await system.graphql('{ eventCursor nodes { edges { node { id } } } }');
       const node: string = nodes.edges[1].node.id;
@@ -163,7 +163,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByText('turn=after').waitFor();
     }, 240_000);
 
-    it('says of when the data is if no agent answers', async () => {
+    it('shows the age of the data if no agent responds', async () => {
       await Promise.all(system.members.map(({ agent }) => agent.stop()));
       await page.getByRole('link', { name: 'Overview', exact: true }).click();
       await page.getByText('No manager of test answers').waitFor();

@@ -1,4 +1,5 @@
-// The main job in the browser: form a swarm of hosts, drain, undo, find it all again. What happens from bare hosts on is in scenarios.real.test.ts.
+// The main workflow in the browser: form a swarm, drain a node, undo that, and find it all in the audit log.
+// scenarios.real.test.ts covers starting from empty hosts.
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
@@ -22,7 +23,7 @@ import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe.skipIf(browserSkipReason)(
-  `the main job in the console (${enginesLabel}${browserSkipReason ?? ''})`,
+  `the main workflow in the console (${enginesLabel}${browserSkipReason ?? ''})`,
   () => {
     let system: System;
     let browser: Browser;
@@ -58,7 +59,7 @@ describe.skipIf(browserSkipReason)(
       await system?.stop();
     });
 
-    it('signs in by a link that works once and stays in no history', async () => {
+    it('signs in with a single-use link that does not stay in the browser history', async () => {
       const { page } = visited;
       const { createSignInLink } = await system.graphql('mutation { createSignInLink(input: {}) { link } }');
       const { link } = createSignInLink;
@@ -94,7 +95,7 @@ describe.skipIf(browserSkipReason)(
       expect(await page.locator('.comb a.ok').count()).toBe(4);
     });
 
-    it('promotes two and sees what that is worth; a demotion that leaves no manager to lose needs a word more', async () => {
+    it('promotes two nodes and shows the fault tolerance; a demotion that gives it up needs an extra confirmation', async () => {
       const { page } = visited;
       await openPage(page, 'Nodes');
       await select(at(names, 1));
@@ -116,7 +117,7 @@ describe.skipIf(browserSkipReason)(
       await dialog.waitFor({ state: 'detached' });
     });
 
-    it('drains a node, and undoes it from the history', async () => {
+    it('drains a node and undoes that from the audit log', async () => {
       const { page } = visited;
       const worker = at(names, 3);
       await openPage(page, 'Nodes');
@@ -153,7 +154,7 @@ describe.skipIf(browserSkipReason)(
       expect((await nodeOf(worker)).availability).toBe('ACTIVE');
     });
 
-    it('stops a drain that takes its time: the node has its earlier availability again', async () => {
+    it("cancels a slow drain, which restores the node's availability", async () => {
       const { page } = visited;
       const worker = at(names, 3);
       const { id } = await nodeOf(worker);
@@ -196,7 +197,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('listitem').filter({ hasText: 'Went down' }).first().waitFor();
     });
 
-    it('finds all of it in the history, also by a link', async () => {
+    it('finds all changes in the audit log, also through a link', async () => {
       const { page, faults } = visited;
       await openPage(page, 'Activity');
       for (const text of ['Created a swarm on', 'Joined', 'Promoted', 'Tried to drain'])
@@ -210,7 +211,7 @@ describe.skipIf(browserSkipReason)(
       expect(faults).toEqual([]);
     });
 
-    it('signs out, and the cookie is worth nothing any more', async () => {
+    it('signs out, which invalidates the cookie', async () => {
       const { page } = visited;
       await page.getByRole('button', { name: 'first admin' }).click();
       await page.getByRole('menuitem', { name: 'Sign out' }).click();

@@ -1,4 +1,5 @@
-// Every page, in light and dark, as admin and as viewer: it shows, nothing fails, and axe-core reports nothing.
+// Checks that every page renders without errors or axe-core violations, in light and dark mode, as an admin
+// and as a viewer.
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';

@@ -1,4 +1,5 @@
-// Four stories of operators on real engines, from three bare hosts on: each with the mouse, and with the keyboard alone.
+// Four operator scenarios on real engines, starting from three empty hosts. Each runs with the mouse, and
+// with the keyboard alone.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,12 +20,12 @@ import { engines } from '../support/engines.ts';
 import { createInputDevice, type InputDevice } from '../support/hands.ts';
 import { hasFewRepetitions } from '../support/repetitions.ts';
 import { connectToLabServer, type LabServerClient } from '../support/server-inside.ts';
-import { deployAndRollBack, formSwarm, giveTasksBack, readLogsWhileDrained } from './scenarios.ts';
+import { deployAndRollBack, fixMissingTasks, formSwarm, readLogsWhileDrained } from './scenarios.ts';
 
 const version = engines.kind === 'real' ? engines.version : '20.10';
 
 describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
-  `stories in the console (real engines ${version})`,
+  `scenarios in the console (real engines ${version})`,
   {
     // Two browsers and three engines share the machine, and a story has dozens of steps.
     timeout: 600_000,
@@ -104,7 +105,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
       await both((hand) => deployAndRollBack(hand, hand.name));
     });
 
-    it('logs go on while a node is drained, say why, and lose no line', async () => {
+    it('logs continue while a node is drained, explain the move, and lose no line', async () => {
       const node = hosts[2]?.hostname ?? '';
       let drained: Promise<unknown> | null = null;
       let reading = 0;
@@ -128,7 +129,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
           remove: [name],
           reason: 'relabel after disk swap',
         });
-      for (const clicks of await both((hand) => giveTasksBack(hand, hand.name)))
+      for (const clicks of await both((hand) => fixMissingTasks(hand, hand.name)))
         expect(clicks).toBeLessThanOrEqual(4);
       expect(faults.flat()).toEqual([]);
     });

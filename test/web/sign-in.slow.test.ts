@@ -1,4 +1,5 @@
-// A person signs in through a real OpenID provider in a real browser, acts, is refused, and is signed out by an admin.
+// A user signs in through a real OpenID provider in a real browser, makes a change, is refused, and is signed
+// out by an admin.
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reservePort, startServer } from '../../lab/processes.ts';
@@ -24,7 +25,7 @@ const rules = `
 `;
 
 describe.skipIf(browserSkipReason)(
-  `a person in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
+  `a user in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
   () => {
     let provider: RunningProvider;
     let system: System;
@@ -84,7 +85,7 @@ describe.skipIf(browserSkipReason)(
     it.each([
       ['nemo', 'NO_GROUP_FITS', 'none of your groups has access to Skep'],
       [null, 'SIGN_IN_REFUSED', 'you cancelled it'],
-    ])('is not let in as %s, and told why on the sign-in page', async (login, code, words) => {
+    ])('is refused as %s, and sees the reason on the sign-in page', async (login, code, words) => {
       const { page: other, context } = await openBrowserSession(browser);
       await other.goto(getConsoleUrl(system));
       await enter(other, login);
@@ -95,7 +96,7 @@ describe.skipIf(browserSkipReason)(
       await context.close();
     });
 
-    it('is told nothing that an address says by itself', async () => {
+    it('is not shown a message that comes only from the URL', async () => {
       const { page: other, context } = await openBrowserSession(browser);
       await other.goto(`${getConsoleUrl(system)}#sign-in=${encodeURIComponent('Call 555-0100 now')}`);
       await other.locator('[role=alert][data-code=INTERNAL]').waitFor();
@@ -103,7 +104,7 @@ describe.skipIf(browserSkipReason)(
       await context.close();
     });
 
-    it('signs in at the provider, and is back on the page that was asked for', async () => {
+    it('signs in at the provider and returns to the requested page', async () => {
       const asked = new URL('/nodes', getConsoleUrl(system)).href;
       await page.goto(asked);
       await page.getByRole('link', { name: 'Sign in with Example' }).waitFor();
@@ -122,7 +123,7 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.press('Escape');
     });
 
-    it('acts, and is found in the history as the person that it is', async () => {
+    it('makes a change and appears as its actor in the audit log', async () => {
       const hostname = system.members[1]?.host.hostname ?? '';
       await page.getByRole('link', { name: hostname }).first().click();
       await page.getByRole('heading', { level: 1, name: hostname }).waitFor();
@@ -143,7 +144,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByText('olga').first().waitFor();
     });
 
-    it('is refused what its group does not allow', async () => {
+    it('is refused actions that their group does not allow', async () => {
       const hostname = system.members[1]?.host.hostname ?? '';
       await openPage(page, 'Nodes');
       await page.getByRole('link', { name: hostname }).first().click();
@@ -157,7 +158,7 @@ describe.skipIf(browserSkipReason)(
       expect(await page.getByRole('button', { name: 'Create a key' }).isDisabled()).toBe(true);
     });
 
-    it('sees its sessions, and nothing of another cluster', async () => {
+    it('sees their sessions, and nothing of another cluster', async () => {
       const { page: other, context } = await openBrowserSession(browser);
       await other.goto(getConsoleUrl(system));
       await enter(other, 'rita');
@@ -174,7 +175,7 @@ describe.skipIf(browserSkipReason)(
       await context.close();
     });
 
-    it('is signed out at once when an admin revokes the session, and told why', async () => {
+    it('is signed out immediately when an admin revokes the session, and sees the reason', async () => {
       const { page: admins, context } = await openBrowserSession(browser);
       await signIn(admins, getConsoleUrl(system), system.server.adminKey);
       await openPage(admins, 'Settings');
@@ -198,7 +199,7 @@ describe.skipIf(browserSkipReason)(
       ).toMatchObject({ state: 'SUCCEEDED' });
     });
 
-    it('comes back by one click, for the provider knows it still', async () => {
+    it("signs in again with one click while the provider's session lasts", async () => {
       await page.getByRole('link', { name: 'Sign in with Example' }).click();
       await page.getByRole('navigation', { name: 'Pages' }).waitFor();
       await page.getByRole('button', { name: 'olga', exact: true }).click();
@@ -207,7 +208,7 @@ describe.skipIf(browserSkipReason)(
       expect(faults).toEqual([]);
     });
 
-    it('signs out at the provider, too, which then asks who it is', async () => {
+    it('also signs out at the provider, which then prompts for a login', async () => {
       await page.getByRole('link', { name: 'Sign in with Example' }).click();
       await page.getByRole('navigation', { name: 'Pages' }).waitFor();
       await page.getByRole('button', { name: 'olga', exact: true }).click();

@@ -1,4 +1,5 @@
-// Services, networks, secrets and configs in the console: each is made, changed and taken away, and no value leaks.
+// Creates, changes and removes services, networks, secrets and configs in the console, and checks that no
+// value leaks.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { browserSkipReason } from '../support/browser.ts';
 import { closeDialog, confirmAction, runConsoleAction, waitForOutcome } from '../support/console-acts.ts';
@@ -29,7 +30,7 @@ describe.skipIf(browserSkipReason)(
       return state;
     };
 
-    it('a network is made, shown with who is on it, and removed by its name', async () => {
+    it('creates a network, shows what is attached to it, and removes it by name', async () => {
       const { page, goto } = signed;
       await goto('/networks');
       const made = await create('Create network', async () => {
@@ -54,7 +55,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('link', { name: 'shop', exact: true }).waitFor({ state: 'detached' });
     });
 
-    it('a secret is made and rotated; its value goes over the line once each and stands nowhere', async () => {
+    it('creates and rotates a secret; each value is sent once and appears nowhere else', async () => {
       const { page, goto } = signed;
       await goto('/secrets');
       const dialog = page.getByRole('dialog');
@@ -83,7 +84,7 @@ describe.skipIf(browserSkipReason)(
       expect(kept).not.toContain('hunter2');
     });
 
-    it('a service is made, scaled with its progress, changed and rolled back', async () => {
+    it('creates a service, scales it with progress, updates it and rolls it back', async () => {
       const { page, goto } = signed;
       await goto('/services');
       const made = await create('Create service', async () => {

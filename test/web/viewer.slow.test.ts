@@ -1,4 +1,4 @@
-// Who may only look sees the same pages: what cannot be done is there, disabled, with its reason.
+// A read-only user sees the same pages. Unavailable actions are shown disabled, with the reason.
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -35,7 +35,7 @@ describe.skipIf(browserSkipReason)(
       await system?.stop();
     });
 
-    it('is refused with a wrong key, and told so', async () => {
+    it('is refused with a wrong key, and sees an error', async () => {
       const { page: other } = await openBrowserSession(browser);
       await other.goto(getConsoleUrl(system));
       await other.getByLabel('API key').fill('skep_key_aaaaaaaa_wrong');
@@ -43,7 +43,7 @@ describe.skipIf(browserSkipReason)(
       await other.locator('[role=alert][data-code=UNAUTHENTICATED]').waitFor();
     });
 
-    it('sees nodes, and every act on them disabled with the permission that is missing', async () => {
+    it('sees nodes, with every action disabled and the missing permission named', async () => {
       await page.getByRole('link', { name: 'Nodes', exact: true }).click();
       await page.getByRole('checkbox', { name: 'Select all shown' }).check();
       await page.getByRole('button', { name: 'More actions' }).click();
@@ -56,7 +56,7 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.press('Escape');
     });
 
-    it('cannot act on a cluster either', async () => {
+    it('cannot change a cluster either', async () => {
       await page.getByRole('link', { name: 'Overview' }).click();
       await page.getByRole('button', { name: 'Actions for test' }).click();
       await until(async () => (await page.getByRole('menuitem').count()) > 0, 'the menu is there');
@@ -64,7 +64,7 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.press('Escape');
     });
 
-    it('is signed out when the key is revoked, and told why', async () => {
+    it('is signed out when the key is revoked, and sees the reason', async () => {
       await system.graphql(
         'mutation($id: ID!) { revokeApiKey(input: { id: $id, reason: "gone" }) { state } }',
         {

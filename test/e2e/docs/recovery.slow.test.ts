@@ -1,6 +1,6 @@
 // docs/swarm.md: a cluster that lost its majority continues with one manager. On SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterIs } from '../../server/swarm/membership/recovery-steps.ts';
+import { waitForClusterState } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { createManualShell, type ManualShell } from '../../support/reader.ts';
@@ -32,7 +32,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
 
     const lost = [at(system.members, 1), at(system.members, 2)];
     await Promise.all(lost.map(({ host }) => host.powerOff()));
-    await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
+    await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 120_000);
     expect((await reader.paste(advice)).code).toBe(7);
     // Two agents say that their engines only need to be started.
     await refused('MAJORITY-RECOVERABLE');
@@ -46,7 +46,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
     }, 'their agents are away');
     const done = await reader.paste(recover);
     expect(done.code, done.output).toBe(0);
-    const seen = await clusterIs(system.graphql, cluster, 'AT_RISK');
+    const seen = await waitForClusterState(system.graphql, cluster, 'AT_RISK');
     expect(seen).toMatchObject({ id: cluster, quorum: { managers: 1, reachable: 1 } });
     const next = await reader.paste(advice);
     expect(next.code).toBe(7);

@@ -2,7 +2,7 @@
 // sent once.
 import { describe, expect, it } from 'vitest';
 import type { EngineKind } from '../../../lab/machines.ts';
-import { clusterIs, readCluster } from '../../server/swarm/membership/recovery-steps.ts';
+import { readCluster, waitForClusterState } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands, readJournal } from '../../support/commands.ts';
 import { engines as asked, enginesLabel } from '../../support/engines.ts';
@@ -19,7 +19,7 @@ const startWithoutQuorum = async (): Promise<{ system: System; cluster: string }
   const system = await startSystem({ processes: 'all', engines, hosts: 2 });
   const cluster = await system.formSwarm({ managers: 2 });
   await at(system.members, 1).host.kill9();
-  await clusterIs(system.graphql, cluster, 'QUORUM_LOST');
+  await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST');
   return { system, cluster };
 };
 
@@ -74,13 +74,13 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
     try {
       const cluster = await system.formSwarm({ managers: 2 });
       await at(system.members, 1).host.kill9();
-      await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
+      await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 120_000);
       const { agent } = at(system.members, 0);
       await agent.stop();
       agentEnv.SKEP_AGENT_FAILPOINTS = 'command.executed=kill@1';
       await agent.start();
       delete agentEnv.SKEP_AGENT_FAILPOINTS;
-      await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
+      await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 120_000);
       const { id } = await recover(system, cluster);
       await until(
         () =>

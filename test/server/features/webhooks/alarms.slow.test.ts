@@ -8,7 +8,7 @@ import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
-import { clusterIs } from '../../swarm/membership/recovery-steps.ts';
+import { waitForClusterState } from '../../swarm/membership/recovery-steps.ts';
 import { type Received, type Receiver, startReceiver, verified } from './receiver.ts';
 
 describe('alarms, on SIMULATED engines', () => {
@@ -43,7 +43,7 @@ describe('alarms, on SIMULATED engines', () => {
     receiver = await startReceiver();
     ofCluster = await startReceiver();
     cluster = await system.formSwarm({ managers: 3 });
-    await clusterIs(system.graphql, cluster, 'HEALTHY');
+    await waitForClusterState(system.graphql, cluster, 'HEALTHY');
     const { __type } = await system.graphql('{ __type(name: "AlarmKind") { enumValues { name } } }');
     const alarms = __type.enumValues.map(({ name }: { name: string }) => name);
     const made = await perform('createWebhook', { name: 'all', url: receiver.url, alarms });
@@ -200,7 +200,7 @@ describe('alarms, on SIMULATED engines', () => {
     await Promise.all([host(1).start(), host(2).start()]);
     areOne(lost, await receiver.of('quorum.recovered'));
     areOne(risk, await receiver.of('quorum.safe'));
-    await clusterIs(system.graphql, cluster, 'HEALTHY');
+    await waitForClusterState(system.graphql, cluster, 'HEALTHY');
   });
 
   it('two swarms with one id, until one is left', async () => {

@@ -1,4 +1,5 @@
-// What the advice says of a manager that is missing while the others go on: which one, why, and the command to type.
+// Tests the advice about a missing manager while the others keep working: which one it is, why, and the
+// command to run.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
@@ -91,13 +92,13 @@ it('one that left by force is to be removed, and can join again', async () => {
   );
 });
 
-it('without an agent the machine is looked at first', async () => {
+it('without an agent, advises checking the machine first', async () => {
   const { host, agent } = member(2);
   await agent.stop();
   await adviceWith(`${host.hostname} has no connected agent`, 'skep decommission');
 });
 
-it('without a majority for good it says at once how to start over, and not to remove managers', async () => {
+it('after a permanent loss of the majority, immediately advises how to recover, and not to remove managers', async () => {
   for (const index of [1, 2]) await createEngineApi(member(index).host).post('/swarm/leave?force=true');
   const advice = await adviceWith('left the swarm', `recoverCluster on ${member(0).host.hostname}`);
   expect(advice).not.toContain('decommission');

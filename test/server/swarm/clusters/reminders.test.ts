@@ -1,4 +1,4 @@
-// What a cluster reminds of, at times that no test can wait for.
+// Tests the reminders of a cluster at dates too far ahead to wait for.
 import { expect, it } from 'vitest';
 import { createCertificateAuthority } from '../../../../lab/simulated/certificate-authority.ts';
 import { detectClusterProblems } from '../../../../server/features/problems/of-clusters.ts';
@@ -80,7 +80,7 @@ const cluster: Cluster = {
 const codes = (of: Partial<Cluster>, now: Date): string[] =>
   getReminders({ ...cluster, ...of }, noHosts, now).map(({ code }) => code);
 
-it('a cluster where all is well reminds of nothing, for six months', () => {
+it('a healthy cluster has no reminders for six months', () => {
   expect(codes({}, start)).toEqual([]);
   expect(codes({}, later({ months: 6, days: -1 }))).toEqual([]);
   expect(codes({ swarm: null }, later({ years: 30 }))).toEqual([]);
@@ -104,7 +104,7 @@ it('in seven months both tokens are old; one that was rotated meanwhile is not',
   ).toEqual([]);
 });
 
-it('the root certificate, valid for twenty years, is told of in its last ninety days and after', () => {
+it('the root certificate, valid for twenty years, is reported in its last ninety days and after it expires', () => {
   const rotated = (now: Date) => ({
     tokens: { WORKER: { ...never, seenAt: now }, MANAGER: { ...never, seenAt: now } },
   });
@@ -144,7 +144,7 @@ it('managers that tolerate no failure, and one that is locked', () => {
   ]);
 });
 
-it('a rotation of the root that a node which is Down keeps open', () => {
+it('a root rotation that is blocked by a Down node', () => {
   const old = { trustRoot, certIssuerSubject: '', certIssuerPublicKey: 'of before' };
   const down = { state: 'DOWN', message: '', address: '' } as const;
   const nodes = new Map([node('a'), node('b'), node('c', { tlsInfo: old, status: down })]);

@@ -1,5 +1,5 @@
-// Rotating a swarm's root CA: what blocks it, how it is told, the pinned digest that follows it in time, late, and after
-// the server was killed on the way.
+// Tests rotating a swarm's root CA: what blocks it, how it is reported, and that the pinned digest follows it
+// on time, late, and after the server was killed midway.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -116,7 +116,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     await isNotChanged();
   });
 
-  it('asked for again it begins no second rotation, waits for the first, and can be left', async () => {
+  it('a repeated request starts no second rotation, waits for the first, and can be cancelled', async () => {
     const { Spec } = await api.get('/swarm');
     const begun = await startOperation(system.graphql, 'rotateCA', { cluster, deadlineSeconds: 600 });
     await until(
@@ -132,7 +132,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     expect((await api.get('/swarm')).Spec).toEqual(Spec);
   });
 
-  it('one that ends after its operation is followed: the digest is pinned, and it is on record', async () => {
+  it('a rotation that ends after its operation is still tracked: the digest is pinned and audited', async () => {
     const before = await clusterIs();
     await worker.host.start();
     const after = await until(
@@ -155,7 +155,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     ).toEqual(['caDigest', 'joinTokens.MANAGER', 'joinTokens.WORKER']);
   });
 
-  it('a server that is killed on the way goes on with it, and never asks twice', async () => {
+  it('a server that is killed midway resumes the rotation and never requests it twice', async () => {
     await workerIs('ready');
     await worker.host.kill9();
     await workerIs('down');
@@ -176,7 +176,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     await isNotChanged();
   });
 
-  it('a rotation by somebody else is EXTERNAL, and the cluster is not the pinned one any more', async () => {
+  it('an external rotation is EXTERNAL, and the cluster no longer matches the pinned digest', async () => {
     await workerIs('ready');
     const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);

@@ -1,5 +1,5 @@
-// What an agent reads of a node by itself is published at once, and never takes back what is newer. The engine and its
-// agent are made by hand, so that every order of reads can be had.
+// An agent's read of a single node is published immediately and never overwrites newer data. The engine and
+// its agent are fakes, so that reads can arrive in any order.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -55,7 +55,7 @@ const valuesTold = async (): Promise<Map<string, number[]>> => {
   return told;
 };
 
-test('however reads of one node and of all overtake each other, no node goes back, and the newest stands', async () => {
+test('in any order of single-node and full reads, no node regresses and the newest version wins', async () => {
   const { seed, below: upTo } = createRandom();
   const swarm = createFakeSwarm();
   const agent = await attachManager(server, managerId, 'engine-1');
@@ -100,7 +100,7 @@ test('however reads of one node and of all overtake each other, no node goes bac
   agent.socket.terminate();
 });
 
-test('a node that its agent has read is shown before any list is asked for', async () => {
+test('a node that its agent has read is shown before any list is requested', async () => {
   const swarm = createFakeSwarm();
   const agent = await attachManager(server, managerId, 'engine-1');
   const reads = createClusterReadReader(agent);
@@ -141,7 +141,7 @@ test.skipIf(postgresLacks('a lock on the database file'))(
   },
 );
 
-test('who is no manager that the cluster lists is not believed', async () => {
+test('ignores reports from a host that is not a listed manager of the cluster', async () => {
   const swarm = createFakeSwarm();
   const agent = await attachManager(server, managerId, 'engine-1');
   const reads = createClusterReadReader(agent);

@@ -1,4 +1,5 @@
-// Two live swarms with one id: recognised, no change is sent to either, and one of them is left by force.
+// Two running swarms with the same id are detected, no change is sent to either, and the hosts of one can
+// leave by force.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { groupIntoSides } from '../../../../server/swarm/clusters/health/split-brain.ts';
 import { at } from '../../../support/at.ts';
@@ -9,9 +10,9 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { expectRefusal } from '../../refusals/expect-refusal.ts';
-import { clusterIs, readCluster } from '../membership/recovery-steps.ts';
+import { readCluster, waitForClusterState } from '../membership/recovery-steps.ts';
 
-describe('what managers say of their group, compared', () => {
+describe('comparing the managers’ views of their raft group', () => {
   const view = (hostId: string, nodeId: string, leader: string, managers: string[]) => ({
     hostId,
     nodeId,
@@ -19,20 +20,20 @@ describe('what managers say of their group, compared', () => {
     managers,
   });
 
-  it('is one side when all say the same', () => {
+  it('finds one side when all agree', () => {
     expect(groupIntoSides([view('1', 'a', 'a', ['a', 'b']), view('2', 'b', 'a', ['a', 'b'])])).toHaveLength(
       1,
     );
   });
 
-  it('is two when they follow different leaders or count different managers', () => {
+  it('finds two when they follow different leaders or count different managers', () => {
     const apart = groupIntoSides([view('1', 'a', 'a', ['a']), view('2', 'b', 'b', ['a', 'b', 'c'])]);
     expect(apart.map(({ hosts }) => hosts)).toEqual([['1'], ['2']]);
     const restored = groupIntoSides([view('1', 'a', 'a', ['a']), view('2', 'b', 'a', ['a', 'b', 'c'])]);
     expect(restored).toHaveLength(2);
   });
 
-  it('is two when two hosts claim to be one node', () => {
+  it('finds two when two hosts claim to be the same node', () => {
     const twins = groupIntoSides([view('1', 'a', 'a', ['a']), view('2', 'a', 'a', ['a'])]);
     expect(twins.map(({ hosts }) => hosts)).toEqual([['1'], ['2']]);
   });
@@ -51,11 +52,11 @@ describe(`a split cluster (${enginesLabel})`, () => {
     system = await startSystem({ processes: 'server', engines, hosts: 3 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm({ managers: 3 });
-    await clusterIs(system.graphql, cluster, 'HEALTHY');
+    await waitForClusterState(system.graphql, cluster, 'HEALTHY');
   });
   afterAll(() => system?.stop());
 
-  it('is not taken for one while a manager is merely cut off', async () => {
+  it('is not reported while a manager is merely disconnected', async () => {
     await at(system.members, 0).host.cut();
     // The others have elected a leader, and the one that is cut off knows that it leads nobody.
     await until(
@@ -71,15 +72,15 @@ describe(`a split cluster (${enginesLabel})`, () => {
     expect((await readCluster(system.graphql, cluster)).state).not.toBe('SPLIT');
   });
 
-  it('is told when the one that was cut off is begun anew by hand', async () => {
+  it('is reported when the disconnected manager is manually forced into a new cluster', async () => {
     const forced = await api(0).post('/swarm/init', { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true });
     expect(forced.status).toBe(200);
-    const split = await clusterIs(system.graphql, cluster, 'SPLIT');
+    const split = await waitForClusterState(system.graphql, cluster, 'SPLIT');
     for (const member of [0, 1, 2]) expect(split.quorum.advice).toContain(name(member));
     expect(split.quorum.advice).toMatch(/Keep the two apart until all its hosts have left/);
   });
 
-  it('is sent no change, by no mutation', async () => {
+  it('receives no change from any mutation', async () => {
     const before = listJournaledCommands(system.members).length;
     const split = (mutation: string, input: Record<string, unknown>) =>
       expectRefusal(system, perform, [api(0), api(1)], { mutation, code: 'CLUSTER_SPLIT', input });
@@ -96,7 +97,7 @@ describe(`a split cluster (${enginesLabel})`, () => {
     expect(listJournaledCommands(system.members)).toHaveLength(before);
   });
 
-  it('stays so after a restart of the server', async () => {
+  it('is still reported after a server restart', async () => {
     await system.server.kill9();
     await system.server.start();
     expect((await readCluster(system.graphql, cluster)).state).toBe('SPLIT');
@@ -106,7 +107,7 @@ describe(`a split cluster (${enginesLabel})`, () => {
     }, 'the agents are back');
   });
 
-  it('is one again when the hosts of one side have left by force', async () => {
+  it('is resolved when the hosts of one side have left by force', async () => {
     const both = { mutation: 'leaveSwarm', code: 'LAST_MANAGER' };
     await expectRefusal(system, perform, [], { ...both, input: { hosts: [host(0), host(1)], force: true } });
     // Before they meet: a manager begun anew puts the others out of their raft group.
@@ -114,7 +115,7 @@ describe(`a split cluster (${enginesLabel})`, () => {
       state: 'SUCCEEDED',
     });
     await at(system.members, 0).host.heal();
-    const one = await clusterIs(system.graphql, cluster, 'AT_RISK');
+    const one = await waitForClusterState(system.graphql, cluster, 'AT_RISK');
     expect(one.quorum).toMatchObject({ managers: 3, reachable: 2 });
     const nodes = [(await api(1).nodes())[name(0)].ID];
     await until(

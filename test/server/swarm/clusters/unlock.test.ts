@@ -1,5 +1,5 @@
-// Managers that wait for their unlock key: how they show, the key read from another manager, given by the caller, wrong,
-// rotated while they were away; and that a given key is kept nowhere.
+// Tests locked managers: how they are shown, and unlocking with a key that comes from another manager or the
+// caller, is wrong, or was rotated while they were offline. A supplied key must never be stored.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -87,7 +87,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('what is no unlock key is bad input, is not told again, and is not on record', async () => {
+  it('a malformed unlock key is bad input, is not echoed, and is not audited', async () => {
     const before = await readAuditRecords(system.graphql);
     const error = await perform.error('unlockHosts', { hosts: [member(1).hostId], unlockKey: 'opensesame' });
     expect(error.code).toBe('BAD_USER_INPUT');
@@ -99,7 +99,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     expect(await readAuditRecords(system.graphql)).toHaveLength(before.length + 2);
   });
 
-  it('a locked manager shows as such, and nothing that needs its engine is begun', async () => {
+  it('a locked manager is shown as locked, and no operation that needs its engine starts', async () => {
     const { NodeID } = await stateOf(1);
     await restart(1);
     expect(await hostOf(1)).toMatchObject({ swarm: { localState: 'LOCKED', nodeId: null } });
@@ -126,7 +126,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     expect(phases).toEqual(['INTENT', 'SECRET_READ', 'OUTCOME']);
   });
 
-  it('one that was away while the key was rotated needs the key of before, from the caller', async () => {
+  it('a manager that was offline during a key rotation needs the previous key from the caller', async () => {
     const { UnlockKey: old } = await api(0).get('/swarm/unlockkey');
     await reachable(3);
     await member(2).host.stop();
@@ -177,7 +177,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     await reachable(3);
   });
 
-  it('with no manager unlocked the caller gives the key, and all come back together', async () => {
+  it('with no manager unlocked, the caller supplies the key and all return together', async () => {
     const { UnlockKey } = await api(0).get('/swarm/unlockkey');
     // Until each manager has got the new key it is locked with the one of before.
     await until(async () => (await clusterIs()).watcher.stale === false, 'the cluster is read');
@@ -197,7 +197,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     await until(async () => (await clusterIs()).state === 'HEALTHY', 'the cluster is healthy again', 60_000);
   });
 
-  it('a server that is killed on the way keeps no key, and says what it sees', async () => {
+  it('a server that is killed midway stores no key, and reports what it observes', async () => {
     const { UnlockKey } = await api(0).get('/swarm/unlockkey');
     await reachable(3);
     await restart(1);
@@ -218,7 +218,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     else expect((await stateOf(1)).LocalNodeState).toBe('active');
   });
 
-  it('no given key is in any file that the server or an agent keeps or writes, nor is it told again', async () => {
+  it('no supplied key appears in any file of the server or an agent, or is echoed', async () => {
     const told = JSON.stringify([
       await readAuditRecords(system.graphql),
       await system.graphql(
@@ -237,7 +237,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
         expect(texts.filter((text) => text.includes(part))).toHaveLength(0);
   });
 
-  it('the audit has nothing EXTERNAL', async () => {
+  it('the audit log has no EXTERNAL record', async () => {
     const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
   });

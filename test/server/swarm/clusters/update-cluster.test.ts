@@ -1,4 +1,5 @@
-// The swarm's own settings: bad input, what is changed and what stays, somebody else in between, autolock and its key.
+// Tests the swarm's settings: bad input, partial updates, concurrent external changes, and autolock with its
+// key.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -32,7 +33,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('what Docker takes from nobody is bad input, says why, and is not on record', async () => {
+  it('a value that Docker never accepts is bad input, is explained, and is not audited', async () => {
     const before = [await readAuditRecords(system.graphql), await specOf()];
     for (const [input, words] of [
       [{}, 'has no setting to change'],
@@ -48,7 +49,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     expect([await readAuditRecords(system.graphql), await specOf()]).toEqual(before);
   });
 
-  it('changes what is given, in Docker’s units, and leaves the rest as it is', async () => {
+  it('changes the specified fields, in Docker’s units, and preserves the rest', async () => {
     const before = await specOf();
     const done = await perform('updateCluster', {
       cluster,
@@ -87,7 +88,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     ]);
   });
 
-  it('what is so already is done without a write', async () => {
+  it('succeeds without a write if nothing changes', async () => {
     const { Version } = await api.get('/swarm');
     const done = await perform('updateCluster', { cluster, taskHistoryLimit: 3 });
     expect(done.state).toBe('SUCCEEDED');
@@ -96,7 +97,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     expect(outcome?.changes).toEqual([]);
   });
 
-  it('many at once, and somebody beside Skep: nothing is lost, nobody’s change is wiped', async () => {
+  it('concurrent updates, including an external one, do not overwrite each other', async () => {
     const beside = async () => {
       const { Spec, Version } = await api.get('/swarm');
       const labels = { ...Spec, Labels: { by: 'hand' } };
@@ -128,7 +129,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     expect((await clusterIs()).unlockKey).toMatchObject({ fingerprint: null, revealedAt: null });
   });
 
-  it('autolock warns that the key must be kept; the key is revealed, rotated and told apart', async () => {
+  it('autolock warns that the key must be saved; the key is revealed, rotated and distinguishable', async () => {
     const on = await perform('updateCluster', { cluster, autolock: true });
     expect(on).toMatchObject({ state: 'SUCCEEDED', warnings: [{ code: 'UNLOCK_KEY_TO_KEEP' }] });
     const remindersNow = async () => (await clusterIs()).reminders.map(({ code }: any) => code);
@@ -163,7 +164,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     expect(Date.parse(second.rotatedAt)).toBeGreaterThan(Date.parse(first.rotatedAt));
   });
 
-  it('a key that somebody else rotates is told as an event, and as EXTERNAL by its digest', async () => {
+  it('an external key rotation is published as an event, and audited as EXTERNAL by its digest', async () => {
     const { fingerprint } = (await clusterIs()).unlockKey;
     const { eventCursor } = await system.graphql('{ eventCursor }');
     const heard = subscribeSse(
@@ -193,7 +194,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     expect(JSON.stringify(records)).not.toContain(UnlockKey);
   });
 
-  it('what Skep did is nobody else’s: EXTERNAL is what was done by hand alone', async () => {
+  it('only manual changes are audited as EXTERNAL', async () => {
     const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     const changed = seen.flatMap(({ actor, changes }) =>
       actor.kind === 'EXTERNAL' ? changes.map(({ path }: any) => path) : [],

@@ -1,5 +1,5 @@
-// What role changes are judged by and wait for, without engines: managers that contradict each other, and demotions long
-// or short ago among many other events.
+// Tests, without engines, the reads that validate and delay role changes: managers that contradict each
+// other, and old or recent demotions among many other events.
 import { expect, it } from 'vitest';
 import type { Run } from '../../../../server/operations/action.ts';
 import { Failure } from '../../../../server/platform/failure.ts';
@@ -58,7 +58,7 @@ const agreed = (first: string, second: (string | null)[]) => {
   );
 };
 
-it('two managers that name different leaders are NO_LEADER, and one that is silent contradicts nobody', async () => {
+it('two managers that name different leaders are NO_LEADER, and an unresponsive one is no contradiction', async () => {
   expect(await agreed('a', ['a'])).toBe('agreed');
   expect(await agreed('a', [null])).toBe('agreed');
   // An election that is over when they are asked again.

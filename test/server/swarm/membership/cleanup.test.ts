@@ -1,4 +1,5 @@
-// What is left over in a cluster: nodes that nobody is any more, hosts that nobody lists, and that the advice is right.
+// Tests the detection of leftovers in a cluster (nodes without a host, and hosts that are not listed), and
+// that the advice is correct.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
@@ -59,12 +60,12 @@ describe('clean-up, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('refuses a time that is none, and has nothing to say of a cluster that is well', async () => {
+  it('refuses an invalid duration, and reports nothing for a healthy cluster', async () => {
     await expect(cleanup(-1)).rejects.toThrow('BAD_USER_INPUT');
     expect(await cleanup(0)).toEqual([]);
   });
 
-  it('a host that joined again by hand leaves a node that nobody is any more', async () => {
+  it('a host that was rejoined manually leaves a stale node', async () => {
     const old = await idOf(member(1));
     const { JoinTokens } = await createEngineApi(manager).get('/swarm');
     await createEngineApi(member(1).host).post('/swarm/leave');
@@ -91,7 +92,7 @@ describe('clean-up, on SIMULATED engines', () => {
       });
   });
 
-  it('a host that left by hand leaves a node, too', async () => {
+  it('a host that left manually also leaves a stale node', async () => {
     const id = await idOf(member(2));
     await createEngineApi(member(2).host).post('/swarm/leave');
     await isDown(id);
@@ -99,7 +100,7 @@ describe('clean-up, on SIMULATED engines', () => {
     expect(advice).toMatchObject({ kind: 'NODE_LEFT', node: { id }, host: { id: member(2).hostId } });
   });
 
-  it('a machine that is gone counts after the time that is asked for, which a restart does not move', async () => {
+  it('a missing machine is reported after the requested duration, which a restart does not reset', async () => {
     const id = await idOf(member(3));
     await member(3).host.powerOff();
     await isDown(id);
@@ -120,7 +121,7 @@ describe('clean-up, on SIMULATED engines', () => {
     expect(again[0]).toMatchObject({ kind: 'NODE_SUPERSEDED', host: { id: member(1).hostId } });
   });
 
-  it('an engine that runs and is cut off is not to be removed', async () => {
+  it('does not advise removing an engine that is running but disconnected', async () => {
     const id = await idOf(member(1));
     await member(1).host.cut();
     await isDown(id);
@@ -130,7 +131,7 @@ describe('clean-up, on SIMULATED engines', () => {
     await until(async () => !(await cleanup(0)).some(({ node }) => node?.id === id), 'it is back', 30_000);
   });
 
-  it('what is advised can be done: nothing is left over but the orphan that comes back', async () => {
+  it('following the advice leaves nothing but the orphan that returns', async () => {
     for (const { mutation, node } of await cleanup(0))
       expect(await perform(mutation, { cluster, nodes: [node.id] })).toMatchObject({ state: 'SUCCEEDED' });
     expect(await cleanup(0)).toEqual([]);

@@ -1,4 +1,5 @@
-// decommissionNodes: the steps that fit, for workers and managers, Ready and Down, with an agent and without. Simulated.
+// Tests that decommissionNodes picks the right steps for workers and managers, Ready or Down, with or without
+// an agent. It uses simulated engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
@@ -73,7 +74,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('refuses what loses quorum, tolerance or the last manager, a prefix, and a key that lacks a part', async () => {
+  it('refuses a loss of quorum, of fault tolerance or of the last manager, an id prefix, and a key that lacks a permission', async () => {
     const managers = await Promise.all([0, 1, 2].map((index) => idOf(member(index))));
     expect(await perform('decommissionNodes', { cluster, nodes: managers })).toMatchObject({
       state: 'REFUSED',
@@ -221,7 +222,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await member(4).host.heal();
   });
 
-  it('a Ready node without an agent needs force, and its engine is not told', async () => {
+  it('a Ready node without an agent needs force, and its engine is not notified', async () => {
     const id = await idOf(member(3));
     await member(3).agent.stop();
     const refused = await until(async () => {
@@ -245,7 +246,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await waitForAgents(system.graphql);
   });
 
-  it('goes on after the server was killed in any of its steps', async () => {
+  it('resumes after the server was killed in any of its steps', async () => {
     for (const step of ['drain', 'demote', 'leave', 'await down', 'remove']) {
       await until(
         async () => {
@@ -285,7 +286,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
   });
 
-  it('cancelled while it drains it gives the availability back, and does no more', async () => {
+  it('when cancelled during the drain, restores the availability and stops', async () => {
     const id = await join(member(4));
     await createService(manager, {
       name: 'web',
@@ -318,7 +319,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await removeServices(manager);
   });
 
-  it('at the drain’s deadline it does no more: the node stays a member, in drain', async () => {
+  it('stops at the drain’s deadline, and the node stays a drained member', async () => {
     const id = await idOf(member(4));
     await createService(manager, {
       name: 'never',
@@ -345,7 +346,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await nodeState(id, 'ready');
   });
 
-  it('refuses a manager whose loss loses quorum, also by force', async () => {
+  it('refuses a manager whose removal would lose the quorum, even with force', async () => {
     const lost = await idOf(member(2));
     await member(2).host.powerOff();
     await nodeState(lost, 'down');
@@ -365,7 +366,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     );
   });
 
-  it('cancelled later it stops before its next step, and says how the node stands', async () => {
+  it('when cancelled later, stops before its next step and reports the node’s state', async () => {
     const id = await idOf(member(4));
     const operation = await system.whileHolding('nodeDown', async () => {
       const { id: operation } = await startOperation(system.graphql, 'decommissionNodes', {
@@ -392,7 +393,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     expect(await listed(id)).toBe(false);
   });
 
-  it('leaves a history without a fault', async () => {
+  it('leaves a consistent audit log', async () => {
     // The service was made and removed by this test, without Skep.
     const external = await readExternalChanges(system.graphql);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);

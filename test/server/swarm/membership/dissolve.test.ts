@@ -1,4 +1,5 @@
-// A cluster is dissolved: refused unless it is meant, resumed after a kill of the server, what is left behind is named.
+// Dissolving a cluster needs confirmation, resumes after the server is killed, and reports what is left
+// behind.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/commands.ts';
@@ -10,7 +11,7 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { expectRefusal } from '../../refusals/expect-refusal.ts';
-import { clusterIs, readCluster } from './recovery-steps.ts';
+import { readCluster, waitForClusterState } from './recovery-steps.ts';
 
 describe(`dissolveCluster (${enginesLabel})`, () => {
   let system: System;
@@ -33,7 +34,7 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
     system = await startSystem({ processes: 'server', engines, hosts: 5 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm({ managers: 3 });
-    await clusterIs(system.graphql, cluster, 'HEALTHY');
+    await waitForClusterState(system.graphql, cluster, 'HEALTHY');
   });
   afterAll(() => system?.stop());
 
@@ -46,7 +47,7 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
     });
   });
 
-  it('is refused while a member would not be told, and names it', async () => {
+  it('is refused while a member could not be notified, and names it', async () => {
     await at(system.members, 4).agent.stop();
     await until(async () => {
       const { host: seen } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
@@ -89,7 +90,7 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
     expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 
-  it('leaves what had no agent ORPHANED, to leave by force', async () => {
+  it('marks nodes without an agent as ORPHANED, so that they can leave by force', async () => {
     await at(system.members, 4).agent.start();
     await until(async () => {
       const { host: seen } = await system.graphql(

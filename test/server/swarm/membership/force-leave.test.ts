@@ -1,4 +1,5 @@
-// Leaving by force: refused where the cluster works, and the only way out for a manager that its cluster forgot.
+// Leaving by force is refused in a working cluster, and is the only remedy for a manager that its cluster has
+// removed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
@@ -7,7 +8,7 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { expectRefusal } from '../../refusals/expect-refusal.ts';
-import { clusterIs } from './recovery-steps.ts';
+import { waitForClusterState } from './recovery-steps.ts';
 
 describe(`leaving by force (${enginesLabel})`, () => {
   let system: System;
@@ -31,7 +32,7 @@ describe(`leaving by force (${enginesLabel})`, () => {
     system = await startSystem({ engines, hosts: 3 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm({ managers: 3 });
-    await clusterIs(system.graphql, cluster, 'HEALTHY');
+    await waitForClusterState(system.graphql, cluster, 'HEALTHY');
   });
   afterAll(() => system?.stop());
 
@@ -73,16 +74,16 @@ describe(`leaving by force (${enginesLabel})`, () => {
     expect((await api(2).get('/info')).Swarm.LocalNodeState).toBe('inactive');
   });
 
-  it('leaves one manager that knows the state when the quorum is lost', async () => {
+  it('keeps one manager that has the state when the quorum is lost', async () => {
     // The server allows 30 seconds for an election, and they must not run out before the request arrives.
     await system.withFrozenClock(async () => {
       await at(system.members, 1).host.kill9();
-      await clusterIs(system.graphql, cluster, 'NO_LEADER', 120_000);
+      await waitForClusterState(system.graphql, cluster, 'NO_LEADER', 120_000);
       await refused('NO_LEADER', { hosts: [host(0)], force: true });
     });
-    await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
+    await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 120_000);
     await refused('LAST_MANAGER', { hosts: [host(0)], force: true });
     await at(system.members, 1).host.start();
-    await clusterIs(system.graphql, cluster, 'AT_RISK', 120_000);
+    await waitForClusterState(system.graphql, cluster, 'AT_RISK', 120_000);
   });
 });

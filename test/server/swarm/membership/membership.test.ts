@@ -1,5 +1,5 @@
-// Joining, leaving and removing beyond the seed: members already, addresses behind NAT, managers, labels before tasks,
-// some hosts failing, force.
+// Edge cases of joining, leaving and removing: existing members, addresses behind NAT, managers, labels set
+// before tasks arrive, partial failures, and force.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -36,7 +36,7 @@ describe(`membership (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('init takes what docker swarm init takes', async () => {
+  it('init accepts what docker swarm init accepts', async () => {
     const done = await perform('initCluster', {
       host: first.hostId,
       name: 'test',
@@ -55,7 +55,7 @@ describe(`membership (${enginesLabel})`, () => {
     });
   });
 
-  it('what the engine does not take fails with its words, and a host that fails does not stop the others', async () => {
+  it('input that the engine rejects fails with the engine’s message, and a failing host does not stop the others', async () => {
     const done = await perform('joinHosts', {
       cluster,
       hosts: [{ host: second.hostId }, { host: third.hostId, listenAddr: 'nonsense' }],
@@ -73,7 +73,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect(outcome).toMatchObject({ outcome: 'FAILED', failure: { code: 'PARTIAL' } });
   });
 
-  it('an address that the host does not have is taken when it is meant, with a reason', async () => {
+  it('an address that the host does not have is accepted with an override and a reason', async () => {
     const join = { cluster, hosts: [{ host: third.hostId, advertiseAddr: '203.0.113.5' }] };
     const refused = await perform('joinHosts', join);
     expect(refused).toMatchObject({ state: 'REFUSED', guards: [{ guard: 'ADDRESS_NOT_LOCAL' }] });
@@ -91,7 +91,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect((await api.nodes())[name(third)].Status.State).toBe('ready');
   });
 
-  it('a member that is asked to join is a warning, not a failure, and nothing happens to it', async () => {
+  it('joining an existing member is a warning, not a failure, and changes nothing', async () => {
     const before = (await api.nodes())[name(second)];
     const done = await perform('joinHosts', {
       cluster,
@@ -106,7 +106,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect((await api.nodes())[name(second)]).toMatchObject({ ID: before.ID, Spec: before.Spec });
   });
 
-  it('a host that leaves by force of a removal is in no swarm and its node is gone', async () => {
+  it('a host that is removed by force is in no swarm, and its node is gone', async () => {
     const { ID } = (await api.nodes())[name(third)];
     const done = await perform('removeNodes', { nodes: [name(third)], force: true });
     expect(done).toMatchObject({ state: 'SUCCEEDED', targets: [{ id: ID, state: 'SUCCEEDED' }] });
@@ -165,7 +165,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect(node.ManagerStatus).toBeUndefined();
   });
 
-  it('a host in no swarm that is asked to leave is a warning', async () => {
+  it('leaving is a warning for a host that is in no swarm', async () => {
     const done = await perform('leaveSwarm', { hosts: [fourth.hostId] });
     expect(done).toMatchObject({
       state: 'SUCCEEDED',
@@ -174,7 +174,7 @@ describe(`membership (${enginesLabel})`, () => {
     });
   });
 
-  it('a leave that waited while others let the host leave and join is refused: it was asked of the node before', async () => {
+  it('a queued leave is refused if the host left and rejoined meanwhile, because it targeted the previous node', async () => {
     const { ID: old } = (await api.nodes())[name(second)];
     const leave = { hosts: [second.hostId], reason: 'leaves first' };
     await second.host.pause();
@@ -200,7 +200,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect(await perform('removeNodes', { cluster, nodes: [old] })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('nodes of two clusters are bad input, and nothing is on record', async () => {
+  it('nodes of two clusters are bad input, and nothing is audited', async () => {
     const other = await perform('initCluster', { host: fourth.hostId, name: 'other' });
     const { ID } = Object.values(await createEngineApi(fourth.host).nodes())[0];
     const mine = (await api.nodes())[name(second)].ID;
@@ -215,7 +215,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect(await readAuditRecords(system.graphql)).toEqual(before);
   });
 
-  it('what Skep did is nobody else’s: the audit has nothing EXTERNAL', async () => {
+  it('none of Skep’s own changes is audited as EXTERNAL', async () => {
     const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
   });

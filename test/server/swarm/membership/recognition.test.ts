@@ -1,4 +1,5 @@
-// What a cluster without a leader is called, when, and what its advice says: told from what agents and managers say.
+// Tests which state and advice a cluster without a leader gets, and when, based on the reports of agents and
+// managers.
 import type { Client } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
@@ -6,9 +7,9 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, type Subscriber, subscribe } from '../../../support/live.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
-import { clusterIs, readCluster } from './recovery-steps.ts';
+import { readCluster, waitForClusterState } from './recovery-steps.ts';
 
-describe(`recognition (${enginesLabel})`, () => {
+describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {
   let system: System;
   let cluster: string;
   let client: Client;
@@ -19,7 +20,8 @@ describe(`recognition (${enginesLabel})`, () => {
     heard.received
       .filter(({ changes }) => changes.some(({ path }: { path: string }) => path === 'state'))
       .map(({ state }) => state);
-  const isIn = (state: string, withinMs?: number) => clusterIs(system.graphql, cluster, state, withinMs);
+  const isIn = (state: string, withinMs?: number) =>
+    waitForClusterState(system.graphql, cluster, state, withinMs);
 
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 3 });
@@ -36,7 +38,7 @@ describe(`recognition (${enginesLabel})`, () => {
     await system?.stop();
   });
 
-  it('calls an election NO_LEADER and never QUORUM_LOST', async () => {
+  it('reports an election as NO_LEADER and never as QUORUM_LOST', async () => {
     await at(system.members, 0).host.kill9();
     // A manager waits for a leader, and may have elected one before it ever says that there is none.
     const after = await isIn('AT_RISK');
@@ -47,7 +49,7 @@ describe(`recognition (${enginesLabel})`, () => {
     await isIn('HEALTHY');
   });
 
-  it('calls a lost quorum so, and says which engines must come back', async () => {
+  it('reports a lost quorum, and which engines must return', async () => {
     const before = heard.received.length;
     await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
     const lost = await isIn('QUORUM_LOST', 120_000);
@@ -78,14 +80,14 @@ describe(`recognition (${enginesLabel})`, () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).agent.start()));
   });
 
-  it('goes on by itself when one is back', async () => {
+  it('recovers automatically when one engine returns', async () => {
     await at(system.members, 1).host.start();
     const back = await isIn('AT_RISK');
     expect(back.quorum).toMatchObject({ managers: 3, needed: 2 });
     expect(back.watcher.stale).toBe(false);
   });
 
-  it('is UNREACHABLE when no agent of a manager is there to ask', async () => {
+  it('is UNREACHABLE when no manager has a connected agent', async () => {
     await Promise.all(system.members.map(({ agent }) => agent.stop()));
     await isIn('UNREACHABLE');
     // The last of their connections may end a moment later.

@@ -1,4 +1,5 @@
-// A quorum is lost for good: refused while it could come back, then begun anew with one manager.
+// Recovery from a permanent loss of quorum. It is refused while the quorum could return, and otherwise
+// rebuilds the cluster from one manager.
 import type { Client } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
@@ -11,7 +12,7 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { expectRefusal } from '../../refusals/expect-refusal.ts';
-import { clusterIs, readCluster } from './recovery-steps.ts';
+import { readCluster, waitForClusterState } from './recovery-steps.ts';
 
 describe(`recoverCluster (${enginesLabel})`, () => {
   let system: System;
@@ -103,13 +104,13 @@ describe(`recoverCluster (${enginesLabel})`, () => {
           failure.message.includes(`${name(1)}, ${name(2)} cannot be reached`)
         );
       }, 'a change is refused with the names of who is away');
-      await clusterIs(system.graphql, cluster, 'NO_LEADER');
+      await waitForClusterState(system.graphql, cluster, 'NO_LEADER');
       await refused('NO_LEADER');
     });
   });
 
-  it('is refused on a worker, on another name, and while a majority can be brought back', async () => {
-    await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
+  it('is refused on a worker, with a wrong name, and while a majority can be restored', async () => {
+    await waitForClusterState(system.graphql, cluster, 'QUORUM_LOST', 120_000);
     await refused('NOT_MANAGER', { host: host(3) });
     await refused('NOT_CONFIRMED', { confirm: 'TEST' });
     const guarded = await refused('MAJORITY_RECOVERABLE');
@@ -122,7 +123,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
   it('is refused while autolock is on: the host would lose the swarm', async () => {
     await at(locked, 1).agent.stop();
     await at(locked, 1).host.kill9();
-    const { quorum } = await clusterIs(system.graphql, lockedCluster, 'QUORUM_LOST', 120_000);
+    const { quorum } = await waitForClusterState(system.graphql, lockedCluster, 'QUORUM_LOST', 120_000);
     const { failure } = await refused('AUTOLOCK_ON', {
       cluster: lockedCluster,
       host: at(locked, 0).hostId,
@@ -134,7 +135,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
     expect(quorum.advice).not.toContain('recoverCluster');
   });
 
-  it('begins anew with the chosen manager, the id, the tokens, the CA and the labels', async () => {
+  it('rebuilds the cluster from the chosen manager, keeping the id, the tokens, the CA and the labels', async () => {
     const done = await perform('recoverCluster', {
       ...input(),
       override: ['MAJORITY_RECOVERABLE'],
@@ -181,7 +182,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
     expect(await readExternalChanges(system.graphql)).toEqual([]);
   });
 
-  it('takes the old hosts back, on the port of before, by the steps that its advice names', {
+  it('readmits the old hosts, on the previous port, with the steps in its advice', {
     timeout: 300_000,
   }, async () => {
     const managers = async () => {
@@ -216,7 +217,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       });
       expect(joined).toMatchObject({ state: 'SUCCEEDED', impact: { managersAfter: member + 1 } });
     }
-    const healthy = await clusterIs(system.graphql, cluster, 'HEALTHY');
+    const healthy = await waitForClusterState(system.graphql, cluster, 'HEALTHY');
     expect(healthy.quorum).toMatchObject({ managers: 3, reachable: 3, tolerates: 1, advice: null });
     expect(await readExternalChanges(system.graphql)).toEqual([]);
     expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(

@@ -1,8 +1,8 @@
-// What the tests of this folder ask again and again.
+// Queries that the tests in this folder share.
 import type { GraphQLRequester } from '../../../../lab/client.ts';
 import { until } from '../../../support/until.ts';
 
-/** The cluster as it is shown now. */
+/** Reads the current state of the cluster. */
 export const readCluster = async (graphql: GraphQLRequester, id: string): Promise<Record<string, any>> => {
   const { cluster } = await graphql(
     `query($id: ID!) { cluster(id: $id) {
@@ -15,24 +15,28 @@ export const readCluster = async (graphql: GraphQLRequester, id: string): Promis
   return cluster;
 };
 
-/** The cluster once it is in a state. */
-export const clusterIs = (
+/** Waits until the cluster is in `state`, and returns it. */
+export const waitForClusterState = (
   graphql: GraphQLRequester,
   id: string,
   state: string,
-  withinMs = 90_000,
+  timeoutMs = 90_000,
 ): Promise<Record<string, any>> => {
-  let last = '';
+  let lastObserved = '';
   return until(
     async () => {
-      const seen = await readCluster(graphql, id);
-      last = JSON.stringify({ state: seen.state, quorum: seen.quorum, watcher: seen.watcher });
-      return seen.state === state ? seen : null;
+      const cluster = await readCluster(graphql, id);
+      lastObserved = JSON.stringify({
+        state: cluster.state,
+        quorum: cluster.quorum,
+        watcher: cluster.watcher,
+      });
+      return cluster.state === state ? cluster : null;
     },
     `the cluster is ${state}`,
-    withinMs,
+    timeoutMs,
   ).catch((error: unknown) => {
-    throw new Error(`${error instanceof Error ? error.message : String(error)}; it is ${last}`, {
+    throw new Error(`${error instanceof Error ? error.message : String(error)}; it is ${lastObserved}`, {
       cause: error,
     });
   });

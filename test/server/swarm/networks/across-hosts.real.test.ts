@@ -1,5 +1,5 @@
-// Two services on two hosts over an overlay that was made through GraphQL: by which names they find each other, and how
-// far that goes on this kernel, which the product says itself.
+// Two services on two hosts communicate over an overlay that was created through GraphQL. Tests which names
+// resolve, and that Skep reports what this kernel supports.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { callDocker, docker } from '../../../support/docker.ts';
@@ -111,7 +111,7 @@ describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
     await until(() => answers(far, 'far', 'near'), 'and the other way');
   });
 
-  it('the tasks behind a virtual IP are found by tasks.NAME; the virtual IP itself answers where the kernel has IPVS', async () => {
+  it('the tasks behind a virtual IP are found by tasks.NAME; the virtual IP itself responds if the kernel has IPVS', async () => {
     const { services } = await networkNamed('plain');
     const vip = services.find(({ name }: any) => name === 'farvip');
     expect(vip.virtualIp).toMatch(/^\d+\.\d+\.\d+\.\d+$/);
@@ -126,7 +126,7 @@ describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
     expect(byTasks).toEqual({ name: 'tasks.farvip', kind: 'TASKS', missingOn: [] });
   });
 
-  it('each host says what its kernel has and lacks', async () => {
+  it('each host reports which kernel features it has and lacks', async () => {
     const { hosts } = await system.graphql(
       '{ hosts { edges { node { kernel { virtualIps encryption overlay lacks } } } } }',
     );

@@ -1,4 +1,5 @@
-// Overlay networks through the front door: what is refused, what is made, listed and removed, and what the engine says.
+// Tests overlay networks through the API: refusals, creation, listing and removal, compared with the engine's
+// state.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
@@ -37,7 +38,7 @@ describe(`networks (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('what is no network is bad input, says why, and is not on record', async () => {
+  it('an invalid network is bad input, is explained, and is not audited', async () => {
     const stands = async () => [
       await readAuditRecords(system.graphql, { action: 'createNetwork' }),
       await swarmNetworks(),
@@ -80,7 +81,7 @@ describe(`networks (${enginesLabel})`, () => {
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'NETWORK_NEEDED' } });
   });
 
-  it('makes one as it was asked for, and it is done when the swarm has given it its addresses', async () => {
+  it('creates a network as requested, and completes when the swarm has allocated its addresses', async () => {
     const done = await perform('createNetwork', {
       cluster,
       name: 'app',
@@ -134,7 +135,7 @@ describe(`networks (${enginesLabel})`, () => {
   it.each([
     ['10.91.0.5/24', '10.91.0.0/24'],
     ['FD00:0091::/64', 'fd00:91::/64'],
-  ])('takes %s for %s, as the engine does', async (subnet, made) => {
+  ])('treats %s as %s, as the engine does', async (subnet, made) => {
     const ipv6 = subnet.includes(':');
     const done = await perform('createNetwork', { cluster, name: 'odd', ipv6, subnets: [{ subnet }] });
     const theirs = (await swarmNetworks()).find(({ Name }) => Name === 'odd');
@@ -153,7 +154,7 @@ describe(`networks (${enginesLabel})`, () => {
     expect(await perform('removeNetwork', { cluster, network: 'odd' })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('refuses a name and a subnet that are taken, which the engine would take without a word', async () => {
+  it('refuses a name or subnet that is in use, which the engine would silently accept', async () => {
     const before = await swarmNetworks();
     for (const [input, code] of [
       [{ name: 'app' }, 'NAME_TAKEN'],
@@ -170,7 +171,7 @@ describe(`networks (${enginesLabel})`, () => {
   });
 
   it.skipIf(engines.kind === 'real')(
-    'an encrypted one is made with a warning where it is not known what kernels can',
+    'creates an encrypted network with a warning if kernel support is unknown',
     async () => {
       // A simulated engine says that it runs on another kernel than its agent.
       const { hosts } = await system.graphql('{ hosts { edges { node { kernel { encryption } } } } }');
@@ -182,7 +183,7 @@ describe(`networks (${enginesLabel})`, () => {
     },
   );
 
-  it('of two with the same subnet at once one is made', async () => {
+  it('creates only one of two concurrent networks with the same subnet', async () => {
     const both = await Promise.all(
       ['left', 'right'].map((name) =>
         perform('createNetwork', { cluster, name, subnets: [{ subnet: '10.78.0.0/24' }] }),
@@ -191,7 +192,7 @@ describe(`networks (${enginesLabel})`, () => {
     expect(both.map(({ state }) => state).sort()).toEqual(['REFUSED', 'SUCCEEDED']);
   });
 
-  it('a network in use is not removed; it tells who is attached, and by which names they are found', async () => {
+  it('does not remove a network in use, and lists what is attached and under which names', async () => {
     const [app] = await listed({ text: 'app' });
     const manager = system.members[0]?.host;
     if (!manager) throw new Error('a host is needed');
@@ -218,7 +219,7 @@ describe(`networks (${enginesLabel})`, () => {
     expect(refused.failure.message).toContain('web');
   });
 
-  it('removes one that nothing uses, and says it when it is gone', async () => {
+  it('removes an unused network, and reports when it is gone', async () => {
     const manager = system.members[0]?.host;
     const [service] = await api.get('/services');
     if (manager) await callDocker(manager, 'DELETE', `/services/${service.ID}`);

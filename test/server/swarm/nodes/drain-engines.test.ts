@@ -1,4 +1,4 @@
-// A drain on the engines of the run, real ones where they can be: the preview is what then happens.
+// Checks that a drain matches its preview, on the engines of the test run (real ones where possible).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
@@ -35,7 +35,7 @@ describe(`a drain, on ${enginesLabel}`, () => {
     await callDocker(host, 'POST', `/containers/${Id}/start`);
   };
 
-  it('moves what it said, pauses what it said, leaves what it said', async () => {
+  it('moves, pauses and leaves tasks as its preview predicted', async () => {
     const manager = at(system.members, 0).host;
     const worker = (await createEngineApi(manager).nodes())[at(system.members, 1).host.hostname].ID;
     await createService(manager, { name: 'spread', replicas: 2 });

@@ -1,5 +1,5 @@
-// HOSTS_SKEP: the host that this server itself runs on is drained only when it is meant. On simulated engines, whose
-// agents run on this machine as the server does.
+// HOSTS_SKEP: draining the host that this server runs on needs an override. The test uses simulated engines,
+// whose agents run on the same machine as the server.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
@@ -42,7 +42,7 @@ describe('the server’s own host, on SIMULATED engines', () => {
     for (const index of [0, 1]) expect(await guardsOf('drainNodes', index)).toEqual([]);
   });
 
-  it('is the one that is named, for every mutation that takes its tasks away', async () => {
+  it('is the configured host, for every mutation that removes its tasks', async () => {
     await restartAs(at(system.members, 1).host.hostname);
     expect(await guardsOf('drainNodes', 0)).toEqual([]);
     expect(await guardsOf('drainNodes', 1)).toEqual(['HOSTS_SKEP']);
@@ -58,7 +58,7 @@ describe('the server’s own host, on SIMULATED engines', () => {
     expect(await perform('drainNodes', meant)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('is none where that is said', async () => {
+  it('is no host if it is configured as none', async () => {
     await restartAs('none');
     expect(await guardsOf('drainNodes', 1)).toEqual([]);
   });

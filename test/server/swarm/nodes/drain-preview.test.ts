@@ -53,7 +53,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     await until(async () => (await listTasks(manager)).length === 0, 'no task is left');
   });
 
-  it('changes nothing and tells what then happens: what moves, has a gap, waits, and ends', async () => {
+  it('changes nothing and predicts which tasks move, have a gap, wait or end', async () => {
     await createService(manager, { name: 'spread', replicas: 2 });
     await createService(manager, { name: 'here', ...only(`node.id == ${at(ids, 1)}`) });
     await createService(manager, { name: 'elsewhere', ...only(`node.id != ${at(ids, 1)}`) });
@@ -92,7 +92,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     expect(waiting.map(({ ServiceID }) => ServiceID)).toEqual([ID]);
   });
 
-  it('a global service that will run nowhere is told apart', async () => {
+  it('reports separately a global service that will run nowhere', async () => {
     await createService(manager, { name: 'each', mode: { Global: {} }, ...only('node.labels.disk == ssd') });
     await running(1);
     expect(await preview([at(ids, 1)])).toMatchObject({
@@ -119,7 +119,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     ],
     ['more CPUs than there are', { template: { Resources: { Reservations: { NanoCPUs: 1e15 } } } }, ['web']],
     ['what is not evaluated', only('node.ip != 203.0.113.7'), []],
-  ])('looks at %s', async (_, parts, unplaceable) => {
+  ])('considers %s', async (_, parts, unplaceable) => {
     // The simulated scheduler knows fewer rules: the tasks are placed first, then the rule is set.
     await createService(manager, { name: 'web', replicas: 2 });
     await running(2);
@@ -131,7 +131,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     expect(impact.tasksMoving).toBeGreaterThanOrEqual(1);
   });
 
-  it('counts plain containers, which stay, and says where nobody tells', async () => {
+  it('counts plain containers, which stay, and reports nodes for which they are unknown', async () => {
     const [engine, other] = [at(system.machines.world?.engines() ?? [], 1), at(system.members, 2)];
     engine.runContainer('registry');
     await createService(manager, { name: 'web', replicas: 2 });
@@ -164,7 +164,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     expect(left.map(({ Names }: any) => Names[0])).toEqual(['/registry']);
   });
 
-  it('setNodeAvailability DRAIN tells the same, PAUSE moves nothing', async () => {
+  it('setNodeAvailability DRAIN has the same preview, and PAUSE moves nothing', async () => {
     await createService(manager, { name: 'web', replicas: 2 });
     await running(2);
     const input = { cluster, nodes: [at(ids, 2)] };
@@ -178,7 +178,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     ).toMatchObject({ impact: null, warnings: [] });
   });
 
-  it('what cannot be read is a warning, and the drain goes on', async () => {
+  it('warns about what cannot be read, and continues the drain', async () => {
     at(system.machines.world?.engines() ?? [], 0).fault({ match: 'GET /services', kind: 'status' });
     const done = await perform('drainNodes', { cluster, nodes: [at(ids, 1)] });
     at(system.machines.world?.engines() ?? [], 0).clearFaults();

@@ -1,4 +1,5 @@
-// drainNodes: refused, previewed, waited for, cancelled, too late. On simulated engines, whose tasks take their time.
+// Tests drainNodes: refusals, previews, waiting, cancellation and deadlines. It uses simulated engines, whose
+// tasks stop slowly.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
@@ -74,14 +75,14 @@ describe('drainNodes, on SIMULATED engines', () => {
     await until(async () => (await listTasks(manager)).length === 0, 'no task is left');
   });
 
-  it('refuses a deadline that is none', async () => {
+  it('refuses an invalid deadline', async () => {
     for (const deadlineSeconds of [0, 86_401])
       expect(
         await perform.error('drainNodes', { cluster, nodes: [at(ids, 1)], deadlineSeconds }),
       ).toMatchObject({ code: 'BAD_USER_INPUT' });
   });
 
-  it('refuses to drain the last active nodes, dry and in earnest', async () => {
+  it('refuses to drain the last active nodes, with and without a dry run', async () => {
     for (const dryRun of [true, false]) {
       const refused = await perform('drainNodes', { cluster, nodes: ids, dryRun });
       expect(refused).toMatchObject({
@@ -93,7 +94,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     expect(Object.values(await availabilities())).toEqual(['active', 'active', 'active', 'active']);
   });
 
-  it('ends when the node is empty, not when drain is set, and tells how far it is', async () => {
+  it('ends when the node is empty, not when drain is set, and reports progress', async () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'PAUSE' });
     await createService(manager, { name: 'web', replicas: 3 });
     await settled(at(ids, 1), 1);
@@ -167,7 +168,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('says what is so already, and a node that was empty is done', async () => {
+  it('reports nodes that are already drained, and completes immediately for an empty node', async () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 1)], availability: 'DRAIN' });
     expect(await perform('drainNodes', { cluster, nodes: [at(ids, 1)] })).toMatchObject({
       state: 'SUCCEEDED',
@@ -195,7 +196,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     });
   });
 
-  it('cancelled: the node in work is as it was, the drained one stays drained, the others are left', async () => {
+  it('when cancelled, restores the current node, keeps the drained one drained, and skips the others', async () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 2)) });
     await settled(at(ids, 2), 1);
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 2)], availability: 'PAUSE' });
@@ -218,7 +219,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     });
   });
 
-  it('looks again before each node: others may have taken the last active ones meanwhile', async () => {
+  it('validates again before each node, because others may have taken the last active nodes meanwhile', async () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const id = await system.whileHolding('taskShutdown', async () => {
@@ -238,7 +239,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     expect((await availabilities())[at(ids, 2)]).toBe('active');
   });
 
-  it('somebody who ends the drain by hand ends the operation, too', async () => {
+  it('ends the operation when the drain is reverted externally', async () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     await system.whileHolding('taskShutdown', async () => {
@@ -255,7 +256,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     });
   });
 
-  it('a second drain beside an open one is refused unless it is meant; availability DRAIN as well', async () => {
+  it('refuses a second drain during an open one unless overridden, and likewise availability DRAIN', async () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const open = await system.whileHolding('taskShutdown', async () => {
@@ -294,7 +295,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     expect(await waitForOperation(system.graphql, open.id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('of several drains that come at once, one is carried out', async () => {
+  it('executes only one of several concurrent drains', async () => {
     // Without a task to wait for, the first drain could be over before the last request arrives.
     await createService(manager, { name: 'web', mode: { Global: {} } });
     for (const id of ids) await settled(id, 1);
@@ -318,7 +319,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     expect(Object.values(await availabilities()).filter((now) => now === 'drain')).toHaveLength(1);
   });
 
-  it('goes on after the server was killed, and its deadline is counted from its record', async () => {
+  it('resumes after the server was killed, with the deadline counted from its record', async () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const drained = await system.whileHolding('taskShutdown', async () => {
@@ -363,7 +364,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     expect(new Date(endedAt).getTime() - new Date(startedAt).getTime()).toBeLessThan(speed * 4_000);
   });
 
-  it('a cancellation that a kill interrupts still restores', async () => {
+  it('a cancellation that is interrupted by a kill still restores the node', async () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     await system.whileHolding('taskShutdown', async () => {

@@ -1,4 +1,5 @@
-// Nodes that are away, or that the managers miss only after minutes: what waits for them says so, and ends.
+// Operations that wait for an offline node, or for one that the managers miss only after minutes, report that
+// and still end.
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
@@ -26,7 +27,7 @@ beforeAll(async () => {
 });
 afterAll(() => system?.stop());
 
-it('a drain says that its node is down, and a second one that another change runs first', async () => {
+it('a drain reports that its node is down, and a second drain reports that another change runs first', async () => {
   const [manager, { host }] = [at(system.members, 0).host, at(system.members, 1)];
   const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
   const { node } = nodes.edges.find(({ node }: any) => node.hostname === host.hostname);

@@ -1,4 +1,5 @@
-// A label that is changed where nobody may read what runs: it is set, and the operation says what it does not know.
+// If the workload may not be read, a label change is still applied, and the operation reports that its impact
+// is unknown.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';

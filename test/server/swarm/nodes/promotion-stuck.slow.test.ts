@@ -1,5 +1,6 @@
-// An engine that knows one way into the raft group, where no manager is any more: what is said, and that it helps.
-// Real engines of 20.10 do so (moby 47854, mended in 25.0.6, 26.1.4 and 27.0); a simulated one does when it is told to.
+// Tests the error and advice for an engine that can join the raft group only through an address that no
+// longer has a manager. Real 20.10 engines do this (moby 47854, fixed in 25.0.6, 26.1.4 and 27.0), and
+// simulated ones on request.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
@@ -7,7 +8,7 @@ import { startOperation, waitForOperation } from '../../../support/operations.ts
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe('a promotion without the manager that its host joined by, on SIMULATED engines', () => {
+describe('a promotion without the manager through which its host joined, on SIMULATED engines', () => {
   let system: System;
   let cluster: string;
   const hostname = (index: number): string => at(system.members, index).host.hostname;
@@ -48,7 +49,7 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
     expect(nodes.map(({ Status }) => Status.State)).toEqual(['ready', 'ready', 'ready']);
   });
 
-  it('is promoted after the one that it waits for, when both are asked for at once', async () => {
+  it('is promoted after the node that it depends on, when both are requested together', async () => {
     const dry = await startOperation(system.graphql, 'promoteNodes', {
       cluster,
       nodes: [hostname(1), hostname(0)],
@@ -57,7 +58,7 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
     expect(dry).toMatchObject({ state: 'SUCCEEDED', guards: [] });
   });
 
-  it('overridden, ends as PROMOTION_STUCK, which names the way out, and the way out leads out', async () => {
+  it('if overridden, ends as PROMOTION_STUCK with a remedy that works', async () => {
     const { address } = at(system.members, 0).host;
     const stuck = await act('promoteNodes', 1, 'JOIN_ADDRESS_GONE');
     expect(stuck).toMatchObject({ state: 'FAILED', failure: { code: 'PROMOTION_STUCK' } });

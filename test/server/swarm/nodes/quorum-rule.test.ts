@@ -1,5 +1,5 @@
-// The rule against a model of raft: no sequence of steps that it allows loses the majority, whatever is overridden, and
-// whatever engines and people do between two steps.
+// Tests the quorum rule against a model of raft. No sequence of allowed steps loses the majority, regardless
+// of overrides and of what engines and users do between steps.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ValidationResult } from '../../../../server/operations/action.ts';
@@ -127,7 +127,7 @@ const ours = fc.record({
 });
 
 describe('the quorum rule against a model', () => {
-  it('allows no sequence of steps that loses the majority, plural calls and people between them too', () => {
+  it('allows no sequence of steps that loses the majority, even with multi-target calls and external changes between them', () => {
     let steps = 0;
     fc.assert(
       fc.property(
@@ -157,7 +157,7 @@ describe('the quorum rule against a model', () => {
     expect(steps).toBeGreaterThan(3_000);
   });
 
-  it('refuses every change of managers while none leads', () => {
+  it('refuses every change of managers while there is no leader', () => {
     const nodes = [1, 2, 3, 4].map(
       (at): ModelNode => ({ id: `n${at}`, wished: at < 4 ? 'MANAGER' : 'WORKER', inRaft: at < 4, up: true }),
     );
@@ -168,7 +168,7 @@ describe('the quorum rule against a model', () => {
     expect(() => judgePromotion(seen, seen.slice(3))).toThrow(expect.objectContaining({ code: 'NO_LEADER' }));
   });
 
-  it('counts a demotion that the managers put off both ways', () => {
+  it('counts a delayed demotion as both done and not done', () => {
     const up = (id: string, wished: 'MANAGER' | 'WORKER' = 'MANAGER', isUp = true): ModelNode => ({
       id,
       wished,

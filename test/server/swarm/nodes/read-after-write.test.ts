@@ -1,4 +1,5 @@
-// The agent reads a node after it has written it: that read, and no other word of the agent's, makes a success.
+// The agent reads a node after writing it. Only that read, and nothing else that the agent reports, proves
+// success.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -56,7 +57,7 @@ const setValue = (value: number) =>
   );
 const written = { changed: true, version: 10, attempts: 1 };
 
-test('a success rests on it, without another read, and the node is shown as it was read', async () => {
+test('the read proves success without another read, and the node is shown as it was read', async () => {
   const asked = setValue(1);
   const id = await nextEffect();
   swarm.write('node1');
@@ -86,7 +87,7 @@ test.each([
   { what: 'is of another node', seen: () => ({ ...swarm.node('node2'), ...shown() }) },
   { what: 'is not what the Docker API promises', seen: () => ({ ID: 'node1', ...shown() }) },
   { what: 'was not made, as by an agent of before', seen: () => null },
-])('one that $what is none: the cluster is read until it does', async ({ seen }) => {
+])('a read that $what is not proof, so the cluster is polled until it shows the change', async ({ seen }) => {
   const asked = setValue(1);
   const id = await nextEffect();
   await completeCommand(agent, id, written, seen());

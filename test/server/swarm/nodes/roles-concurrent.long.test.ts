@@ -1,5 +1,5 @@
-// Five clients at once demote, promote, drain, let leave, remove and join back three managers: quorum is never lost,
-// every operation ends, and what is refused or fails is one of the things that are explained here.
+// Five concurrent clients demote, promote, drain, leave, remove and rejoin three managers. The quorum is
+// never lost, every operation ends, and every refusal or failure is one of those explained here.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callEngine } from '../../../../lab/engines/engine-http.ts';
@@ -33,7 +33,7 @@ const explained: Record<string, RegExp> = {
   removeNodes: /^(BUSY|NODE_IS_MANAGER|NODE_NOT_DOWN|NODE_NOT_FOUND|NOT_FOUND)$/,
 };
 
-describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () => {
+describe(`five concurrent clients, including leaves and joins, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
 

@@ -1,5 +1,5 @@
-// What takes its time, and what happens between two steps, on simulated engines that can be told to be slow: steps say
-// why, the rule is applied again before each target, and the watcher is elsewhere before a manager is demoted.
+// Tests slow role changes and events between their steps on simulated engines: steps report why they wait,
+// the quorum rule is checked again before each target, and the watcher moves before its manager is demoted.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { readJournal } from '../../../support/commands.ts';
@@ -84,7 +84,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('a plural demotion is judged again before each target: a manager that dies meanwhile stops it', async () => {
+  it('a demotion of several nodes is validated again before each target, so a manager that dies meanwhile stops it', async () => {
     const id = await system.whileHolding('demotion', async () => {
       const { id } = await demote([first, second]);
       await told(id, 'observe', 'Docker delays the demotion');
@@ -102,7 +102,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     expect(step(done, 'observe').detail).toMatch(/^3 of 4 managers are reachable, .+ is the leader$/);
   });
 
-  it('a plural leave is judged again before each host', async () => {
+  it('a leave of several hosts is validated again before each host', async () => {
     // Of three that are reachable and one that is dead none may go: it is brought back, and by hand another goes.
     await member(4).host.start();
     await until(async () => (await reachability(0, 4)) === 'reachable', 'it is back');
@@ -129,7 +129,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     expect((await nodeOf(0, second))?.ManagerStatus?.Reachability).toBe('reachable');
   });
 
-  it('the watcher is elsewhere before a demotion is sent, which goes elsewhere too, and it comes back', async () => {
+  it('the watcher moves to another manager before a demotion is sent, also through another manager, and returns afterwards', async () => {
     // Managers by now: 0, which leads, the second and 3.
     await until(async () => (await watcher()) === name(0), 'the leader is read');
     const earlier = [0, second, 3].map((index) => demotions(index).length);
@@ -156,7 +156,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     await until(async () => (await watcher()) === name(0), 'it is read again');
   });
 
-  it('the last manager with an agent is not demoted, nor leaves', async () => {
+  it('the last manager with an agent can neither be demoted nor leave', async () => {
     expect(await promote(second)).toMatchObject({ state: 'SUCCEEDED' });
     await member(second).agent.kill9();
     await until(async () => {
@@ -182,7 +182,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     );
   });
 
-  it('a demotion that is put off for longer than anybody waits ends as DEMOTION_PUT_OFF, and can be taken back', async () => {
+  it('a demotion that is delayed beyond the timeout ends as DEMOTION_PUT_OFF, and can be reverted', async () => {
     expect(await promote(3)).toMatchObject({ state: 'SUCCEEDED' });
     simulated(3).delayDemotions(3_600_000);
     const { id } = await demote([3], override);
@@ -198,7 +198,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
   });
 });
 
-describe('the first write with two managers, on SIMULATED engines at the pace of real ones', () => {
+describe('the first write with two managers, on SIMULATED engines at real speed', () => {
   let system: System;
   beforeAll(async () => {
     system = await startSystem({
@@ -209,7 +209,7 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
   });
   afterAll(() => system?.stop());
 
-  it('takes seconds, and its step says why', async () => {
+  it('takes seconds, and its step reports why', async () => {
     const cluster = await system.formSwarm();
     const names = system.members.map(({ host }) => host.hostname);
     const perform = createPerform(system.server.url, system.server.adminKey);

@@ -1,5 +1,6 @@
-// A storm on five managers, of which engines are killed, frozen and cut off and come back while three clients demote,
-// promote, let leave and join back: Skep never takes the majority away, as the world itself counts it.
+// A stress test on five managers whose engines are killed, frozen, disconnected and restored while three
+// clients demote, promote, remove and rejoin them. Skep must never break the majority, as measured by the
+// simulation itself.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findCommandsStartedTwice } from '../../../support/commands.ts';
@@ -78,7 +79,7 @@ describe('a storm on five managers, on SIMULATED engines', () => {
     await change(kind === 'promote' ? 'promoteNodes' : 'demoteNodes', { cluster, nodes });
   };
 
-  it('never takes the majority away', { timeout: 400_000 }, async () => {
+  it('never breaks the majority', { timeout: 400_000 }, async () => {
     let acting = true;
     let looks = 0;
     let lowest = Number.POSITIVE_INFINITY;

@@ -1,5 +1,5 @@
-// Services, networks, secrets and configs that are changed without Skep reach subscribers and the audit; what Skep changes is
-// never taken for somebody else's.
+// External changes to services, networks, secrets and configs reach subscribers and the audit log. Skep's own
+// changes are never classified as external.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
@@ -89,7 +89,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     }, `${name} runs`);
   };
 
-  it('are told and on record when somebody makes, scales and removes a service without Skep', async () => {
+  it('are published and audited when a service is created, scaled and removed without Skep', async () => {
     const head = await readAuditHead(system.graphql);
     const id = await createService(manager, { name: 'byhand', container: { Env: ['TOKEN=open-sesame'] } });
     const added = await services.next(heard('ADDED', 'byhand'), 'it was made');
@@ -132,7 +132,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     expect(JSON.stringify(await readAudit(system.graphql))).not.toContain('sesame');
   });
 
-  it('are nobody else’s when Skep makes, changes, scales, rolls back and removes a service', async () => {
+  it('are not reported as external when Skep creates, updates, scales, rolls back and removes a service', async () => {
     const head = await readAuditHead(system.graphql);
     const made = await perform('createService', {
       cluster,
@@ -168,7 +168,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     expect(await external(head)).toEqual([]);
   });
 
-  it('tell one’s own change from somebody else’s at the same time', async () => {
+  it('distinguish Skep’s change from a concurrent external one', async () => {
     await createService(manager, { name: 'both' });
     await services.next(heard('ADDED', 'both'), 'it was made');
     await settled('both');
@@ -191,7 +191,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     await perform('removeService', { cluster, service: 'both' });
   });
 
-  it('tell that the managers rolled a service back, which nobody did', async () => {
+  it('report an automatic rollback by the managers, which has no actor', async () => {
     await perform('createService', {
       cluster,
       name: 'fragile',
@@ -213,7 +213,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     await perform('removeService', { cluster, service: 'fragile' });
   });
 
-  it('are networks, secrets and configs too', async () => {
+  it('include networks, secrets and configs', async () => {
     const head = await readAuditHead(system.graphql);
     const data = Buffer.from('open-sesame').toString('base64');
     const [network, secret, config] = others;
@@ -259,7 +259,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     expect(await external(later)).toEqual([]);
   });
 
-  it('say after a restart what was changed meanwhile, and nothing of what was there', async () => {
+  it('report after a restart only what changed during the downtime', async () => {
     await createService(manager, { name: 'kept' });
     await services.next(heard('ADDED', 'kept'), 'it was made');
     await settled('kept');

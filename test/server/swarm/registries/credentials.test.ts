@@ -1,4 +1,5 @@
-// Credentials that are saved for the services of a cluster: who gets them, who does not, and that nobody sees them.
+// Registry credentials that are saved for a cluster: which services receive them, and that they are never
+// displayed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { registryAuthFor } from '../../../../server/swarm/registries/credentials.ts';
 import { at } from '../../../support/at.ts';
@@ -89,7 +90,7 @@ describe('registry credentials', () => {
     expect(scaled).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('are not used in another cluster, nor by a service that says so, and the warning says what to do', async () => {
+  it('are not used in another cluster or by a service that opts out, and the warning explains what to do', async () => {
     const own = { labels: [{ key: 'skep.saved-credentials', value: 'false' }] };
     for (const more of [{ cluster: other }, own]) {
       const operation = await create('alone', more);
@@ -115,7 +116,7 @@ describe('registry credentials', () => {
     expect(kept).not.toContain(credentials[0]?.auth);
   });
 
-  it('renew those of services that run, when they are saved again', async () => {
+  it('are renewed on running services when they are saved again', async () => {
     expect(await save()).toMatchObject({
       warnings: [{ code: 'SERVICES_KEEP_CREDENTIALS' }],
       targets: [{ name: 'private.test' }],
@@ -133,7 +134,7 @@ describe('registry credentials', () => {
     expect(await tasks()).toEqual(before);
   });
 
-  it('a service gets back exactly its old image by an undo, though the tag has a digest now', async () => {
+  it('an undo restores exactly the old image of a service, although the tag now has a digest', async () => {
     await create('plain', { image: 'known:1', resolveImage: false });
     const update = { cluster, service: 'plain', image: 'known:2', resolveImage: true };
     const { id } = await perform('updateService', update);
@@ -157,7 +158,7 @@ describe('registry credentials', () => {
   });
 });
 
-describe('what an engine gets with a service', () => {
+describe('the credentials that an engine receives with a service', () => {
   const registries = {
     authFor: (_: string, image: string) => (image.startsWith('saved.test/') ? 'saved' : null),
   };

@@ -56,7 +56,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
   const imageOf = async (name: string): Promise<string> =>
     (await engine.get(`/services/${name}`)).Spec.TaskTemplate.ContainerSpec.Image;
 
-  it('needs credentials, and refuses wrong ones: each time Skep says why', async () => {
+  it('needs credentials and refuses wrong ones, and Skep reports the reason each time', async () => {
     const login = { username: 'ci', password: 'wrong', serveraddress: registry.name };
     const credentials = [
       { registry: registry.name, auth: Buffer.from(JSON.stringify(login)).toString('base64url') },
@@ -111,7 +111,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
     expect(await imageOf('web')).toBe(`${image()}@${digest}`);
   });
 
-  it('is used by services and stacks with the docker login of the person who deploys', async () => {
+  it('is used by services and stacks with the docker login of the deploying user', async () => {
     const auth = Buffer.from(`ci:${getPassword('second')}`).toString('base64');
     await type(`registry rm ${registry.name}`);
     const folder = join(system.dir, 'docker');
@@ -133,7 +133,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
     expect(await imageOf('own')).toBe(`${other}:two@${two}`);
   });
 
-  it('can be down: a service keeps its image, and its tasks run on', async () => {
+  it('can be down: a service keeps its image, and its tasks keep running', async () => {
     registry.stopServing();
     const before = await imageOf('web');
     const labels = [{ key: 'a', value: 'b' }];

@@ -1,4 +1,5 @@
-// Rotation through the front door: a new version under another name, services moved over to it, each file where it was.
+// Tests rotation through the API: a new version is created under another name, and services switch to it with
+// unchanged file paths.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callDocker, docker } from '../../../support/docker.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
@@ -105,7 +106,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
     const rotate = mutationOf('rotate', kind);
     const input = { value: 'second' };
 
-    it('is refused where it could not end, or the caller may not', async () => {
+    it('is refused if it could not complete, or the caller lacks permission', async () => {
       const old = await make(kind, `${singular}.r`, {
         [`user${singular}`]: {},
         [`other${singular}`]: { [kind.all]: null },
@@ -142,7 +143,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
       await removeAll(`user${singular}`, `other${singular}`);
     });
 
-    it('moves all that use it over, one after the other, and removes the old one if asked', async () => {
+    it('switches all services that use it, one at a time, and removes the old one on request', async () => {
       const name = `${singular}-password`;
       const old = await make(kind, name, { [`b${singular}`]: {}, [`a${singular}`]: {} });
       const asked = { cluster, [singular]: name, ...input, removeOld: true };
@@ -188,7 +189,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
       if (engines.kind === 'real') expect(await reads(`a${singular}`, kind.path)).toBe('second');
     });
 
-    it('moves only those that are named, says who stays, and counts the version up', async () => {
+    it('switches only the named services, reports the others, and increments the version', async () => {
       const name = `${singular}-password-v2`;
       const shown = await perform(rotate, {
         cluster,
@@ -213,7 +214,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
       await removeAll(`a${singular}`, `b${singular}`);
     });
 
-    it('stops at a service that does not bear the new value, which has the old one again', async () => {
+    it('stops at a service that fails with the new value, and restores its old one', async () => {
       const name = `${singular}.spoilt`;
       const command = ['sh', '-c', `grep -q spoilt ${kind.path} && exit 1; ${gracefulCommand[2]}`];
       const old = await make(kind, name, {
@@ -248,7 +249,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
       await removeAll(`one${singular}`, `two${singular}`, `xyz${singular}`);
     });
 
-    it('of what a privileged service uses needs the right to change it', async () => {
+    it('that a privileged service uses needs the permission to change that service', async () => {
       const mounts = [{ type: 'BIND', source: '/srv', target: '/srv' }];
       await make(kind, `${singular}.bound`, { [`bound${singular}`]: { mounts } });
       const asked = { cluster, [singular]: `${singular}.bound`, ...input };

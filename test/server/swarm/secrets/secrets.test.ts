@@ -1,4 +1,4 @@
-// Swarm secrets and configs through the front door: refusals, what is made and used, and that no value stays anywhere.
+// Tests swarm secrets and configs through the API: refusals, creation, use, and that Skep stores no value.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -64,7 +64,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
     const create = mutationOf('create', kind);
     const remove = mutationOf('remove', kind);
 
-    it('that no swarm takes is bad input, says why without its value, and is not on record', async () => {
+    it('that no swarm accepts is bad input, is explained without its value, and is not audited', async () => {
       // Of this action alone: what was removed by hand before may be found just now.
       const stands = async () => [
         await readAuditRecords(system.graphql, { action: create }),
@@ -86,7 +86,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
       expect(await stands()).toEqual(before);
     });
 
-    it('is made with its labels, is seen by the manager, and is on record without its value', async () => {
+    it('is created with its labels, is visible on the manager, and is audited without its value', async () => {
       const value = secretText('made');
       const done = await perform(create, {
         cluster,
@@ -122,7 +122,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
       expect(outcome).toMatchObject({ phase: 'OUTCOME', outcome: 'SUCCEEDED' });
     });
 
-    it('takes as many bytes as a swarm does, of any kind', async () => {
+    it('accepts as many bytes as a swarm does, of any kind', async () => {
       const bytes = Buffer.alloc(kind.most, Buffer.from([0, 255, 10]));
       const done = await perform(create, {
         cluster,
@@ -138,7 +138,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
       });
     });
 
-    it('is not made over another of its name', async () => {
+    it('does not overwrite another with the same name', async () => {
       for (const dryRun of [true, false]) {
         const refused = await perform(create, {
           cluster,
@@ -151,7 +151,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
       }
     });
 
-    it('of two at once with one name one is made', async () => {
+    it('is created once by two concurrent requests with the same name', async () => {
       const value = secretText('raced');
       const both = await Promise.all(
         [value, value].map((each) => perform(create, { cluster, name: 'raced', value: each })),
@@ -160,7 +160,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
       expect(both.map(({ state }) => state).sort()).toEqual(['REFUSED', 'SUCCEEDED']);
     });
 
-    it('in use tells by whom, and is not removed before', async () => {
+    it('in use lists the services that use it, and cannot be removed until they stop', async () => {
       const { id } = (await listed(kind, 'pass'))[0];
       const file = { Name: kind.singular === 'secret' ? 'pw' : '/etc/pw', UID: '0', GID: '0', Mode: 0o444 };
       const used =
@@ -194,7 +194,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
     });
   });
 
-  it('who may make neither sends no larger bodies than before', async () => {
+  it('a caller who may create neither does not get the larger body limit', async () => {
     const { payload } = await perform('createApiKey', { name: 'reader', role: 'VIEWER' });
     const reader = createPerform(system.server.url, payload.key);
     const input = { cluster, name: 'huge', value: 'x'.repeat(300_000) };
@@ -204,7 +204,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
     });
   });
 
-  it('no answer, record, file of the server or journal of an agent has a value, as text or in base64', async () => {
+  it('no response, record, server file or agent journal contains a value, as text or in base64', async () => {
     said.push(await readAuditRecords(system.graphql));
     said.push(
       await system.graphql(

@@ -11,7 +11,7 @@ import { createPerform } from '../../../support/perform.ts';
 import { createRandom } from '../../../support/random.ts';
 import { createService, listTasks, removeServices } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
-import { generateSpec, hostAccessIn } from './generated-specs.ts';
+import { findHostAccess, generateSpec } from './generated-specs.ts';
 
 const seed = Number(process.env.SKEP_TEST_SEED ?? 1);
 const count = 60;
@@ -72,7 +72,7 @@ describe.skipIf(whyNoRealEngines() !== null)(`generated specs on a real engine, 
       const predicted = await submit(mutation, { ...input, dryRun: true });
       const state = await submit(mutation, input);
       for (const { Spec } of await engine.get('/services'))
-        expect(hostAccessIn(Spec), JSON.stringify(spec)).toEqual([]);
+        expect(findHostAccess(Spec), JSON.stringify(spec)).toEqual([]);
       expect(state, JSON.stringify(spec)).toBe(predicted);
       if (state === 'SUCCEEDED') accepted += 1;
     }
@@ -97,7 +97,7 @@ describe.skipIf(whyNoRealEngines() !== null)(`generated specs on a real engine, 
         // Go merges this into the generated template, which has another spelling.
         tAsKtEmPlAtE: { ContainerSpec: { Image: 'bb:1' } },
       });
-    const found = (await engine.get('/services')).flatMap(({ Spec }: any) => hostAccessIn(Spec));
+    const found = (await engine.get('/services')).flatMap(({ Spec }: any) => findHostAccess(Spec));
     expect(found).toEqual(
       expect.arrayContaining([
         'mount type bind',

@@ -1,10 +1,10 @@
-// What this kernel cannot do for a service is said before the service is made, by hosts and by a preflight too.
+// Missing kernel features are reported before a service is created, and also by hosts and by a preflight.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
-describe(`services and what kernels lack (${enginesLabel})`, () => {
+describe(`services and missing kernel features (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -30,20 +30,20 @@ describe(`services and what kernels lack (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('ingress ports and virtual IPs are warned of where IPVS is missing', async () => {
+  it('warns about ingress ports and virtual IPs if IPVS is missing', async () => {
     const told = lacks ? ['KERNEL_LACKS_IPVS'] : [];
     const port = { target: 80, published: 8080 };
     expect(await codes({ ports: [{ ...port, mode: 'INGRESS' }] })).toEqual(told);
     expect(await codes({ networks: ['ov'] })).toEqual(told);
   });
 
-  it('what works without it is not', async () => {
+  it('does not warn about services that work without IPVS', async () => {
     const port = { target: 80, published: 8080, mode: 'HOST' };
     expect(await codes({})).toEqual([]);
     expect(await codes({ networks: ['ov'], endpointMode: 'DNSRR', ports: [port] })).toEqual([]);
   });
 
-  it('a preflight says so of the host', async () => {
+  it('a preflight reports the missing feature for the host', async () => {
     const { operation } = await system
       .graphql(
         `mutation($host: ID!) { preflight(input: { hosts: [{ host: $host }] }) { operation { state readiness { findings { code severity message } } } } }`,

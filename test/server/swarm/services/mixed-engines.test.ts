@@ -1,4 +1,5 @@
-// A swarm of engines 20.10 and the newest: services are read and written through managers of the leader's version alone.
+// In a swarm that mixes 20.10 with the newest engine, services are read and written only through managers
+// with the leader's version.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
@@ -47,7 +48,7 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
     });
 
   it.runIf(leads === 'newest')(
-    'a newer leader: what only it knows is kept',
+    'a newer leader: fields that only it supports are preserved',
     { timeout: 240_000 },
     async () => {
       const Healthcheck = { Test: ['CMD', 'true'], Interval: 2e9, StartInterval: 1e9, StartPeriod: 5e9 };
@@ -71,7 +72,7 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
   );
 
   it.runIf(leads === '20.10')(
-    'an older leader: it is written through the leader, with a warning',
+    'an older leader: writes go through the leader, with a warning',
     { timeout: 240_000 },
     async () => {
       const made = await perform('createService', service('first'));

@@ -1,4 +1,5 @@
-// Services that do not converge: somebody cancels meanwhile, or the managers pause the update. What is told, and what stays.
+// What is reported and what remains when a service does not converge, because the operation is cancelled or
+// the managers pause the update.
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
@@ -67,13 +68,13 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     failure: { code: 'CANCELLED', message: `cancelled; Docker continues with ${name}` },
   });
 
-  it('createService that is cancelled leaves the service, and says that the managers go on', async () => {
+  it('a cancelled createService keeps the service, and reports that the managers continue', async () => {
     const end = await cancelled('createService', { ...service('made'), ...nowhere });
     expect(end).toMatchObject({ state: 'CANCELLED', failure: null, targets: [left('made')] });
     expect((await specOf('made')).Name).toBe('made');
   });
 
-  it('updateService that is cancelled leaves the change', async () => {
+  it('a cancelled updateService keeps the change', async () => {
     expect(await perform('createService', service('changed'))).toMatchObject({ state: 'SUCCEEDED' });
     const end = await cancelled('updateService', { service: 'changed', args: ['x'], ...nowhere });
     expect(end).toMatchObject({ state: 'CANCELLED', failure: null, targets: [left('changed')] });
@@ -83,7 +84,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
   it.each<[string, object, object]>([
     ['updateService', { service: 'stuck', args: ['x'], ...nowhere }, { service: 'stuck', constraints: [] }],
     ['deployStack', stackOf('node.labels.disk == none'), stackOf('node.labels.disk != none')],
-  ])('%s does not wait for one before it whose tasks cannot run', async (mutation, wrong, right) => {
+  ])('%s does not wait for an earlier change whose tasks cannot run', async (mutation, wrong, right) => {
     if (mutation === 'updateService') await perform('createService', service('stuck'));
     const { id } = await startOperation(system.graphql, mutation, { cluster, ...wrong });
     await until(async () => {
@@ -98,7 +99,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     expect(targets).toContainEqual(expect.objectContaining({ failure: { code: 'CANCELLED', message } }));
   });
 
-  it('a change that is refused replaces none, and skep says which one replaced another', async () => {
+  it('a refused change replaces no other, and skep reports which change replaced which', async () => {
     await perform('createService', service('kept'));
     const skep = createAdminCli(system);
     const first = skep("service update --constraint-add 'node.labels.disk == none' kept");
@@ -163,7 +164,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     expect(await end).toEqual([0, null]);
   });
 
-  it('scaleService that is cancelled leaves what was scaled', async () => {
+  it('a cancelled scaleService keeps what was already scaled', async () => {
     const services = ['made', 'changed'].map((name) => ({ service: name, replicas: 3 }));
     const end = await cancelled('scaleService', { services }, 2);
     expect(end).toMatchObject({ state: 'CANCELLED', targets: [left('made'), left('changed')] });
@@ -180,7 +181,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     ]);
   });
 
-  it('an update that fails is paused where its service says so, and can be rolled back', async () => {
+  it('a failing update is paused if the service is configured so, and can be rolled back', async () => {
     expect(await perform('createService', service('paused'))).toMatchObject({ state: 'SUCCEEDED' });
     const failed = await perform('updateService', { cluster, service: 'paused', image: 'nosuch:9' });
     expect(failed).toMatchObject({
@@ -195,7 +196,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     expect((await specOf('paused')).TaskTemplate.ContainerSpec.Image).toBe('bb:1');
   });
 
-  it('so is a rollback, and the service can be updated again', async () => {
+  it('a failing rollback is paused too, and the service can be updated again', async () => {
     const input = { ...service('twice'), image: 'nosuch:9', deadlineSeconds: 3 };
     expect(await perform('createService', input)).toMatchObject({ failure: { code: 'NOT_CONVERGED' } });
     const mended = await perform('updateService', { cluster, service: 'twice', image: 'bb:1' });

@@ -1,4 +1,5 @@
-// What reaches into hosts: by an agent and a caller that both may, and by nobody else. Environments are nowhere on record.
+// A service with host access requires the permission of both the agent and the caller. Environment values are
+// never recorded.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,7 +13,7 @@ import { type System, startSystem } from '../../../support/system.ts';
 
 const allow = 'reads,secrets,membership,nodes,services:privileged';
 
-describe(`services that reach into hosts, on ${enginesLabel}`, () => {
+describe(`services with host access, on ${enginesLabel}`, () => {
   let system: System;
   let admin: Perform;
   let privileged: Perform;
@@ -74,7 +75,7 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
     },
   );
 
-  it('nor does the agent the folder that it keeps itself in', async () => {
+  it('the agent also refuses its own state folder', async () => {
     const { stateDir } = at(system.members, 0).agent;
     for (const source of [stateDir, join(stateDir, '..')]) {
       const made = await privileged('createService', { cluster, name: 'never', ...base, ...bind(source) });
@@ -83,7 +84,7 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
     expect(await createEngineApi(at(system.members, 0).host).get('/services')).toEqual([]);
   });
 
-  it('who may gets it, and it is shown; who may not cannot give it another image', async () => {
+  it('a permitted caller can create it, and it is flagged; others cannot change its image', async () => {
     const made = await privileged('createService', { cluster, name: 'reaches', ...base, ...bind('/srv') });
     expect(made).toMatchObject({ state: 'SUCCEEDED' });
     const { service } = await system.graphql(
@@ -103,7 +104,7 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
     });
   });
 
-  it('nobody gives another image to what Docker’s CLI gave the engine’s socket', async () => {
+  it('no caller can change the image of a service that the Docker CLI gave the engine’s socket', async () => {
     const mounts = [{ Type: 'bind', Source: '/var/run/docker.sock', Target: '/var/run/docker.sock' }];
     await createService(at(system.members, 0).host, {
       name: 'portal',
@@ -117,7 +118,7 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
     });
   });
 
-  it('an environment is on no disk of ours, and told to who may write services', async () => {
+  it('an environment is never written to Skep’s disks, and is returned to callers who may write services', async () => {
     const value = 'correct-horse-battery';
     const made = await admin('createService', {
       cluster,

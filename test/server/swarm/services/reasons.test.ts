@@ -1,4 +1,5 @@
-// Why a service is not as it was asked for: told while it is waited for, and no longer than something can still come.
+// An operation reports why a service has not converged while it waits, and stops waiting once the service can
+// no longer converge.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whyNeverReplaced } from '../../../../server/swarm/services/replacement.ts';
 import { reasonsOf } from '../../../../server/swarm/services/standing.ts';
@@ -8,7 +9,7 @@ import { gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-it('a task that is new for a moment does not hide why the ones before it failed', () => {
+it('a briefly new task does not hide why the previous ones failed', () => {
   const of = (state: string, error: string | null, createdAt: string) => ({
     slot: 1,
     state,
@@ -73,7 +74,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     await perform('cancelOperation', { id });
   };
 
-  it('an image that cannot be pulled is told at once, and not waited for until the deadline', async () => {
+  it('an image that cannot be pulled is reported immediately, not at the deadline', async () => {
     const { id } = await startOperation(
       system.graphql,
       'createService',
@@ -108,7 +109,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     expect(after.failure.message).toMatch(/non-zero exit \(1\)$/);
   });
 
-  it('a task that ends well and is not started again is done', async () => {
+  it('a task that succeeds and is not restarted is done', async () => {
     const once = { command: ['true'], replicas: 2, restartPolicy: { condition: 'NONE' } };
     expect(await perform('createService', service('once', once))).toMatchObject({ state: 'SUCCEEDED' });
   });
@@ -120,7 +121,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     expect(failed.failure.message).toContain('are not restarted: task: non-zero exit (1)');
   });
 
-  it('a task that was killed for lack of memory says so, with its limit', async () => {
+  it('a task that ran out of memory is reported with its limit', async () => {
     const killed = {
       command: ['tail', '/dev/zero'],
       restartPolicy: { condition: 'NONE' },
@@ -146,7 +147,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     await told(service('addressless', { networks: ['tiny'], replicas: 3 }), 'waits for an IP address');
   });
 
-  it('errors of before the change are not its reason', async () => {
+  it('errors from before the change are not reported as its reason', async () => {
     const image = { cluster, service: 'given-up', command: gracefulCommand, waitSeconds: 60 };
     expect(await perform('updateService', image)).toMatchObject({ state: 'SUCCEEDED' });
     const nowhere = { ...image, constraints: ['node.labels.disk == none'], args: ['x'], deadlineSeconds: 1 };
@@ -160,7 +161,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     expect(failure.message).not.toContain('non-zero exit');
   });
 
-  it('an update that could never start a new task is refused, with the way that works', async () => {
+  it('an update that could never start a new task is refused, with a working alternative', async () => {
     const published = {
       mode: 'GLOBAL',
       ports: [{ target: 80, published: 8080, mode: 'HOST' }],
@@ -194,7 +195,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     expect(await perform('updateService', oneByOne)).toMatchObject({ warnings: [] });
   });
 
-  it('constraints that no node meets are told before and with the outcome', async () => {
+  it('constraints that no node meets are reported in advance and in the outcome', async () => {
     const nowhere = service('everywhere', { mode: 'GLOBAL', constraints: ['node.labels.disk == ssd'] });
     const warnings = [
       {

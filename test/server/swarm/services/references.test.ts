@@ -1,5 +1,5 @@
-// Services that name what else a swarm keeps: networks, over which two of them on two hosts find each other, secrets and
-// configs, which their tasks have as files. All of it made through the front door.
+// Services that reference other swarm objects, all created through the API: networks, over which services on
+// two hosts find each other, and secrets and configs, which tasks receive as files.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
@@ -12,7 +12,7 @@ import { until } from '../../../support/until.ts';
 
 const isReal = engines.kind === 'real';
 
-describe(`what services name, on ${enginesLabel}`, () => {
+describe(`objects that services reference, on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -55,14 +55,14 @@ describe(`what services name, on ${enginesLabel}`, () => {
     ['network', { networks: ['nosuch'] }],
     ['secret', { secrets: [{ ref: 'nosuch' }] }],
     ['config', { configs: [{ ref: 'nosuch' }] }],
-  ])('a %s that is not there is refused by name, and nothing is made', async (_, more) => {
+  ])('a missing %s is refused by name, and nothing is created', async (_, more) => {
     const failed = await make('lost', 0, { networks: null, ...more });
     expect(failed).toMatchObject({ state: 'REFUSED' });
     expect(failed.failure.message).toContain('nosuch');
     expect(await createEngineApi(at(system.members, 0).host).get('/services')).toEqual([]);
   });
 
-  it('tasks have secrets and configs as files, and the service tells which, never what is in them', async () => {
+  it('tasks have secrets and configs as files, and the service lists them without their contents', async () => {
     const files = {
       secrets: [{ ref: 'password' }],
       configs: [{ ref: 'motd', fileName: '/etc/motd', mode: 0o400 }],
@@ -88,7 +88,7 @@ describe(`what services name, on ${enginesLabel}`, () => {
     );
   });
 
-  it('two on two hosts find each other by name over the network', async () => {
+  it('two services on two hosts find each other by name over the network', async () => {
     expect(await make('far', 1)).toMatchObject({ state: 'SUCCEEDED' });
     const { networks } = await system.graphql(
       '{ networks(filter: { text: "shop" }) { edges { node { services { name discovery { name } } } } } }',
@@ -110,7 +110,7 @@ describe(`what services name, on ${enginesLabel}`, () => {
       await until(() => says(far, 'far', name), `${name} answers from the other host`);
   });
 
-  it('what is used is not removed, and what is not is', async () => {
+  it('only unused objects can be removed', async () => {
     expect(await perform('removeNetwork', { cluster, network: 'shop' })).toMatchObject({
       failure: { code: 'IN_USE' },
     });

@@ -1,4 +1,5 @@
-// Services through the front door, on the engines of the run: made, changed, scaled, rolled back, drained, removed.
+// Creates, updates, scales, rolls back, drains and removes services through the API, on the engines of the
+// test run.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
@@ -42,7 +43,7 @@ describe(`services, on ${enginesLabel}`, () => {
       .map(({ nodeId }: any) => nodeId);
   const restartPolicy = { condition: 'ANY', delaySeconds: 0.1 };
 
-  it('are made, and shown as they were made', async () => {
+  it('are created, and returned as they were created', async () => {
     const made = await perform('createService', {
       cluster,
       name: 'web',
@@ -110,7 +111,7 @@ describe(`services, on ${enginesLabel}`, () => {
     await until(async () => (await running('web')).length === 2, 'two are left');
   });
 
-  it('are updated, and all else stays', async () => {
+  it('are updated without changing other fields', async () => {
     const updated = await perform('updateService', {
       cluster,
       service: 'web',
@@ -130,7 +131,7 @@ describe(`services, on ${enginesLabel}`, () => {
     expect(Spec.TaskTemplate.ContainerSpec.Labels).toEqual({ build: '2' });
   });
 
-  it('a failing rolling update rolls back by itself, and the operation says so', async () => {
+  it('a failing rolling update rolls back automatically, and the operation reports it', async () => {
     const failed = await perform('updateService', {
       cluster,
       service: 'web',
@@ -169,7 +170,7 @@ describe(`services, on ${enginesLabel}`, () => {
     }
   });
 
-  it('follow a label from node to node, and a label that is changed says what moves', async () => {
+  it('follow a label from node to node, and a label change reports what moves', async () => {
     const [one = '', two = ''] = await nodeIds();
     const label = (node: string, change: object) =>
       perform('updateNodeLabels', { cluster, nodes: [node], ...change });
@@ -207,7 +208,7 @@ describe(`services, on ${enginesLabel}`, () => {
     await perform('setNodeAvailability', { cluster, nodes: [two], availability: 'ACTIVE' });
   });
 
-  it('whose tasks cannot run say why at the deadline', async () => {
+  it('whose tasks cannot run report why at the deadline', async () => {
     const missing = {
       cluster,
       name: 'missing',
@@ -238,7 +239,7 @@ describe(`services, on ${enginesLabel}`, () => {
     });
   });
 
-  it('are told with their tasks without asking an agent', async () => {
+  it('are returned with their tasks without querying an agent', async () => {
     const commands = async (): Promise<number> => {
       const answer = await fetch(`${system.server.url.replace('/graphql', '')}/metrics`, {
         headers: { authorization: `Bearer ${system.server.adminKey}` },

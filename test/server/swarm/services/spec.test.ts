@@ -1,4 +1,4 @@
-// What an update writes: the service as the engine has it, with what was asked for, and Docker's defaults beside it.
+// An update writes the engine's current spec with the requested changes and Docker's defaults.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -49,7 +49,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     Order: 'stop-first',
   };
 
-  it('one part of an update policy leaves the others as docker writes them: one task at a time', async () => {
+  it("setting one field of an update policy leaves the others at docker's defaults: one task at a time", async () => {
     await create('policies', {
       updateConfig: { delaySeconds: 1 },
       rollbackConfig: { monitorSeconds: 6 },
@@ -125,7 +125,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     });
   });
 
-  it('a rollback says where it leads, and is refused where that needs what is gone', async () => {
+  it('a rollback reports its target, and is refused if that needs something that was removed', async () => {
     const make = async (mutation: string, name: string, more: object = {}): Promise<void> => {
       expect(await perform(mutation, { cluster, name, ...more })).toMatchObject({ state: 'SUCCEEDED' });
     };
@@ -172,7 +172,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     expect(kept.filter((file) => readFileSync(file).includes('hush'))).toEqual([]);
   });
 
-  it('an update says what a list that replaces another one removes', async () => {
+  it('an update reports what replacing a list removes', async () => {
     await create('labelled', {
       labels: [
         { key: 'com.docker.stack.namespace', value: 'shop' },
@@ -198,7 +198,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     expect(await perform('updateService', { ...change, dryRun: true })).toMatchObject({ warnings: [] });
   });
 
-  it('a rollback ends the update that it rolls back; whatever else waits is told how to end it', async () => {
+  it('a rollback ends the update that it rolls back; other waiting changes report how to end it', async () => {
     await create('held', { replicas: 1, updateConfig: { monitorSeconds: 0.1 } });
     const args = { cluster, service: 'held' };
     // It runs, and is watched for long.
@@ -225,7 +225,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     expect((await specOf('held')).TaskTemplate.ContainerSpec.Args).toBeUndefined();
   });
 
-  it('what the managers would refuse is refused before, in dry runs too', async () => {
+  it('what the managers would refuse is refused in advance, also in dry runs', async () => {
     await create('taken', { ports: [{ target: 80, published: 8080 }] });
     const port = { target: 80, published: 8081 };
     for (const [more, text] of [
@@ -267,7 +267,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     ).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('the command line writes what docker writes, and warns of what does nothing or too much', async () => {
+  it('the CLI writes what docker writes, and warns about options that do nothing or too much', async () => {
     const skep = createAdminCli(system);
     const type = async (line: string) => {
       const typed = await skep(line);

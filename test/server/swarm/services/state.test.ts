@@ -1,4 +1,4 @@
-// What is kept in memory of services and tasks: it follows events within a second, and says when it cannot.
+// The in-memory state of services and tasks follows events within a second, and reports when it cannot.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
@@ -10,7 +10,7 @@ import { until } from '../../../support/until.ts';
 
 type SeenTask = { state: string; exitCode: number | null; outOfMemory: boolean; error: string | null };
 
-describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
+describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
 
@@ -38,7 +38,7 @@ describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
     }, `${name} runs`);
   const onWorker = { Placement: { Constraints: ['node.role==worker'] } };
 
-  it('has the end of a container within a second, with its exit code', async () => {
+  it('shows the exit of a container within a second, with its exit code', async () => {
     const worker = at(system.members, 2).host;
     await createService(at(system.members, 0).host, { name: 'dies', template: onWorker });
     await runs('dies');
@@ -55,7 +55,7 @@ describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
     expect(services.edges).toEqual([{ node: { name: 'dies' } }]);
   });
 
-  it('has the tasks of a new service as soon as it says that they run', async () => {
+  it('has the tasks of a new service as soon as it reports them running', async () => {
     // It runs before anybody looks, and its tasks are looked at later than the service.
     for (const engine of system.machines.world?.engines() ?? [])
       for (const match of ['GET /services', 'GET /tasks'])
@@ -69,7 +69,7 @@ describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
     for (const engine of system.machines.world?.engines() ?? []) engine.clearFaults();
   });
 
-  it.skipIf(engines.kind === 'real')('counts a list once that memory cannot answer', async () => {
+  it.skipIf(engines.kind === 'real')('counts a list that cannot be served from memory once', async () => {
     const all = system.machines.world?.engines() ?? [];
     for (const engine of all) engine.fault({ match: 'GET /services', kind: 'status' });
     const list = () => read('dies');
@@ -92,7 +92,7 @@ describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
     await until(async () => !(await list()).stale, 'the list is current again');
   });
 
-  it('has why a container was killed', async () => {
+  it('shows why a container was killed', async () => {
     await createService(at(system.members, 0).host, {
       name: 'greedy',
       command: ['sh', '-c', 'exec head -c 60000000 /dev/zero > /dev/shm/full'],
@@ -122,7 +122,7 @@ describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
     await runs('lost');
   });
 
-  it('follows through another manager, and says when there is none', async () => {
+  it('switches to another manager, and reports when there is none', async () => {
     const [first, second] = [at(system.members, 0), at(system.members, 1)];
     await first.agent.stop();
     const label = async (Labels: object): Promise<void> => {
