@@ -1,7 +1,7 @@
 // Starts a swarm of three machines with agents, on real engines where they can run.
 import { Agent } from 'node:http';
 import Docker from 'dockerode';
-import { whyNoRealEngines } from '../lab/machines.ts';
+import { findRealEngineBlocker } from '../lab/machines.ts';
 import { type System, startSystem } from '../test/support/system.ts';
 import type { MeasureContext } from './measure.ts';
 
@@ -21,7 +21,7 @@ export type ThreeEngines = {
  * run falls back to simulated engines and logs why.
  */
 export const startThreeEngines = async (context: MeasureContext): Promise<ThreeEngines> => {
-  const unavailableReason = whyNoRealEngines();
+  const unavailableReason = findRealEngineBlocker();
   if (unavailableReason !== null && !context.short)
     throw new Error(`needs real engines: ${unavailableReason}`);
   if (unavailableReason !== null) context.log(`on simulated engines: ${unavailableReason}`);

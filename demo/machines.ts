@@ -4,10 +4,10 @@ import { prepareEngine, stableVersion } from '../lab/engines/packages.ts';
 import type { Lifetime } from '../lab/lifetime.ts';
 import {
   type EngineKind,
+  findRealEngineBlocker,
   type Machines,
   startMachines,
   toSimulatedVersion,
-  whyNoRealEngines,
 } from '../lab/machines.ts';
 import { withProgress } from './progress.ts';
 
@@ -42,7 +42,7 @@ export const startDemoMachines = async ({
     print(`engines: SIMULATED, not real Docker Engines: ${reason}`);
     return start({ kind: 'simulated', version: toSimulatedVersion(stableVersion) });
   };
-  const reason = whyNoRealEngines();
+  const reason = findRealEngineBlocker();
   if (reason !== null) return startSimulated(reason);
   try {
     await lifetime.manage(

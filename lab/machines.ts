@@ -34,7 +34,7 @@ export type Machines = {
   down(): Promise<void>;
 };
 
-export { findRealEngineBlocker as whyNoRealEngines };
+export { findRealEngineBlocker };
 
 /** The simulated engine that the contract tests compare with the newest real one. */
 const newestSimulated = '28.5';

@@ -78,7 +78,7 @@ export const deleteImage = (engine: Engine, ref: string): JsonObject[] => {
     bytes,
   };
   if (remaining.tags.length > 0) images.set(id, remaining);
-  else if (listDiskContainers(engine).some((digest) => digest.ImageID === id))
+  else if (listDiskContainers(engine).some((container) => container.ImageID === id))
     throw new ApiError(409, `conflict: unable to remove repository reference "${ref}" (must force)`);
   else images.delete(id);
   return [{ Untagged: ref }];

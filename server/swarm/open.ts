@@ -25,7 +25,7 @@ import { createDrainGuards } from './nodes/drain-guards.ts';
 import { createReadJoinAddresses } from './nodes/join-addresses.ts';
 import { createFindLabelLoss } from './nodes/label-history.ts';
 import { createSortedNodes } from './nodes/list.ts';
-import { createExplainKills, createKills } from './nodes/out-of-memory.ts';
+import { createExplainKills, createKillCache } from './nodes/out-of-memory.ts';
 import { createFindNodes } from './nodes/reference.ts';
 import { createSettle } from './nodes/settle.ts';
 import { createReadWorkload } from './nodes/workload.ts';
@@ -93,7 +93,7 @@ export const openSwarm = async ({
   });
   const watchSplit = createSplitWatcher({ clusters, hosts, links, listCluster, read, clock, log });
   const readConfirmed = createConfirmedRead({ clusters, managers, listCluster, read, clock });
-  const kills = createKills();
+  const kills = createKillCache();
   const explainKills = createExplainKills({ hosts, links, commands, kills });
   const state = createSwarmState();
   clusters.onForgotten(state.forget);

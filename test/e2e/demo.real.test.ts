@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { whyNoRealEngines } from '../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../lab/machines.ts';
 import { reservePort } from '../../lab/processes.ts';
 import { type Demo, startDemo } from '../support/demo.ts';
 import { until } from '../support/until.ts';
 
-describe.skipIf(whyNoRealEngines() !== null)('npm run demo on a real engine', () => {
+describe.skipIf(findRealEngineBlocker() !== null)('npm run demo on a real engine', () => {
   let data: string;
   let demo: Demo;
 

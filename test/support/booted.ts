@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import type { LabHost } from '../../lab/engines/host.ts';
-import { whyNoRealEngines } from '../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../lab/machines.ts';
 import { until } from './until.ts';
 
 const run = promisify(execFile);
@@ -19,7 +19,7 @@ const systemRoot = process.env.SKEP_BOOT_ROOT ?? '/';
 
 /** Returns null if a machine can be booted. CI must have systemd. */
 export const getSystemdSkipReason = (): string | null => {
-  const reason = whyNoRealEngines();
+  const reason = findRealEngineBlocker();
   if (reason !== null) return reason;
   return existsSync(join(systemRoot, systemd)) || process.env.CI === 'true'
     ? null

@@ -6,13 +6,13 @@ import {
   isEngineVersion,
   prepareEngine,
 } from '../../lab/engines/packages.ts';
-import { type EngineKind, whyNoRealEngines } from '../../lab/machines.ts';
+import { type EngineKind, findRealEngineBlocker } from '../../lab/machines.ts';
 
 const requested = process.env.SKEP_ENGINES ?? 'simulated';
 /** test/run.ts sets this when it loads files only to count their tests as skipped. */
 const isSkipped = process.env.SKEP_TESTS_SKIPPED === 'yes';
 if (isEngineVersion(requested)) {
-  const reason = isSkipped ? null : whyNoRealEngines();
+  const reason = isSkipped ? null : findRealEngineBlocker();
   if (reason !== null) throw new Error(`SKEP_ENGINES=${requested}: ${reason}`);
 } else if (requested !== 'simulated')
   throw new Error(`SKEP_ENGINES is simulated or one of ${engineVersions.join(', ')}, not ${requested}`);

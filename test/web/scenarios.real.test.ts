@@ -7,7 +7,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../lab/engines/lab.ts';
-import { whyNoRealEngines } from '../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../lab/machines.ts';
 import {
   type BareServer,
   installCurl,
@@ -24,7 +24,7 @@ import { deployAndRollBack, fixMissingTasks, formSwarm, readLogsWhileDrained } f
 
 const version = engines.kind === 'real' ? engines.version : '20.10';
 
-describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
+describe.skipIf(browserSkipReason ?? findRealEngineBlocker())(
   `scenarios in the console (real engines ${version})`,
   {
     // Two browsers and three engines share the machine, and a story has dozens of steps.

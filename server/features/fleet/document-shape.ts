@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
 import { clusterNameSchema, joinAddressFields, swarmInitFields } from '../../swarm/clusters/actions/init.ts';
 import { networkOptionsSchema } from '../../swarm/networks/create.ts';
-import { labelKey } from '../../swarm/nodes/labels.ts';
+import { labelKeySchema } from '../../swarm/nodes/labels.ts';
 import { createServiceParts, replicasFitMode, replicasMisfit } from '../../swarm/services/create.ts';
 import { stackNameSchema } from '../stacks/source.ts';
 
@@ -31,7 +31,7 @@ const nodeSchema = z
     match: optional(matchSchema).describe('All enrolled hosts that match these conditions.'),
     role: z.enum(['MANAGER', 'WORKER']),
     availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']), 'ACTIVE'),
-    labels: optional(z.record(labelKey, z.string().max(4_096).nullable())).describe(
+    labels: optional(z.record(labelKeySchema, z.string().max(4_096).nullable())).describe(
       'Node labels. Null removes a label. Labels you leave out stay.',
     ),
     ...joinAddressFields,

@@ -7,7 +7,7 @@ import { skipTarget } from '../../operations/skip-rest.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
 import { awaitEmpty, restoreAvailability } from '../../swarm/nodes/empty.ts';
-import { presentNodes } from '../../swarm/nodes/plan.ts';
+import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { waitForRecovery } from './await-back.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
 import type { MaintenanceDeps } from './parts.ts';
@@ -25,7 +25,7 @@ const drain = (
 ): Promise<boolean> =>
   run.step('drain', nodeId, async (report) => {
     const { clusterId } = plan;
-    const [node] = presentNodes(await deps.change.readForChange(clusterId), [nodeId]);
+    const [node] = requireNodes(await deps.change.readForChange(clusterId), [nodeId]);
     if (node?.availability !== 'DRAIN') await setAvailability(deps, run, clusterId, nodeId, 'DRAIN');
     onDrained();
     if (work.wasDown) {

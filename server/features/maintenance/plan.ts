@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
 import type { Availability } from '../../swarm/clusters/observe/observation.ts';
-import { nodesInput } from '../../swarm/nodes/plan.ts';
+import { nodesInputSchema } from '../../swarm/nodes/plan.ts';
 
 /** What a drained node waits for. */
 export const proceedKinds = ['GO_AHEAD', 'HOOK', 'RESTART', 'NONE'] as const;
@@ -39,7 +39,7 @@ export type NodeSelector = z.infer<typeof selectorSchema>;
 export const maintenanceInputSchema = z
   .object({
     cluster: z.string().min(1),
-    nodes: nodesInput.shape.nodes.nullish(),
+    nodes: nodesInputSchema.shape.nodes.nullish(),
     selector: selectorSchema.nullish(),
     maxUnavailable: optional(z.number().int().min(1).max(100), 1),
     proceed: optional(z.enum(proceedKinds), 'GO_AHEAD'),

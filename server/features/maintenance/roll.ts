@@ -6,7 +6,7 @@ import type { Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-rest.ts';
 import { mergeGuards } from '../../operations/verdict.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
-import { presentNodes } from '../../swarm/nodes/plan.ts';
+import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { impactOf } from '../../swarm/nodes/role-rules.ts';
 import { maintainNode } from './maintain.ts';
 import type { MaintenanceDeps } from './parts.ts';
@@ -87,7 +87,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds }, operation) => {
       const { nodes, ...state } = await deps.change.readForRoles(clusterId);
-      const targets = presentNodes({ ...state, nodes }, nodeIds);
+      const targets = requireNodes({ ...state, nodes }, nodeIds);
       const quorumFailure = findUnavoidableQuorumLoss(nodes, targets);
       if (quorumFailure) throw quorumFailure;
       const managers = targets.filter(({ role }) => role === 'MANAGER');

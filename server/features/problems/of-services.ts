@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { sh } from '../../../shared/shell-word.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
-import { stepFor } from '../../swarm/nodes/placement-step.ts';
+import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { byPlace, isComplete, isJob } from '../../swarm/services/standing.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
@@ -141,7 +141,7 @@ const detectUnplaceable = (
           since: null,
           summary: reason.summary,
           cause: reason.text,
-          next: stepFor(placement, { cluster: clusterId, service: name }),
+          next: suggestPlacementStep(placement, { cluster: clusterId, service: name }),
           graceMs: 5_000,
         },
       ];

@@ -14,7 +14,7 @@ import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts
 import { findSuitableManagers } from '../../swarm/clusters/managers/suitable-managers.ts';
 import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { formatExclusionReasons } from '../../swarm/nodes/explain-placement.ts';
-import { needsOf } from '../../swarm/nodes/needs.ts';
+import { getTaskRequirements } from '../../swarm/nodes/needs.ts';
 import { type Given, nothingGiven, seenOf } from '../../swarm/services/options.ts';
 import type { ServicesDeps } from '../../swarm/services/parts.ts';
 import { hostNetworksIn, type Rights } from '../../swarm/services/privileged.ts';
@@ -151,7 +151,7 @@ export const countDisplacedTasks = (
   clusterId: string,
   { spec }: DesiredObject,
   id: string,
-): number => whyTask.displaced(clusterId, needsOf(spec.TaskTemplate as Json, []), id);
+): number => whyTask.displaced(clusterId, getTaskRequirements(spec.TaskTemplate as Json, []), id);
 
 /** Explains why some of the service's tasks would not start, or returns null. */
 export const explainPendingTasks = (
@@ -166,7 +166,7 @@ export const explainPendingTasks = (
   const desiredTasks = mode?.startsWith('Global') ? null : (replicas ?? 1);
   const placement = whyTask.placement(
     clusterId,
-    needsOf(spec.TaskTemplate as Json, ports),
+    getTaskRequirements(spec.TaskTemplate as Json, ports),
     serviceId,
     stackScope,
   );

@@ -13,15 +13,15 @@ import { Failure, needsPermission } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability } from '../nodes/availability.ts';
-import { createTaskProgress, type DrainDeps, deadlineSeconds } from '../nodes/drain.ts';
+import { createTaskProgress, type DrainDeps, deadlineSecondsSchema } from '../nodes/drain.ts';
 import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
 import {
-  asAsked,
+  inRequestOrder,
   type NodesPlan,
-  namedNodes,
-  nodesInput,
-  presentNodes,
+  nodesInputSchema,
+  requireNodes,
   resolveNodes,
+  toNamedNodeTargets,
 } from '../nodes/plan.ts';
 import { previewDrain } from '../nodes/preview.ts';
 import { demotionOrder } from '../nodes/role-rules.ts';
@@ -32,9 +32,9 @@ import type { MembershipDeps } from './join.ts';
 import { awaitDown, leaveHost } from './leave.ts';
 import { findHostToLeave, leavePartitionedHost, mayStillRunWarning, removeNode } from './remove.ts';
 
-const inputSchema = nodesInput.extend({
+const inputSchema = nodesInputSchema.extend({
   force: optional(z.boolean(), false),
-  deadlineSeconds,
+  deadlineSeconds: deadlineSecondsSchema,
 });
 type Plan = NodesPlan & {
   force: boolean;
@@ -81,7 +81,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
 
   const validate = async (plan: Plan, operation: Operation): Promise<ValidationResult> => {
     const state = await change.readForRoles(plan.clusterId);
-    const targets = presentNodes(state, plan.nodeIds);
+    const targets = requireNodes(state, plan.nodeIds);
     for (const node of targets) checkNode(node, plan.force);
     const roles = await weighDemotion(deps, plan.clusterId, state.nodes, targets);
     plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
@@ -160,7 +160,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     isCutOff: boolean,
   ): Promise<void> => {
     const state = await change.readForChange(clusterId);
-    const [node] = presentNodes(state, [id]);
+    const [node] = requireNodes(state, [id]);
     if (!node || (node.role === 'WORKER' && node.managerStatus === null)) {
       if (getStepStart(run, 'demote', [id]) === null) run.skip('demote', id, `${hostname} is a worker`);
       return;
@@ -221,7 +221,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     name: 'decommissionNodes',
     permission: 'node:remove',
     input: inputSchema,
-    namedTargets: namedNodes,
+    namedTargets: toNamedNodeTargets,
     resolve: async ({ force, deadlineSeconds: seconds, ...nodes }, requester) => {
       const resolved = resolveNodes(
         deps.find,
@@ -245,7 +245,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     // the next.
     execute: async (run, plan) => {
       const first = await change.readForChange(plan.clusterId);
-      const order = demotionOrder(asAsked(first.nodes, plan.nodeIds)).map(({ id }) => id);
+      const order = demotionOrder(inRequestOrder(first.nodes, plan.nodeIds)).map(({ id }) => id);
       run.operation.targets.sort((a, b) => order.indexOf(a.id ?? '') - order.indexOf(b.id ?? ''));
       const progress = createTaskProgress(run);
       await run.forEachTarget(async (target) => {

@@ -35,7 +35,7 @@ import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { setAvailability, toEngineAvailability } from '../nodes/availability.ts';
-import { hasLabels, labelsInput, lastOfEach } from '../nodes/labels.ts';
+import { dedupeLabels, hasLabels, labelsInputSchema } from '../nodes/labels.ts';
 import { evenOrMany, impactOf } from '../nodes/role-rules.ts';
 import type { RoleDeps } from '../nodes/roles.ts';
 import { type JoiningHost, toWarning, validateJoinPorts } from './join-ports.ts';
@@ -44,7 +44,7 @@ import { findPreviousNode, warnAboutLostSettings } from './previous-node.ts';
 const hostInputSchema = z.object({
   host: z.string().min(1),
   ...joinAddressFields,
-  labels: labelsInput,
+  labels: labelsInputSchema,
 });
 
 const inputSchema = z
@@ -264,7 +264,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
         return previous
           ? {
               ...requested,
-              labels: lastOfEach([...previous.labels, ...requested.labels]),
+              labels: dedupeLabels([...previous.labels, ...requested.labels]),
               kept: previous.availability,
             }
           : requested;

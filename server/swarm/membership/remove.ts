@@ -15,13 +15,13 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
-import { namedNodes, nodesInput, presentNodes, resolveNodes } from '../nodes/plan.ts';
+import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './join.ts';
 import { awaitDown, leaveHost } from './leave.ts';
 
-const inputSchema = nodesInput.extend({
+const inputSchema = nodesInputSchema.extend({
   force: optional(z.boolean(), false),
 });
 
@@ -133,7 +133,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
     name: 'removeNodes',
     permission: 'node:remove',
     input: inputSchema,
-    namedTargets: namedNodes,
+    namedTargets: toNamedNodeTargets,
     resolve: async ({ force, ...nodes }, requester) =>
       resolveNodes(
         deps.find,
@@ -146,7 +146,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds, force }) => {
       const state = await change.readForChange(clusterId);
-      const targets = presentNodes(state, nodeIds);
+      const targets = requireNodes(state, nodeIds);
       for (const node of targets) checkNode(node, force);
       return validateRemoval(state.nodes, targets);
     },

@@ -30,7 +30,7 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { authorizeHostAccess, requiredAllowances } from '../clusters/object-rules/host-access.ts';
 import { objectNameRule } from '../clusters/object-rules/object-name.ts';
 import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
-import { labelsInput } from '../nodes/labels.ts';
+import { labelsInputSchema } from '../nodes/labels.ts';
 import { validateKernelSupport } from './kernels.ts';
 import { readNetworks } from './network.ts';
 
@@ -80,7 +80,7 @@ export const networkOptionsSchema = z.object({
         },
       ),
   ).transform((list) => list ?? []),
-  labels: labelsInput,
+  labels: labelsInputSchema,
 });
 const inputSchema = networkOptionsSchema.extend({
   cluster: z.string().min(1),

@@ -6,12 +6,12 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { NodeUpdater } from './change.ts';
 import { checkLastActiveNode, type DrainGuards } from './drain-guards.ts';
-import { namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
+import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import { previewDrain } from './preview.ts';
 import type { FindNodes } from './reference.ts';
 import type { ReadWorkload } from './workload.ts';
 
-const inputSchema = nodesInput.extend({ availability: z.enum(['ACTIVE', 'PAUSE', 'DRAIN']) });
+const inputSchema = nodesInputSchema.extend({ availability: z.enum(['ACTIVE', 'PAUSE', 'DRAIN']) });
 
 export const toEngineAvailability = (availability: Availability): 'active' | 'pause' | 'drain' =>
   availability === 'ACTIVE' ? 'active' : availability === 'PAUSE' ? 'pause' : 'drain';
@@ -47,7 +47,7 @@ export const setNodeAvailabilityAction = ({
     name: 'setNodeAvailability',
     permission: 'node:availability',
     input: inputSchema,
-    namedTargets: namedNodes,
+    namedTargets: toNamedNodeTargets,
     // Operations that take nodes out of service are serialized. Otherwise each could count on the other's
     // node as the last active one.
     resolve: async ({ availability, ...nodes }, requester) =>
@@ -57,7 +57,7 @@ export const setNodeAvailabilityAction = ({
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds, availability }, operation) => {
       const state = await change.readForChange(clusterId);
-      const targets = presentNodes(state, nodeIds);
+      const targets = requireNodes(state, nodeIds);
       if (availability !== 'DRAIN')
         return { guards: checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)) };
       const preview = await previewDrain(workload, clusterId, state.nodes, targets);

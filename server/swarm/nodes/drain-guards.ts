@@ -63,14 +63,14 @@ export const createDrainGuards = ({
    * Of two queued operations, only the later one sees the other. An operation that has started is visible to
    * all.
    */
-  const before = (operation: Operation): Operation[] => {
+  const listEarlierOperations = (operation: Operation): Operation[] => {
     const all = open();
-    const own = all.findIndex(({ id }) => id === operation.id);
+    const ownIndex = all.findIndex(({ id }) => id === operation.id);
     return all.filter(
       (other, index) =>
         other.id !== operation.id &&
         other.clusterId === operation.clusterId &&
-        (own === -1 || index < own || other.state !== 'QUEUED'),
+        (ownIndex === -1 || index < ownIndex || other.state !== 'QUEUED'),
     );
   };
 
@@ -92,7 +92,7 @@ export const createDrainGuards = ({
     (!sequentialActions.has(other.action) || getAffectedNodeIds(other).length > 0);
 
   const leaving = (operation: Operation): ReadonlySet<string> =>
-    new Set([...findLeftNodeIds(hosts), ...before(operation).flatMap(getAffectedNodeIds)]);
+    new Set([...findLeftNodeIds(hosts), ...listEarlierOperations(operation).flatMap(getAffectedNodeIds)]);
 
   return {
     /**
@@ -106,7 +106,7 @@ export const createDrainGuards = ({
       nodes: readonly NodeObservation[],
       targets: readonly NodeObservation[],
     ): Guard[] => {
-      const concurrent = before(operation).find(isDraining);
+      const concurrent = listEarlierOperations(operation).find(isDraining);
       const own = targets.find(({ id }) => {
         const host = hosts.findByMember(id);
         return host !== null && isOwnHost(host.id);

@@ -13,15 +13,15 @@ import type { Availability } from '../clusters/observe/observation.ts';
 import { setAvailability } from './availability.ts';
 import type { DrainGuards } from './drain-guards.ts';
 import { awaitEmpty, type EmptyDeps, restoreAvailability } from './empty.ts';
-import { type NodesPlan, namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
+import { type NodesPlan, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import { previewDrain } from './preview.ts';
 import type { FindNodes } from './reference.ts';
 import { hasNotEnded } from './tasks.ts';
 
-export const deadlineSeconds = optional(z.number().int().min(1).max(86_400), 600);
+export const deadlineSecondsSchema = optional(z.number().int().min(1).max(86_400), 600);
 
-const inputSchema = nodesInput.extend({
-  deadlineSeconds,
+const inputSchema = nodesInputSchema.extend({
+  deadlineSeconds: deadlineSecondsSchema,
   parallel: optional(z.boolean(), false),
 });
 type Plan = NodesPlan & {
@@ -61,7 +61,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
     const earlier = plan.earlier[nodeId] ?? 'ACTIVE';
     const deadline = computeDeadline(clock, run.operation.startedAt, plan.deadlineSeconds);
     const state = await change.readForChange(clusterId);
-    const [node] = presentNodes(state, [nodeId]);
+    const [node] = requireNodes(state, [nodeId]);
     const hasStarted = run.resumed && node?.availability === 'DRAIN';
     if (!hasStarted && clock.now() > deadline)
       throw new Failure(
@@ -89,7 +89,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
     name: 'drainNodes',
     permission: 'node:availability',
     input: inputSchema,
-    namedTargets: namedNodes,
+    namedTargets: toNamedNodeTargets,
     resolve: async ({ deadlineSeconds: seconds, parallel, ...nodes }, requester) =>
       resolveNodes(deps.find, nodes, requester, {
         deadlineSeconds: seconds,
@@ -99,7 +99,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async (plan, operation) => {
       const state = await change.readForChange(plan.clusterId);
-      const targets = presentNodes(state, plan.nodeIds);
+      const targets = requireNodes(state, plan.nodeIds);
       // The nodes are locked, so no other operation changes their availability from here on.
       plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
       const preview = await previewDrain(workload, plan.clusterId, state.nodes, targets);

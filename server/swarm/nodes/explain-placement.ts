@@ -1,8 +1,8 @@
 // Explains why no node, or only some nodes, can run a task: as one sentence with counts, and per node. All
 // functions are pure.
 
-import type { Needs } from './needs.ts';
-import { type Refusal, type Room, refusalsOf, roomFor } from './placement.ts';
+import type { TaskRequirements } from './needs.ts';
+import { countFreeSlots, findRefusals, type NodeCapacity, type Refusal } from './placement.ts';
 import type { Cause } from './task-cause.ts';
 
 export type ExcludedNode = { id: string; hostname: string; refusals: Refusal[] };
@@ -18,17 +18,17 @@ export type Placement = {
 
 /** @param rooms the capacity of all nodes or, for a task of a global service, of its node only. */
 export const computePlacement = (
-  needs: Needs,
+  needs: TaskRequirements,
   serviceId: string | null,
-  rooms: readonly Room[],
+  rooms: readonly NodeCapacity[],
 ): Placement => ({
   nodes: rooms.length,
   excluded: rooms.flatMap((room) => {
-    const refusals = refusalsOf(needs, serviceId, room);
+    const refusals = findRefusals(needs, serviceId, room);
     const { id, hostname } = room.node;
     return refusals.length === 0 ? [] : [{ id, hostname, refusals }];
   }),
-  room: rooms.reduce((sum, room) => sum + roomFor(needs, serviceId, room), 0),
+  room: rooms.reduce((sum, room) => sum + countFreeSlots(needs, serviceId, room), 0),
   placed: rooms.reduce((sum, room) => sum + (room.replicas.get(serviceId ?? '') ?? 0), 0),
 });
 

@@ -3,7 +3,7 @@
 import type { Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { fits } from './placement.ts';
+import { isEligibleNode } from './placement.ts';
 import type { ReadWorkload, Workload } from './workload.ts';
 
 type LabelChange = { set: readonly { key: string; value: string }[]; remove: readonly string[] };
@@ -35,7 +35,7 @@ export const findDisplacedServices = (
 ): { name: string; tasks: number }[] => {
   const after = applyLabelChange(node, change);
   return services.flatMap((service) => {
-    if (!fits(service, node) || fits(service, after)) return [];
+    if (!isEligibleNode(service, node) || isEligibleNode(service, after)) return [];
     const count = tasks.filter(
       ({ serviceId, nodeId }) => serviceId === service.id && nodeId === node.id,
     ).length;

@@ -1,4 +1,4 @@
-// updateNodeLabels: sets and removes labels of nodes, and leaves all others as they are.
+// The updateNodeLabels action sets and removes node labels, leaving all other labels unchanged.
 // https://docs.docker.com/engine/swarm/manage-nodes/#add-or-remove-label-metadata
 
 import * as z from 'zod';
@@ -12,40 +12,42 @@ import {
   tryReadWorkload,
   warnAboutTaskMoves,
 } from './label-moves.ts';
-import { type NodesPlan, namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
+import { type NodesPlan, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
 import type { ReadWorkload } from './workload.ts';
 
-/** Docker takes any key; one with `=`, white space or control characters can be set but never asked for. */
-export const labelKey = z
+/**
+ * Docker accepts any key, but one with `=`, whitespace or control characters can never be matched afterwards.
+ */
+export const labelKeySchema = z
   .string()
   .min(1, 'must not be empty')
   .max(255)
   .refine((key) => !/[=\s\p{Cc}]/u.test(key), 'must have no =, white space or control characters');
 
-export const labelInput = z.object({
-  key: labelKey,
+export const labelInputSchema = z.object({
+  key: labelKeySchema,
   value: optional(z.string().max(4_096), ''),
 });
 
-/** The last one of a key counts, as with --label-add given twice. */
-export const lastOfEach = (
+/** The last value of a key wins, as with a repeated --label-add. */
+export const dedupeLabels = (
   labels: readonly { key: string; value: string }[],
 ): { key: string; value: string }[] => [...new Map(labels.map((label) => [label.key, label])).values()];
 
-/** None where left out. */
-export const labelsInput = z
-  .array(labelInput)
+/** Defaults to an empty list. */
+export const labelsInputSchema = z
+  .array(labelInputSchema)
   .max(1_000)
   .nullish()
-  .transform((list) => lastOfEach(list ?? []));
+  .transform((list) => dedupeLabels(list ?? []));
 
-const input = nodesInput
+const inputSchema = nodesInputSchema
   .extend({
-    set: labelsInput,
+    set: labelsInputSchema,
     remove: z
       .array(
-        z.string().max(255), // Docker's own commands set labels without a key, too.
+        z.string().max(255), // Allows an empty key, because Docker's own commands can set such a label.
       )
       .max(1_000)
       .nullish()
@@ -71,7 +73,7 @@ export const updateNodeLabelsAction = ({
   find,
   change,
   workload,
-  state: known,
+  state: cache,
 }: {
   find: FindNodes;
   change: NodeUpdater;
@@ -81,20 +83,20 @@ export const updateNodeLabelsAction = ({
   defineAction({
     name: 'updateNodeLabels',
     permission: 'node:label',
-    input,
-    namedTargets: namedNodes,
+    input: inputSchema,
+    namedTargets: toNamedNodeTargets,
     resolve: async ({ set, remove, ...nodes }, requester) =>
       resolveNodes(find, nodes, requester, { set, remove }),
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds, set, remove }, { dryRun }) => {
-      // Nothing here refuses, so only a dry run reads the cluster again.
+      // No check here refuses the change, so only a dry run always reads the cluster again.
       const [state, running] = await Promise.all([
         dryRun ? change.readForChange(clusterId) : change.readRecentForChange(clusterId),
-        !dryRun && isUnusedByConstraints(known, clusterId, { set, remove })
+        !dryRun && isUnusedByConstraints(cache, clusterId, { set, remove })
           ? emptyWorkload
           : tryReadWorkload(workload, clusterId),
       ]);
-      const nodes = presentNodes(state, nodeIds);
+      const nodes = requireNodes(state, nodeIds);
       const warnings = nodes.flatMap((node) =>
         remove
           .filter((key) => !Object.hasOwn(node.labels, key))

@@ -1,40 +1,40 @@
-// Filtering and ordering nodes, in queries and in events alike; the orders that are kept.
+// Filters and sorts nodes, for both queries and events, and caches the sorted lists.
 import { LRUCache } from 'lru-cache';
 import { type Order, sortedBy } from '../../platform/order.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { Availability, NodeRole, NodeState, Reachability } from '../clusters/observe/observation.ts';
-import { type NodeView, nodeView } from './node.ts';
+import { type NodeView, toNodeView } from './node.ts';
 
 export type NodeFilter = {
   clusters?: readonly string[] | null;
   ids?: readonly string[] | null;
-  /** Part of hostname, id or address; case does not count. */
+  /** A case-insensitive substring of the hostname, id or address. */
   text?: string | null;
   role?: readonly NodeRole[] | null;
   availability?: readonly Availability[] | null;
   state?: readonly NodeState[] | null;
   reachability?: readonly Reachability[] | null;
-  /** All must be there; a null value: any value. */
+  /** All labels must be present. A null value matches any value. */
   labels?: readonly { key: string; value?: string | null }[] | null;
 };
 
-/** What a filter looks at: a node as seen, or as an event tells of it. */
-export type Filtered = Omit<NodeView, 'tlsInfo'>;
+/** The fields that a filter uses, available on both an observed node and a node in an event. */
+export type FilterableNode = Omit<NodeView, 'tlsInfo'>;
 
-const within = <T>(wanted: readonly T[] | null | undefined, value: T): boolean =>
-  wanted == null || wanted.includes(value);
+const isAllowed = <T>(allowed: readonly T[] | null | undefined, value: T): boolean =>
+  allowed == null || allowed.includes(value);
 
-export const nodeMatches = (filter: NodeFilter | null | undefined, node: Filtered): boolean => {
+export const matchesNodeFilter = (filter: NodeFilter | null | undefined, node: FilterableNode): boolean => {
   if (!filter) return true;
   const text = filter.text?.toLowerCase();
   return (
-    within(filter.clusters, node.clusterId) &&
-    within(filter.ids, node.id) &&
+    isAllowed(filter.clusters, node.clusterId) &&
+    isAllowed(filter.ids, node.id) &&
     (text === undefined ||
       [node.id, node.hostname, node.status.address].some((part) => part.toLowerCase().includes(text))) &&
-    within(filter.role, node.role) &&
-    within(filter.availability, node.availability) &&
-    within(filter.state, node.status.state) &&
+    isAllowed(filter.role, node.role) &&
+    isAllowed(filter.availability, node.availability) &&
+    isAllowed(filter.state, node.status.state) &&
     (filter.reachability == null ||
       (node.managerStatus !== null && filter.reachability.includes(node.managerStatus.reachability))) &&
     (filter.labels ?? []).every(
@@ -54,8 +54,8 @@ export const nodeOrderFields = {
 } as const;
 export type NodeOrderField = keyof typeof nodeOrderFields;
 
-/** Orders that are asked for, of the clusters that some scope has. */
-const keptLists = 50;
+/** One list is cached per combination of sort order and set of clusters. */
+const maxCachedLists = 50;
 
 export type SortedNodes = (
   clusters: readonly Cluster[],
@@ -63,26 +63,27 @@ export type SortedNodes = (
 ) => { nodes: readonly NodeView[]; order: Order<NodeView> };
 
 /**
- * All nodes of some clusters in order, kept until one of them changes. Then those that are the same stay in their order,
- * and the others find their places between them.
+ * Returns the sorted nodes of some clusters, cached until one of the nodes changes. Unchanged nodes then keep
+ * their order, and the others are sorted in between them.
  */
 export const createSortedNodes = (): SortedNodes => {
-  const lists = new LRUCache<string, { of: readonly Cluster['nodes'][]; nodes: readonly NodeView[] }>({
-    max: keptLists,
+  const lists = new LRUCache<string, { sources: readonly Cluster['nodes'][]; nodes: readonly NodeView[] }>({
+    max: maxCachedLists,
   });
   return (clusters, { field, descending }) => {
     const order = { keyOf: nodeOrderFields[field], descending };
-    const of = clusters.map(({ nodes }) => nodes);
+    const sources = clusters.map(({ nodes }) => nodes);
     const key = [field, descending, ...clusters.map(({ id }) => id)].join();
-    const kept = lists.get(key);
-    if (kept && of.every((nodes, index) => nodes === kept.of[index])) return { nodes: kept.nodes, order };
-    const now = new Set(
-      clusters.flatMap((cluster) => Array.from(cluster.nodes.values(), (node) => nodeView(cluster, node))),
+    const cached = lists.get(key);
+    if (cached && sources.every((nodes, index) => nodes === cached.sources[index]))
+      return { nodes: cached.nodes, order };
+    const current = new Set(
+      clusters.flatMap((cluster) => Array.from(cluster.nodes.values(), (node) => toNodeView(cluster, node))),
     );
-    // First what stays, in its order: a sort is fast where most is in order.
-    const before = (kept?.nodes ?? []).filter((node) => now.delete(node));
-    const nodes = sortedBy([...before, ...now], order);
-    lists.set(key, { of, nodes });
+    // Unchanged nodes go first, in their previous order, because sorting mostly ordered input is fast.
+    const unchanged = (cached?.nodes ?? []).filter((node) => current.delete(node));
+    const nodes = sortedBy([...unchanged, ...current], order);
+    lists.set(key, { sources, nodes });
     return { nodes, order };
   };
 };

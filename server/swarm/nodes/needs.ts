@@ -1,39 +1,40 @@
-// What the scheduler looks at of a task, taken from a ServiceSpec or from a task of Docker's API. Pure.
+// Extracts a task's scheduling requirements from a ServiceSpec or a task of Docker's API. All functions are
+// pure.
 import { getAtPath, type Json } from '../../../shared/json.ts';
 import { countGenericResources, type GenericResources } from '../clusters/observe/generic-resources.ts';
 
-export type Needs = {
+export type TaskRequirements = {
   constraints: readonly string[];
   platforms: readonly { architecture: string; os: string }[];
-  /** Of one node; 0: any number. */
+  /** The limit per node. 0 means unlimited. */
   maxReplicas: number;
   /** Reservations, never limits. */
   nanoCpus: number;
   memoryBytes: number;
   generic?: GenericResources;
-  /** `Volume/rexray`, `Log/fluentd`: drivers that a node must have. */
+  /** The drivers that a node must have, such as `Volume/rexray` or `Log/fluentd`. */
   plugins?: readonly string[];
-  /** `8080/tcp`: published on the node itself. */
+  /** The ports that are published on the node itself, such as `8080/tcp`. */
   hostPorts?: readonly string[];
 };
 
-const list = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
-const text = (value: unknown): string => (typeof value === 'string' ? value : '');
-const number = (value: unknown): number => (typeof value === 'number' ? value : 0);
+const asList = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
+const asString = (value: unknown): string => (typeof value === 'string' ? value : '');
+const asNumber = (value: unknown): number => (typeof value === 'number' ? value : 0);
 
 type Port = { published: number | null; protocol: string; mode: string };
 
-/** Those that a task takes on its node itself. */
-export const hostPortsOf = (ports: readonly Port[]): string[] =>
+/** Returns the ports that a task occupies on its node. */
+export const getHostPorts = (ports: readonly Port[]): string[] =>
   ports.flatMap(({ published, protocol, mode }) =>
     mode === 'host' && published ? [`${published}/${protocol}`] : [],
   );
 
-const pluginsOf = (template: Json): string[] => {
-  const drivers = list(getAtPath(template, 'ContainerSpec.Mounts')).map(({ Type, VolumeOptions }) =>
-    Type === 'volume' ? text(getAtPath(VolumeOptions, 'DriverConfig.Name')) : '',
+const getRequiredPlugins = (template: Json): string[] => {
+  const drivers = asList(getAtPath(template, 'ContainerSpec.Mounts')).map(({ Type, VolumeOptions }) =>
+    Type === 'volume' ? asString(getAtPath(VolumeOptions, 'DriverConfig.Name')) : '',
   );
-  const log = text(getAtPath(template, 'LogDriver.Name'));
+  const log = asString(getAtPath(template, 'LogDriver.Name'));
   return [
     ...drivers.filter((name) => name !== '' && name !== 'local').map((name) => `Volume/${name}`),
     ...(log === '' || log === 'none' ? [] : [`Log/${log}`]),
@@ -41,22 +42,22 @@ const pluginsOf = (template: Json): string[] => {
 };
 
 /**
- * @param template `TaskTemplate` of a ServiceSpec, or `Spec` of a task
- * @param ports of the service: tasks do not have them
+ * @param template the `TaskTemplate` of a ServiceSpec, or the `Spec` of a task.
+ * @param ports the service's ports, which tasks do not carry.
  */
-export const needsOf = (template: Json, ports: readonly Port[]): Needs => {
+export const getTaskRequirements = (template: Json, ports: readonly Port[]): TaskRequirements => {
   const reserved = getAtPath(template, 'Resources.Reservations');
   return {
-    constraints: list(getAtPath(template, 'Placement.Constraints')).map(String),
-    platforms: list(getAtPath(template, 'Placement.Platforms')).map(({ Architecture, OS }) => ({
-      architecture: text(Architecture),
-      os: text(OS),
+    constraints: asList(getAtPath(template, 'Placement.Constraints')).map(String),
+    platforms: asList(getAtPath(template, 'Placement.Platforms')).map(({ Architecture, OS }) => ({
+      architecture: asString(Architecture),
+      os: asString(OS),
     })),
-    maxReplicas: number(getAtPath(template, 'Placement.MaxReplicas')),
-    nanoCpus: number(getAtPath(reserved, 'NanoCPUs')),
-    memoryBytes: number(getAtPath(reserved, 'MemoryBytes')),
+    maxReplicas: asNumber(getAtPath(template, 'Placement.MaxReplicas')),
+    nanoCpus: asNumber(getAtPath(reserved, 'NanoCPUs')),
+    memoryBytes: asNumber(getAtPath(reserved, 'MemoryBytes')),
     generic: countGenericResources(getAtPath(reserved, 'GenericResources')),
-    plugins: pluginsOf(template),
-    hostPorts: hostPortsOf(ports),
+    plugins: getRequiredPlugins(template),
+    hostPorts: getHostPorts(ports),
   };
 };

@@ -1,5 +1,6 @@
-// Where a task may run, and what keeps it from the other nodes. Pure. The rules and their order are those of swarmkit's
-// scheduler: manager/scheduler/filter.go and nodeinfo.go. Not evaluated: network drivers, and cluster volumes (CSI).
+// Determines where a task may run, and what excludes the other nodes. All functions are pure. The rules and
+// their order are those of swarmkit's scheduler (manager/scheduler/filter.go and nodeinfo.go). Network
+// drivers and cluster volumes (CSI) are not evaluated.
 import type { GenericResources } from '../clusters/observe/generic-resources.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import {
@@ -8,7 +9,7 @@ import {
   matchesAllConstraints,
   matchesConstraint,
 } from './constraints.ts';
-import type { Needs } from './needs.ts';
+import type { TaskRequirements } from './needs.ts';
 import { type Predicate, predicate } from './predicate.ts';
 import { hasNotEnded } from './tasks.ts';
 import type { Service } from './workload.ts';
@@ -33,54 +34,57 @@ const unavailableStates = {
 } as const;
 type UnavailableState = keyof typeof unavailableStates;
 
-/** `text` is the same for nodes with the same fault; `detail` has this node's own numbers. */
+/**
+ * Why a node cannot run a task. `text` is the same for all nodes with the same reason; `detail` has this
+ * node's own numbers.
+ */
 export type Refusal = Predicate & {
   rule: PlacementRule;
   detail: string;
   /** Set for the rule AVAILABILITY. */
   nodeState?: UnavailableState;
-  /** That the node lacks. */
+  /** The label that the node lacks. */
   label?: { key: string; value: string } | null;
-  /** The most that a task can reserve there, as a flag; null: nothing. */
+  /** The largest reservation that fits on the node, with its CLI flag, or null if none fits. */
   fitting?: { amount: number; flag: string } | null;
 };
 
-/** What the scheduler counts on a node: a task that is there, from ASSIGNED to RUNNING, wanted or not. */
+/** A task that the scheduler counts on a node: from ASSIGNED to RUNNING, whatever its desired state. */
 export type PlacedTask = {
   serviceId: string | null;
   nodeId: string | null;
   state: string;
-  /** It is meant to end: it has its resources still, and counts no longer as a replica. */
+  /** The task is shutting down. It still holds its resources but no longer counts as a replica. */
   isEnding?: boolean;
   nanoCpus: number;
   memoryBytes: number;
   generic?: GenericResources;
 };
 
-/** A node with what is free on it. */
-export type Room = {
+/** A node with its free resources. */
+export type NodeCapacity = {
   node: NodeObservation;
   nanoCpus: number;
   memoryBytes: number;
   generic: GenericResources;
-  /** The service that has a port of the node. */
+  /** Maps each occupied host port to the name of its service. */
   ports: ReadonlyMap<string, string>;
   /** Replicas by service. */
   replicas: ReadonlyMap<string, number>;
 };
 
-const waiting: ReadonlySet<string> = new Set(['NEW', 'ALLOCATED', 'PENDING']);
+const pendingStates: ReadonlySet<string> = new Set(['NEW', 'ALLOCATED', 'PENDING']);
 const isPlaced = ({ state, nodeId }: PlacedTask): boolean =>
-  nodeId !== null && !waiting.has(state) && hasNotEnded({ state });
+  nodeId !== null && !pendingStates.has(state) && hasNotEnded({ state });
 
-/** @param services those that publish ports of the nodes: a task does not say so itself. */
-export const roomsOf = (
+/** @param services supplies the host ports, which tasks do not carry. */
+export const computeCapacities = (
   nodes: readonly NodeObservation[],
   services: readonly { id: string; name: string; hostPorts?: readonly string[] }[],
   tasks: readonly PlacedTask[],
-): Room[] => {
+): NodeCapacity[] => {
   const publishing = new Map(
-    services.filter(({ hostPorts }) => hostPorts?.length).map((one) => [one.id, one]),
+    services.filter(({ hostPorts }) => hostPorts?.length).map((item) => [item.id, item]),
   );
   const byNode = new Map<string | null, PlacedTask[]>(nodes.map(({ id }) => [id, []]));
   for (const task of tasks) if (isPlaced(task)) byNode.get(task.nodeId)?.push(task);
@@ -105,38 +109,46 @@ export const roomsOf = (
 };
 
 const architectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
-const architectureOf = (name: string): string => architectures[name.toLowerCase()] ?? name.toLowerCase();
+const normalizeArchitecture = (name: string): string =>
+  architectures[name.toLowerCase()] ?? name.toLowerCase();
 
-const fitsPlatform = ({ platforms }: Needs, { platform }: NodeObservation): boolean =>
+const fitsPlatform = ({ platforms }: TaskRequirements, { platform }: NodeObservation): boolean =>
   platforms.length === 0 ||
   platforms.some(
     ({ os, architecture }) =>
       (os === '' || os.toLowerCase() === platform.os.toLowerCase()) &&
-      (architecture === '' || architectureOf(architecture) === architectureOf(platform.architecture)),
+      (architecture === '' ||
+        normalizeArchitecture(architecture) === normalizeArchitecture(platform.architecture)),
   );
 
-/** `x` is also there as `x:latest`. A node that lists no log drivers at all may have any. */
-const hasPlugin = ({ plugins }: NodeObservation, wanted: string): boolean => {
-  const [type = '', name = ''] = wanted.split(/\/(.*)/s);
-  const own = plugins.filter((plugin) => plugin.type === type).map((plugin) => plugin.name);
-  return own.includes(name) || own.includes(`${name}:latest`) || (type === 'Log' && own.length === 0);
+/** `x` also matches `x:latest`. A node that lists no log drivers is assumed to have all of them. */
+const hasPlugin = ({ plugins }: NodeObservation, required: string): boolean => {
+  const [type = '', name = ''] = required.split(/\/(.*)/s);
+  const installed = plugins.filter((plugin) => plugin.type === type).map((plugin) => plugin.name);
+  return (
+    installed.includes(name) ||
+    installed.includes(`${name}:latest`) ||
+    (type === 'Log' && installed.length === 0)
+  );
 };
 
-const rounded = (value: number): string => String(Math.round(value * 100) / 100);
-const cpus = (nano: number): string => `${rounded(nano / 1e9)} ${nano === 1e9 ? 'CPU' : 'CPUs'}`;
-const memory = (bytes: number): string =>
-  Math.abs(bytes) >= 2 ** 30 ? `${rounded(bytes / 2 ** 30)} GiB` : `${rounded(bytes / 2 ** 20)} MiB`;
+const formatRounded = (value: number): string => String(Math.round(value * 100) / 100);
+const formatCpus = (nano: number): string => `${formatRounded(nano / 1e9)} ${nano === 1e9 ? 'CPU' : 'CPUs'}`;
+const formatMemory = (bytes: number): string =>
+  Math.abs(bytes) >= 2 ** 30
+    ? `${formatRounded(bytes / 2 ** 30)} GiB`
+    : `${formatRounded(bytes / 2 ** 20)} MiB`;
 
-const unavailable = ({ status, availability }: NodeObservation): UnavailableState | null => {
+const getUnavailableState = ({ status, availability }: NodeObservation): UnavailableState | null => {
   if (status.state !== 'READY') return status.state;
   return availability === 'ACTIVE' ? null : availability;
 };
 
-const lacking = (needs: Needs, room: Room): Refusal[] => {
-  const lack = (
+const findResourceShortages = (requirements: TaskRequirements, capacity: NodeCapacity): Refusal[] => {
+  const checkResource = (
     needed: number,
     free: number,
-    show: (amount: number) => string,
+    format: (amount: number) => string,
     shortage = 'too few',
   ): Refusal[] =>
     needed <= free || needed === 0
@@ -144,70 +156,82 @@ const lacking = (needs: Needs, room: Room): Refusal[] => {
       : [
           {
             rule: 'RESOURCES',
-            ...predicate('has', `less than ${show(needed)} unreserved`),
-            detail: `has ${show(Math.max(0, free))} unreserved, ${show(needed - Math.max(0, free))} ${shortage}`,
+            ...predicate('has', `less than ${format(needed)} unreserved`),
+            detail: `has ${format(Math.max(0, free))} unreserved, ${format(needed - Math.max(0, free))} ${shortage}`,
           },
         ];
-  const fitting = (option: string, amount: number, unit = ''): Pick<Refusal, 'fitting'> => ({
+  const suggestReservation = (option: string, amount: number, unit = ''): Pick<Refusal, 'fitting'> => ({
     fitting: amount > 0 ? { amount, flag: `${option} ${amount}${unit}` } : null,
   });
   return [
-    ...lack(needs.nanoCpus, room.nanoCpus, cpus).map((one) => ({
-      ...one,
-      ...fitting('--reserve-cpu', Math.floor(room.nanoCpus / 1e7) / 100),
+    ...checkResource(requirements.nanoCpus, capacity.nanoCpus, formatCpus).map((item) => ({
+      ...item,
+      ...suggestReservation('--reserve-cpu', Math.floor(capacity.nanoCpus / 1e7) / 100),
     })),
-    ...lack(needs.memoryBytes, room.memoryBytes, (bytes) => `${memory(bytes)} of memory`, 'too little').map(
-      (one) => ({
-        ...one,
-        ...fitting('--reserve-memory', Math.floor(room.memoryBytes / 2 ** 20), 'm'),
-      }),
-    ),
-    ...Object.entries(needs.generic ?? {}).flatMap(([kind, count]) =>
-      lack(count, room.generic[kind] ?? 0, (amount) => `${amount} ${kind}`),
+    ...checkResource(
+      requirements.memoryBytes,
+      capacity.memoryBytes,
+      (bytes) => `${formatMemory(bytes)} of memory`,
+      'too little',
+    ).map((item) => ({
+      ...item,
+      ...suggestReservation('--reserve-memory', Math.floor(capacity.memoryBytes / 2 ** 20), 'm'),
+    })),
+    ...Object.entries(requirements.generic ?? {}).flatMap(([kind, count]) =>
+      checkResource(count, capacity.generic[kind] ?? 0, (amount) => `${amount} ${kind}`),
     ),
   ];
 };
 
-/** All that keeps a task from the node, in the scheduler's order, which charges a node to the first. None: it may run there. */
-export const refusalsOf = (needs: Needs, serviceId: string | null, room: Room): Refusal[] => {
-  const { node } = room;
-  const same = (rule: PlacementRule, wording: Predicate): Refusal => ({
+/**
+ * Returns all reasons why the task cannot run on the node, or none if it can. They are in the order of the
+ * scheduler, which reports only the first.
+ */
+export const findRefusals = (
+  requirements: TaskRequirements,
+  serviceId: string | null,
+  capacity: NodeCapacity,
+): Refusal[] => {
+  const { node } = capacity;
+  const toRefusal = (rule: PlacementRule, wording: Predicate): Refusal => ({
     rule,
     ...wording,
     detail: wording.text,
   });
-  const gone = unavailable(node);
+  const nodeState = getUnavailableState(node);
   const { os, architecture } = node.platform;
-  const own = room.replicas.get(serviceId ?? '') ?? 0;
-  const replicas = `${own} ${own === 1 ? 'replica' : 'replicas'}`;
+  const replicaCount = capacity.replicas.get(serviceId ?? '') ?? 0;
+  const replicas = `${replicaCount} ${replicaCount === 1 ? 'replica' : 'replicas'}`;
   return [
-    ...(gone === null
+    ...(nodeState === null
       ? []
-      : [{ ...same('AVAILABILITY', predicate('is', unavailableStates[gone])), nodeState: gone }]),
-    ...lacking(needs, room),
-    ...(needs.plugins ?? [])
+      : [{ ...toRefusal('AVAILABILITY', predicate('is', unavailableStates[nodeState])), nodeState }]),
+    ...findResourceShortages(requirements, capacity),
+    ...(requirements.plugins ?? [])
       .filter((plugin) => !hasPlugin(node, plugin))
-      .map((plugin) => same('PLUGIN', predicate('lacks', `the plugin ${plugin.replace(/^\w+\//, '')}`))),
-    ...needs.constraints
+      .map((plugin) => toRefusal('PLUGIN', predicate('lacks', `the plugin ${plugin.replace(/^\w+\//, '')}`))),
+    ...requirements.constraints
       .filter((constraint) => !matchesConstraint(constraint, node))
       .map((constraint) => ({
-        ...same('CONSTRAINT', describeMismatch(constraint)),
+        ...toRefusal('CONSTRAINT', describeMismatch(constraint)),
         label: getRequiredLabel(constraint),
       })),
-    ...(fitsPlatform(needs, node)
+    ...(fitsPlatform(requirements, node)
       ? []
       : [
-          same(
+          toRefusal(
             'PLATFORM',
-            predicate('is', `${os}/${architectureOf(architecture)}, which the image does not support`),
+            predicate('is', `${os}/${normalizeArchitecture(architecture)}, which the image does not support`),
           ),
         ]),
-    ...(needs.hostPorts ?? [])
-      .filter((port) => room.ports.has(port))
-      .map((port) => same('HOST_PORT', predicate('has', `port ${port} in use by ${room.ports.get(port)}`))),
-    ...(needs.maxReplicas > 0 && own >= needs.maxReplicas
+    ...(requirements.hostPorts ?? [])
+      .filter((port) => capacity.ports.has(port))
+      .map((port) =>
+        toRefusal('HOST_PORT', predicate('has', `port ${port} in use by ${capacity.ports.get(port)}`)),
+      ),
+    ...(requirements.maxReplicas > 0 && replicaCount >= requirements.maxReplicas
       ? [
-          same(
+          toRefusal(
             'MAX_REPLICAS',
             predicate('has', `${replicas}, its maximum`, `${replicas} each, their maximum`),
           ),
@@ -216,26 +240,32 @@ export const refusalsOf = (needs: Needs, serviceId: string | null, room: Room): 
   ];
 };
 
-/** Whether constraints and platforms let its tasks run on the node. */
-export const fits = (service: Needs, node: NodeObservation): boolean =>
+/** Whether the service's constraints and platforms allow its tasks on the node. */
+export const isEligibleNode = (service: TaskRequirements, node: NodeObservation): boolean =>
   matchesAllConstraints(service.constraints, node) && fitsPlatform(service, node);
 
-/** A service of which each node runs one: its tasks stop and start, they do not move. */
+/** A global service runs one task per node, so its tasks stop and start but never move. */
 export const isGlobal = ({ modes }: Pick<Service, 'modes'>): boolean =>
   modes.some((mode) => mode.startsWith('Global'));
 
-/** How many more tasks of the service the node takes. */
-export const roomFor = (needs: Needs, serviceId: string | null, room: Room): number => {
-  if (refusalsOf(needs, serviceId, room).length > 0) return 0;
-  const share = (free: number, each: number): number =>
-    each === 0 ? Number.POSITIVE_INFINITY : Math.floor(free / each);
+/** Returns how many more tasks of the service fit on the node. */
+export const countFreeSlots = (
+  requirements: TaskRequirements,
+  serviceId: string | null,
+  capacity: NodeCapacity,
+): number => {
+  if (findRefusals(requirements, serviceId, capacity).length > 0) return 0;
+  const countFitting = (free: number, perTask: number): number =>
+    perTask === 0 ? Number.POSITIVE_INFINITY : Math.floor(free / perTask);
   return Math.min(
-    share(room.nanoCpus, needs.nanoCpus),
-    share(room.memoryBytes, needs.memoryBytes),
-    ...Object.entries(needs.generic ?? {}).map(([kind, each]) => share(room.generic[kind] ?? 0, each)),
-    needs.maxReplicas === 0
+    countFitting(capacity.nanoCpus, requirements.nanoCpus),
+    countFitting(capacity.memoryBytes, requirements.memoryBytes),
+    ...Object.entries(requirements.generic ?? {}).map(([kind, perTask]) =>
+      countFitting(capacity.generic[kind] ?? 0, perTask),
+    ),
+    requirements.maxReplicas === 0
       ? Number.POSITIVE_INFINITY
-      : needs.maxReplicas - (room.replicas.get(serviceId ?? '') ?? 0),
-    (needs.hostPorts ?? []).length > 0 ? 1 : Number.POSITIVE_INFINITY,
+      : requirements.maxReplicas - (capacity.replicas.get(serviceId ?? '') ?? 0),
+    (requirements.hostPorts ?? []).length > 0 ? 1 : Number.POSITIVE_INFINITY,
   );
 };

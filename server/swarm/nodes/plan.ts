@@ -1,4 +1,4 @@
-// What the plural node mutations have in common: nodes of one cluster, named, resolved once.
+// Shared by the mutations that take several nodes: resolves node references within one cluster, once.
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
@@ -10,18 +10,18 @@ import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
 import type { FindNodes } from './reference.ts';
 
-export const nodesInput = z.object({
+export const nodesInputSchema = z.object({
   nodes: z.array(z.string().trim().min(1)).min(1, 'must name at least one node').max(1_000),
   cluster: optional(z.string()),
 });
-export type NodesInput = z.infer<typeof nodesInput>;
+export type NodesInput = z.infer<typeof nodesInputSchema>;
 export type NodesPlan = { clusterId: string; nodeIds: string[] };
 
-/** What a plural node mutation names. */
-export const namedNodes = ({ nodes }: { nodes: readonly string[] }) =>
+/** Returns the targets as the input names them, before they are resolved. */
+export const toNamedNodeTargets = ({ nodes }: { nodes: readonly string[] }) =>
   nodes.map((name) => ({ kind: 'NODE', name }));
 
-/** @param locks beside one for each node. */
+/** @param locks returns the locks that are needed in addition to one per node. */
 export const resolveNodes = <Extra extends object>(
   find: FindNodes,
   { nodes: refs, cluster }: NodesInput,
@@ -39,8 +39,8 @@ export const resolveNodes = <Extra extends object>(
   };
 };
 
-/** @throws Failure NODE_NOT_FOUND when the cluster has lost one of them since. */
-export const presentNodes = (state: Pick<FreshRead, 'nodes'>, ids: readonly string[]): NodeObservation[] =>
+/** @throws Failure NODE_NOT_FOUND if one of the nodes has since been removed. */
+export const requireNodes = (state: Pick<FreshRead, 'nodes'>, ids: readonly string[]): NodeObservation[] =>
   ids.map((id) => {
     const node = state.nodes.find((other) => other.id === id);
     if (!node)
@@ -48,6 +48,8 @@ export const presentNodes = (state: Pick<FreshRead, 'nodes'>, ids: readonly stri
     return node;
   });
 
-/** Those that are still there, in the order that the caller gave: it is kept where nothing speaks against it. */
-export const asAsked = (nodes: readonly NodeObservation[], ids: readonly string[]): NodeObservation[] =>
-  ids.flatMap((wanted) => nodes.find(({ id }) => id === wanted) ?? []);
+/** Returns the nodes that still exist in the caller's order, which is preserved where possible. */
+export const inRequestOrder = (
+  nodes: readonly NodeObservation[],
+  ids: readonly string[],
+): NodeObservation[] => ids.flatMap((nodeId) => nodes.find(({ id }) => id === nodeId) ?? []);

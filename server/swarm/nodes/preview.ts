@@ -3,7 +3,7 @@
 import type { Impact, Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { isGlobal, roomFor, roomsOf } from './placement.ts';
+import { computeCapacities, countFreeSlots, isGlobal } from './placement.ts';
 import { noImpact } from './role-rules.ts';
 import { hasNotEnded } from './tasks.ts';
 import type { ReadWorkload, Service, Standalone, Workload } from './workload.ts';
@@ -36,13 +36,13 @@ export const movesOf = (
   leaving: ReadonlySet<string>,
 ): Moves => {
   const running = tasks.filter((task) => task.nodeId !== null && hasNotEnded(task));
-  const left = roomsOf(
+  const left = computeCapacities(
     nodes.filter(({ id }) => !leaving.has(id)),
     services,
     running,
   );
   const roomLeft = (service: Service): number =>
-    left.reduce((sum, room) => sum + roomFor(service, service.id, room), 0);
+    left.reduce((sum, room) => sum + countFreeSlots(service, service.id, room), 0);
   const moves: Moves = { tasksMoving: 0, servicesWithGap: [], unplaceable: [], stopping: [] };
   for (const service of [...services].sort((a, b) => (a.name < b.name ? -1 : 1))) {
     const own = running.filter(({ serviceId }) => serviceId === service.id);

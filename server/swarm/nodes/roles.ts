@@ -9,7 +9,7 @@ import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
 import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
 import type { NodeUpdater, ObserveHooks } from './change.ts';
 import { planPromotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
-import { asAsked, namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
+import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
 import { demotionOrder } from './role-rules.ts';
 import type { Settle } from './settle.ts';
@@ -188,19 +188,19 @@ export const promoteNodesAction = (deps: RoleDeps) =>
   defineAction({
     name: 'promoteNodes',
     permission: 'node:promote',
-    input: nodesInput,
-    namedTargets: namedNodes,
+    input: nodesInputSchema,
+    namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
-      return weighPromotion(deps, state.nodes, presentNodes(state, nodeIds));
+      return weighPromotion(deps, state.nodes, requireNodes(state, nodeIds));
     },
     execute: async (run, { clusterId, nodeIds }) => {
       const first = await deps.change.readForChange(clusterId);
       const { order } = planPromotionOrder(
         first.nodes,
-        asAsked(first.nodes, nodeIds),
+        inRequestOrder(first.nodes, nodeIds),
         await deps.joinAddresses(),
       );
       inOrder(
@@ -210,7 +210,7 @@ export const promoteNodesAction = (deps: RoleDeps) =>
       await run.forEachTarget(async (target) => {
         if (target.id === null) return;
         const state = await deps.change.readForRoles(clusterId);
-        const [node] = presentNodes(state, [target.id]);
+        const [node] = requireNodes(state, [target.id]);
         if (node?.role === 'MANAGER' && isReachable(node)) {
           if (!run.resumed) alreadySo(run, target, 'MANAGER');
           run.observed(state.began);
@@ -228,24 +228,24 @@ export const demoteNodesAction = (deps: RoleDeps) =>
   defineAction({
     name: 'demoteNodes',
     permission: 'node:demote',
-    input: nodesInput,
-    namedTargets: namedNodes,
+    input: nodesInputSchema,
+    namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
     isReachable: (plan) => demotionReachable(deps, plan),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
-      return weighDemotion(deps, clusterId, state.nodes, presentNodes(state, nodeIds));
+      return weighDemotion(deps, clusterId, state.nodes, requireNodes(state, nodeIds));
     },
     execute: async (run, { clusterId, nodeIds }) => {
       const first = await deps.change.readForChange(clusterId);
       inOrder(
         run,
-        demotionOrder(asAsked(first.nodes, nodeIds)).map(({ id }) => id),
+        demotionOrder(inRequestOrder(first.nodes, nodeIds)).map(({ id }) => id),
       );
       await run.forEachTarget(async (target) => {
         if (target.id === null) return;
         const state = await deps.change.readForChange(clusterId);
-        const [node] = presentNodes(state, [target.id]);
+        const [node] = requireNodes(state, [target.id]);
         if (node?.role === 'WORKER' && node.managerStatus === null) {
           if (!run.resumed) alreadySo(run, target, 'WORKER');
           run.observed(state.began);

@@ -4,7 +4,7 @@ import type { Clock } from '../../../shared/clock.ts';
 import type { Host } from '../../hosts/host.ts';
 import { createWakeSignal } from '../../platform/wake-signal.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import type { Kills } from '../nodes/out-of-memory.ts';
+import type { KillCache } from '../nodes/out-of-memory.ts';
 import type { KeepState } from '../services/state.ts';
 import { isObjectKind, type ObjectKind, objectKinds } from './object.ts';
 
@@ -23,7 +23,7 @@ export const createHints = ({
 }: {
   clusterId: string;
   state: KeepState;
-  kills: Kills;
+  kills: KillCache;
   clock: Clock;
 }) => {
   const wakeSignal = createWakeSignal(clock);
@@ -49,7 +49,7 @@ export const createHints = ({
     hear: ({ report }: Host, { gap, objects, services, containers }: Notice): void => {
       const nodeId = report?.swarm?.nodeId ?? null;
       for (const event of containers) {
-        if (event.action === 'oom') kills.note(event.task, true);
+        if (event.action === 'oom') kills.record(event.task, true);
         state.happened(clusterId, nodeId, event);
         named.restless.add(event.service);
       }

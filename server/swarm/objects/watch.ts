@@ -4,7 +4,7 @@ import type { Notice } from '../../../protocol/messages.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
-import type { Kills } from '../nodes/out-of-memory.ts';
+import type { KillCache } from '../nodes/out-of-memory.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
 import type { KeepState } from '../services/state.ts';
@@ -51,7 +51,7 @@ export const createWatchObjects = ({
   read: ReadObjects;
   changes: ReadChanges;
   state: KeepState;
-  kills: Kills;
+  kills: KillCache;
   publish: PublishObjects;
   intervalMs: number;
 }) => {

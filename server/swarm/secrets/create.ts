@@ -6,7 +6,7 @@ import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
-import { labelsInput } from '../nodes/labels.ts';
+import { labelsInputSchema } from '../nodes/labels.ts';
 import { makeKept } from './make.ts';
 import { type KeptKind, keptKinds, keptName, readKept } from './secret-or-config.ts';
 import { withValue } from './value.ts';
@@ -15,7 +15,7 @@ const plugin = optional(z.string().trim().min(1).max(255));
 const fields = z.object({
   cluster: z.string().min(1),
   name: keptName,
-  labels: labelsInput,
+  labels: labelsInputSchema,
   /** Of secrets alone. */
   driver: plugin,
   templateDriver: plugin,

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
-import { labelInput, lastOfEach } from '../nodes/labels.ts';
+import { dedupeLabels, labelInputSchema } from '../nodes/labels.ts';
 
 /** A ServiceSpec with nothing but a value at a path. */
 const specWith = (path: string, value: unknown): Json =>
@@ -72,7 +72,7 @@ const container = 'TaskTemplate.ContainerSpec';
 
 const labels = (at: string) =>
   option(
-    z.array(labelInput).max(1_000).transform(lastOfEach),
+    z.array(labelInputSchema).max(1_000).transform(dedupeLabels),
     at,
     (found) =>
       Object.entries((found ?? {}) as Record<string, string>).map(([key, value]) => ({ key, value })),
@@ -87,7 +87,7 @@ const file = z.object({
   gid: optional(line(20)),
   mode: optional(z.number().int().min(0).max(0o7777)),
 });
-export type Label = z.output<typeof labelInput>;
+export type Label = z.output<typeof labelInputSchema>;
 export type GivenFile = z.output<typeof file>;
 
 const files = (kind: 'Secret' | 'Config') =>

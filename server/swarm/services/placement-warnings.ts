@@ -2,7 +2,7 @@
 import type { Json } from '../../../shared/json.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { formatExclusionReasons } from '../nodes/explain-placement.ts';
-import { type Needs, needsOf } from '../nodes/needs.ts';
+import { getTaskRequirements, type TaskRequirements } from '../nodes/needs.ts';
 import { changedBy, changeOf, type Given } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
@@ -14,10 +14,10 @@ type Change = {
   before: Pick<ServiceRead, 'service' | 'tasks'> | null;
 };
 
-const needsAfter = ({ wanted, before }: Change): Needs => {
+const needsAfter = ({ wanted, before }: Change): TaskRequirements => {
   const template = (wanted ? (changeOf(wanted).TaskTemplate ?? {}) : {}) as Json;
   const newest = before?.tasks.toSorted((a, b) => (a.createdAt < b.createdAt ? 1 : -1))[0];
-  const needs = needsOf(
+  const needs = getTaskRequirements(
     changedBy(newest?.spec ?? {}, template),
     wanted?.ports ?? before?.service.ports ?? [],
   );

@@ -9,9 +9,9 @@ import {
   type Placement,
 } from '../nodes/explain-placement.ts';
 import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
-import { hostPortsOf, type Needs, needsOf } from '../nodes/needs.ts';
-import { fits, type PlacedTask, type Room, roomsOf } from '../nodes/placement.ts';
-import { stepFor, stepForStartFirst } from '../nodes/placement-step.ts';
+import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/needs.ts';
+import { computeCapacities, isEligibleNode, type NodeCapacity, type PlacedTask } from '../nodes/placement.ts';
+import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
 import { type Cause, causeOf } from '../nodes/task-cause.ts';
 import type { Task } from '../nodes/tasks.ts';
 import type { SwarmState } from './state.ts';
@@ -26,9 +26,9 @@ export type WhyTask = {
   /** Null: it runs, or ended as it should. */
   of(clusterId: string, task: Task, stacks?: Stacks): Promise<TaskReason | null>;
   /** Where tasks with these needs could run. @param instead the service whose tasks they replace */
-  placement(clusterId: string, needs: Needs, instead: string | null, stacks?: Stacks): Placement;
+  placement(clusterId: string, needs: TaskRequirements, instead: string | null, stacks?: Stacks): Placement;
   /** How many running tasks of the service are on nodes that these needs exclude: the managers end them. */
-  displaced(clusterId: string, needs: Needs, serviceId: string): number;
+  displaced(clusterId: string, needs: TaskRequirements, serviceId: string): number;
 };
 
 /** Swarmkit counts a task as a replica as long as it is not meant to be past COMPLETE. */
@@ -37,7 +37,7 @@ const placedTasks = new WeakMap<Task, PlacedTask>();
 const placed = (task: Task): PlacedTask => {
   const known = placedTasks.get(task);
   if (known) return known;
-  const { nanoCpus, memoryBytes, generic } = needsOf(task.spec, []);
+  const { nanoCpus, memoryBytes, generic } = getTaskRequirements(task.spec, []);
   const { serviceId, nodeId, state, desiredState } = task;
   const isEnding = endings.has(desiredState);
   const made = { serviceId, nodeId, state, isEnding, nanoCpus, memoryBytes, ...(generic && { generic }) };
@@ -45,7 +45,11 @@ const placed = (task: Task): PlacedTask => {
   return made;
 };
 
-type Known = { of: ReadonlyMap<string, ObservedNode>; rooms: Room[]; placements: Map<string, Placement> };
+type Known = {
+  of: ReadonlyMap<string, ObservedNode>;
+  rooms: NodeCapacity[];
+  placements: Map<string, Placement>;
+};
 
 export const createWhyTask = ({
   clusters,
@@ -61,17 +65,17 @@ export const createWhyTask = ({
   clusters.onForgotten((clusterId) => void known.delete(clusterId));
 
   /** @param without the tasks of this service */
-  const roomsNow = (clusterId: string, without: string | null): Room[] =>
-    roomsOf(
+  const roomsNow = (clusterId: string, without: string | null): NodeCapacity[] =>
+    computeCapacities(
       [...(clusters.find(clusterId)?.nodes.values() ?? [])],
-      state.services(clusterId).map(({ id, name, ports }) => ({ id, name, hostPorts: hostPortsOf(ports) })),
+      state.services(clusterId).map(({ id, name, ports }) => ({ id, name, hostPorts: getHostPorts(ports) })),
       state
         .tasks(clusterId)
         .filter(({ serviceId }) => without === null || serviceId !== without)
         .map(placed),
     );
 
-  const withVisibleNames = (clusterId: string, rooms: Room[], stacks: Stacks): Room[] => {
+  const withVisibleNames = (clusterId: string, rooms: NodeCapacity[], stacks: Stacks): NodeCapacity[] => {
     if (stacks === null) return rooms;
     const visibleName = createNameFilter(stacks, state.services(clusterId));
     return rooms.map((room) => ({
@@ -92,7 +96,7 @@ export const createWhyTask = ({
   /** A task of a global service already has its node, and can run only there. */
   const placement = (
     clusterId: string,
-    needs: Needs,
+    needs: TaskRequirements,
     { serviceId, nodeId }: Task,
     stacks: Stacks,
   ): Placement => {
@@ -125,7 +129,13 @@ export const createWhyTask = ({
     const why = explainUnschedulable(found);
     if (why === null) {
       const summary = 'waits for a node';
-      return { summary, text: summary, next: stepFor(found, { cluster, service }), excluded, nodes };
+      return {
+        summary,
+        text: summary,
+        next: suggestPlacementStep(found, { cluster, service }),
+        excluded,
+        nodes,
+      };
     }
     const label = excluded.flatMap(({ refusals }) => refusals.flatMap((each) => each.label ?? []))[0];
     const known = clusters.find(cluster)?.nodes;
@@ -134,7 +144,7 @@ export const createWhyTask = ({
     return {
       summary: why.summary,
       text: `${why.text}${loss && label ? `. ${formatLabelLoss(loss, label)}` : ''}`,
-      next: stepFor(found, { cluster, service }, lost),
+      next: suggestPlacementStep(found, { cluster, service }, lost),
       excluded,
       nodes,
     };
@@ -142,7 +152,7 @@ export const createWhyTask = ({
 
   const ofPending = async (clusterId: string, task: Task, stacks: Stacks): Promise<TaskReason> => {
     const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
-    const needs = needsOf(task.spec, service?.ports ?? []);
+    const needs = getTaskRequirements(task.spec, service?.ports ?? []);
     const found = placement(clusterId, needs, task, stacks);
     const known =
       reasons.get(found) ?? reasonOf(found, clusterId, service?.name ?? task.serviceId ?? '', stacks);
@@ -151,7 +161,7 @@ export const createWhyTask = ({
       old.state === 'RUNNING' && (task.slot ? old.slot === task.slot : old.nodeId === task.nodeId);
     const stopFirst =
       service?.updateConfig?.order === 'start-first' && state.tasks(clusterId, service.id).some(isReplacing)
-        ? stepForStartFirst(found, { cluster: clusterId, service: service.name })
+        ? suggestStopFirst(found, { cluster: clusterId, service: service.name })
         : null;
     const reason = stopFirst ? { ...(await known), next: stopFirst } : await known;
     // For a rule that is not evaluated here, such as cluster volumes, the engine's words are all there is.
@@ -170,7 +180,7 @@ export const createWhyTask = ({
       const nodes = clusters.find(clusterId)?.nodes;
       return state.tasks(clusterId, serviceId).filter((task) => {
         const node = nodes?.get(task.nodeId ?? '');
-        return task.state === 'RUNNING' && node && !fits(needs, node);
+        return task.state === 'RUNNING' && node && !isEligibleNode(needs, node);
       }).length;
     },
     of: async (clusterId, task, stacks = null) => {

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
-import { whyNoRealEngines } from '../../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../../lab/machines.ts';
 import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { docker } from '../../support/docker.ts';
 import { readAudit } from '../../support/history.ts';
@@ -32,7 +32,7 @@ it('covers each code block', () => {
   expect([...moreOfInstalling, ...moreOfOperating, ...moreOfServices]).toEqual([]);
 });
 
-describe.skipIf(whyNoRealEngines() !== null)('the container examples, on a real engine 20.10', () => {
+describe.skipIf(findRealEngineBlocker() !== null)('the container examples, on a real engine 20.10', () => {
   let lab: Lab;
   let host: LabHost;
   let images: ImageBuildContext;

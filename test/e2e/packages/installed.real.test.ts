@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
-import { whyNoRealEngines } from '../../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
 import { installCurl, pasteOnHost, resetToBareHost } from '../../support/bare-hosts.ts';
 import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
@@ -58,7 +58,7 @@ const installations: [string, (folder: string) => Promise<string>][] = [
   ],
 ];
 
-describe.skipIf(whyNoRealEngines() !== null)('installed programs, on real engines 20.10', () => {
+describe.skipIf(findRealEngineBlocker() !== null)('installed programs, on real engines 20.10', () => {
   let lab: Lab;
   let hosts: LabHost[];
 

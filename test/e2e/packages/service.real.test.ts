@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { GraphQLRequester } from '../../../lab/client.ts';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
-import { whyNoRealEngines } from '../../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
 import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { callDocker, docker } from '../../support/docker.ts';
@@ -32,7 +32,7 @@ const commandOf = (box: string, start: string): string => {
 
 const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 
-describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real engines 20.10', () => {
+describe.skipIf(findRealEngineBlocker() !== null)('Skep on its own swarm, on real engines 20.10', () => {
   let lab: Lab;
   let hosts: LabHost[];
   let images: ImageBuildContext;

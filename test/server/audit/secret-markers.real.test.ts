@@ -1,6 +1,6 @@
 // Errors of a real engine that quote an environment value or a driver option. Simulated engines have none of these.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { whyNoRealEngines } from '../../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
 import { engines } from '../../support/engines.ts';
@@ -19,7 +19,7 @@ const volume = (Options: object) => ({
   },
 });
 
-describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real engine', () => {
+describe.skipIf(engines.kind !== 'real' || findRealEngineBlocker())('errors of a real engine', () => {
   let system: System;
   let cluster: string;
   let cursor: string;

@@ -2,7 +2,7 @@
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { isHostInScope } from '../../../hosts/actions.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
-import { nodeView } from '../../nodes/node.ts';
+import { toNodeView } from '../../nodes/node.ts';
 import { NodeRef } from '../../nodes/schema/node.ts';
 import type { CleanupAdvice } from '../cleanup.ts';
 import { CleanupKindEnum } from './enums.ts';
@@ -20,7 +20,7 @@ export const CleanupAdviceRef = builder
         resolve: ({ clusterId, nodeId }, _, { clusters }) => {
           const cluster = clusters.find(clusterId);
           const node = nodeId === null ? null : cluster?.nodes.get(nodeId);
-          return cluster && node ? nodeView(cluster, node) : null;
+          return cluster && node ? toNodeView(cluster, node) : null;
         },
       }),
       host: t.field({

@@ -71,6 +71,6 @@ builder.queryFields((t) => ({
     extensions: { cost: 500 },
     args: { id: t.arg.id({ required: true }), cluster: t.arg.id({ description: clusterArgDescription }) },
     resolve: async (_, { id, cluster }, context) =>
-      (await readVisibleNetworks(context, cluster)).find((each) => each.id === id) ?? null,
+      (await readVisibleNetworks(context, cluster)).find((network) => network.id === id) ?? null,
   }),
 }));

@@ -7,7 +7,7 @@ import { HostRef } from '../../../hosts/schema/host.ts';
 import { OperationTargetRef } from '../../../operations/schema/operation.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
-import { type NodeView, nodeView } from '../node.ts';
+import { type NodeView, toNodeView } from '../node.ts';
 import { NodeFilterInput } from './filter.ts';
 import { NodeConnection, NodeRef } from './node.ts';
 import { pageOfNodes } from './queries.ts';
@@ -31,7 +31,7 @@ const current = (id: string | null, { clusters, scopeOf, requester }: Context): 
   if (id === null) return null;
   for (const cluster of listClustersInScope(clusters, scopeOf(requester))) {
     const node = cluster.nodes.get(id);
-    if (node) return nodeView(cluster, node);
+    if (node) return toNodeView(cluster, node);
   }
   return null;
 };

@@ -10,13 +10,13 @@ import {
 } from '../../../operations/schema/events.ts';
 import { readPastEvents } from '../../../platform/events/past-events.ts';
 import type { ObservedNode } from '../../clusters/cluster.ts';
-import { type Filtered, nodeMatches } from '../list.ts';
+import { type FilterableNode, matchesNodeFilter } from '../list.ts';
 import type { NodeView } from '../node.ts';
 import { NodeFilterInput } from './filter.ts';
 import { NodeRef } from './node.ts';
 
 const NodeEvent = builder
-  .objectRef<ChangeEvent & { clusterId: string | null; of: ObservedNode & Filtered }>('NodeEvent')
+  .objectRef<ChangeEvent & { clusterId: string | null; of: ObservedNode & FilterableNode }>('NodeEvent')
   .implement({
     interfaces: [ChangeEventRef],
     fields: (t) => ({
@@ -46,7 +46,7 @@ builder.objectField(NodeRef, 'events', (t) =>
         })
       )
         .filter((event) => event.clusterId === clusterId)
-        .map((event) => toChangeEvent<ObservedNode & Filtered>(event, context)),
+        .map((event) => toChangeEvent<ObservedNode & FilterableNode>(event, context)),
   }),
 );
 
@@ -56,5 +56,5 @@ addChangeSubscription('nodeChanged', {
   permission: 'cluster:read',
   description: 'Sends every change of a node. A filter matches if the node fits before or after the change.',
   args: (arg) => ({ filter: arg({ type: NodeFilterInput }) }),
-  matches: (node, { filter }) => nodeMatches(filter, node),
+  matches: (node, { filter }) => matchesNodeFilter(filter, node),
 });

@@ -7,8 +7,8 @@ import { dependsOn } from '../../../graphql/projection.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
-import { type NodeFilter, type NodeOrderField, nodeMatches } from '../list.ts';
-import { nodeView } from '../node.ts';
+import { matchesNodeFilter, type NodeFilter, type NodeOrderField } from '../list.ts';
+import { toNodeView } from '../node.ts';
 import { NodeFilterInput, NodeOrderInput } from './filter.ts';
 import { NodeConnection, NodeRef } from './node.ts';
 
@@ -27,7 +27,7 @@ export const pageOfNodes = (
     field: orderBy?.field ?? 'HOSTNAME',
     descending: orderBy?.direction === 'DESC',
   });
-  const found = filter ? nodes.filter((node) => nodeMatches(filter, node)) : nodes;
+  const found = filter ? nodes.filter((node) => matchesNodeFilter(filter, node)) : nodes;
   return { ...pageOfSorted(found, order, page), eventCursor: events.head() };
 };
 
@@ -59,7 +59,7 @@ builder.queryFields((t) => ({
     resolve: (_, { ref, cluster }, { findNodes, requester }) => {
       try {
         const found = findNodes.singular(ref, cluster ?? null, requester);
-        return nodeView(found.cluster, found.node);
+        return toNodeView(found.cluster, found.node);
       } catch (error) {
         if (error instanceof Failure && error.code === 'NOT_FOUND') return null;
         throw error;

@@ -1,12 +1,12 @@
 // Why tasks fail, in words, from what real engines say.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { whyNoRealEngines } from '../../../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../../../lab/machines.ts';
 import { engines } from '../../../support/engines.ts';
 import { createService, ignoreSigtermCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe.runIf(whyNoRealEngines() === null)('failures, on a real engine', () => {
+describe.runIf(findRealEngineBlocker() === null)('failures, on a real engine', () => {
   let system: System;
   let cluster: string;
 

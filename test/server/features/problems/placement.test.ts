@@ -9,9 +9,13 @@ import {
   explainUnschedulable,
   formatExclusionReasons,
 } from '../../../../server/swarm/nodes/explain-placement.ts';
-import { hostPortsOf, needsOf } from '../../../../server/swarm/nodes/needs.ts';
-import { type PlacedTask, refusalsOf, roomsOf } from '../../../../server/swarm/nodes/placement.ts';
-import { stepFor, stepForStartFirst } from '../../../../server/swarm/nodes/placement-step.ts';
+import { getHostPorts, getTaskRequirements } from '../../../../server/swarm/nodes/needs.ts';
+import {
+  computeCapacities,
+  findRefusals,
+  type PlacedTask,
+} from '../../../../server/swarm/nodes/placement.ts';
+import { suggestPlacementStep, suggestStopFirst } from '../../../../server/swarm/nodes/placement-step.ts';
 
 /** As GET /nodes of engine 28.5 has it, as far as the scheduler looks at it. */
 const node = (name: string, more: { spec?: object; description?: object; status?: object } = {}) =>
@@ -48,9 +52,9 @@ const task = (nodeId: string, more: Partial<PlacedTask> = {}): PlacedTask => ({
 });
 const web = { id: 'web', name: 'web', hostPorts: ['8080/tcp'] };
 const textsOf = (spec: object, one: NodeObservation, tasks: PlacedTask[] = [], ports: string[] = []) => {
-  const [room] = roomsOf([one], [web], tasks);
-  const needs = { ...needsOf(spec as never, []), hostPorts: ports };
-  return room ? refusalsOf(needs, 'web', room).map(({ rule, detail }) => `${rule}: ${detail}`) : [];
+  const [room] = computeCapacities([one], [web], tasks);
+  const needs = { ...getTaskRequirements(spec as never, []), hostPorts: ports };
+  return room ? findRefusals(needs, 'web', room).map(({ rule, detail }) => `${rule}: ${detail}`) : [];
 };
 const constraint = (...Constraints: string[]) => ({ Placement: { Constraints } });
 
@@ -119,7 +123,7 @@ it('names who has a port of the node, and counts replicas that stay', () => {
     { published: 80, protocol: 'tcp', mode: 'host' },
     { published: 81, protocol: 'tcp', mode: 'ingress' },
   ];
-  expect(hostPortsOf(ports)).toEqual(['80/tcp']);
+  expect(getHostPorts(ports)).toEqual(['80/tcp']);
   const one = { Placement: { MaxReplicas: 1 } };
   expect(textsOf(one, node('a'), [task('a')])).toEqual(['MAX_REPLICAS: has 1 replica, its maximum']);
   expect(textsOf(one, node('a'), [task('a', { isEnding: true })])).toEqual([]);
@@ -127,10 +131,12 @@ it('names who has a port of the node, and counts replicas that stay', () => {
 
 it('names the next step: a command that works as it stands', () => {
   const stepOf = (spec: object, nodes: NodeObservation[], tasks: PlacedTask[] = [], ports: string[] = []) => {
-    const needs = { ...needsOf(spec as never, []), hostPorts: ports };
-    const placement = computePlacement(needs, 'web', roomsOf(nodes, [web], tasks));
+    const needs = { ...getTaskRequirements(spec as never, []), hostPorts: ports };
+    const placement = computePlacement(needs, 'web', computeCapacities(nodes, [web], tasks));
     const of = { cluster: 'c', service: 'web' };
-    return [stepFor(placement, of), stepForStartFirst(placement, of)].map((step) => step?.command ?? null);
+    return [suggestPlacementStep(placement, of), suggestStopFirst(placement, of)].map(
+      (step) => step?.command ?? null,
+    );
   };
   const reserved = { Resources: { Reservations: { MemoryBytes: 2 ** 40 } } };
   expect(stepOf(reserved, [node('a'), node('b')], [task('a', { memoryBytes: 2 ** 30 })])).toEqual([
@@ -155,8 +161,8 @@ it('says it in one sentence, each node charged to the first rule that refuses it
     ...['e', 'f'].map((name) => node(name, { spec: { Availability: 'drain' } })),
     node('g', { spec: { Labels: { disk: 'ssd' } }, status: { State: 'down' } }),
   ];
-  const needs = needsOf(constraint('node.labels.disk==ssd') as never, []);
-  const placement = computePlacement(needs, null, roomsOf(nodes, [], []));
+  const needs = getTaskRequirements(constraint('node.labels.disk==ssd') as never, []);
+  const placement = computePlacement(needs, null, computeCapacities(nodes, [], []));
   expect(explainUnschedulable(placement)?.text).toBe(
     'none of the 7 nodes can run it: 4 lack disk=ssd, 2 are drained, 1 is down',
   );
@@ -164,7 +170,11 @@ it('says it in one sentence, each node charged to the first rule that refuses it
     '4 lack disk=ssd (a, b, c and 1 more), 2 are drained (e, f), 1 is down (g)',
   );
   expect(placement).toMatchObject({ nodes: 7, room: 0 });
-  const one = computePlacement(needs, null, roomsOf(nodes.slice(4, 5), [], []));
+  const one = computePlacement(needs, null, computeCapacities(nodes.slice(4, 5), [], []));
   expect(explainUnschedulable(one)?.text).toBe('no node can run it: e is drained and lacks disk=ssd');
-  expect(explainUnschedulable(computePlacement(needsOf({}, []), null, roomsOf(nodes, [], [])))).toBeNull();
+  expect(
+    explainUnschedulable(
+      computePlacement(getTaskRequirements({}, []), null, computeCapacities(nodes, [], [])),
+    ),
+  ).toBeNull();
 });

@@ -1,10 +1,10 @@
 // The rules of placement against the engine's own scheduler: random services, and the counts in its errors. Repeat a run with
 // SKEP_TEST_SEED.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { whyNoRealEngines } from '../../../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../../../lab/machines.ts';
 import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe/observation.ts';
-import { hostPortsOf, needsOf } from '../../../../server/swarm/nodes/needs.ts';
-import { refusalsOf, roomsOf } from '../../../../server/swarm/nodes/placement.ts';
+import { getHostPorts, getTaskRequirements } from '../../../../server/swarm/nodes/needs.ts';
+import { computeCapacities, findRefusals } from '../../../../server/swarm/nodes/placement.ts';
 import { engineTask, type Task } from '../../../../server/swarm/nodes/tasks.ts';
 import { engineService } from '../../../../server/swarm/services/swarm-service.ts';
 import { callDocker, changeNode } from '../../../support/docker.ts';
@@ -34,7 +34,7 @@ const saidByEngine = (error: string): object =>
     }),
   );
 
-describe.runIf(whyNoRealEngines() === null)('placement, on real engines', () => {
+describe.runIf(findRealEngineBlocker() === null)('placement, on real engines', () => {
   const random = createRandom();
   let system: System;
   let cluster: string;
@@ -153,23 +153,23 @@ describe.runIf(whyNoRealEngines() === null)('placement, on real engines', () => 
     const services = (await callDocker<object[]>(manager, 'GET', '/services')).map((service) =>
       engineService.parse(service),
     );
-    const known = services.map(({ id, name, ports }) => ({ id, name, hostPorts: hostPortsOf(ports) }));
+    const known = services.map(({ id, name, ports }) => ({ id, name, hostPorts: getHostPorts(ports) }));
     const all = await tasks();
-    const placed = all.map((task) => ({ ...task, ...needsOf(task.spec, []) }));
+    const placed = all.map((task) => ({ ...task, ...getTaskRequirements(task.spec, []) }));
     const running = all.filter(({ state }) => state === 'RUNNING');
     expect(running.length).toBeGreaterThan(2);
     await changeNode(manager, third, () => ({ Availability: 'active' }));
     const seen = (await nodes()).map((node) => nodeObservationSchema.parse(node));
     for (const task of running) {
-      const rooms = roomsOf(
+      const rooms = computeCapacities(
         seen,
         known,
         placed.filter(({ id }) => id !== task.id),
       );
       const room = rooms.find(({ node }) => node.id === task.nodeId) ?? expect.fail();
       const ports = known.find(({ id }) => id === task.serviceId)?.hostPorts ?? [];
-      const needs = { ...needsOf(task.spec, []), hostPorts: ports };
-      expect(refusalsOf(needs, task.serviceId, room)).toEqual([]);
+      const needs = { ...getTaskRequirements(task.spec, []), hostPorts: ports };
+      expect(findRefusals(needs, task.serviceId, room)).toEqual([]);
     }
   });
 });

@@ -2,7 +2,7 @@
 // Try other specs with SKEP_TEST_SEED.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
-import { whyNoRealEngines } from '../../../../lab/machines.ts';
+import { findRealEngineBlocker } from '../../../../lab/machines.ts';
 import { at } from '../../../support/at.ts';
 import { changeNode } from '../../../support/docker.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
@@ -16,7 +16,7 @@ import { findHostAccess, generateSpec } from './generated-specs.ts';
 const seed = Number(process.env.SKEP_TEST_SEED ?? 1);
 const count = 60;
 
-describe.skipIf(whyNoRealEngines() !== null)(`generated specs on a real engine, seed ${seed}`, () => {
+describe.skipIf(findRealEngineBlocker() !== null)(`generated specs on a real engine, seed ${seed}`, () => {
   let system: System;
   let host: LabHost;
   let engine: EngineApi;
