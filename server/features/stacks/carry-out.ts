@@ -92,7 +92,7 @@ const ensureSecretOrConfig = async (
   { name, spec, data, replaces }: DesiredSecretOrConfig,
 ): Promise<void> => {
   const kind = target.kind as 'SECRET' | 'CONFIG';
-  const { listKey, singular: runningTarget } = fileKinds[kind];
+  const { listKey, typeName } = fileKinds[kind];
   const value = Buffer.from(data ?? []).toString('base64');
   if (target.id === null) {
     const body = { kind: `Create${typeName}` as const, name, value, labels: [], spec };
@@ -250,11 +250,11 @@ export const hasFailedTarget = ({ targets }: Operation): boolean =>
   targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
 
 const deploy = async (context: DeployContext, stack: Stack): Promise<void> => {
-  const { run, current: present } = context;
+  const { run, current } = context;
   const currentByKind = {
-    NETWORK: indexByName(present.networks),
-    SECRET: indexByName(present.secrets),
-    CONFIG: indexByName(present.configs),
+    NETWORK: indexByName(current.networks),
+    SECRET: indexByName(current.secrets),
+    CONFIG: indexByName(current.configs),
   };
   const desiredByKind = {
     NETWORK: indexByName(stack.networks),
@@ -277,7 +277,7 @@ const deploy = async (context: DeployContext, stack: Stack): Promise<void> => {
   }
   if (hasFailedTarget(run.operation)) return skipPendingTargets(run);
   const services = targets.filter(({ kind }) => kind === 'SERVICE');
-  const [desired, currentServices] = [indexByName(stack.services), indexByName(present.services)];
+  const [desired, currentServices] = [indexByName(stack.services), indexByName(current.services)];
   const steps = indexByName(context.steps.filter(({ kind }) => kind === 'SERVICE'));
   const isDesired = ({ name }: Target): boolean => desired.has(name);
   // Remove services first, as Docker does, because another service may take over their ports.
@@ -291,7 +291,7 @@ const deploy = async (context: DeployContext, stack: Stack): Promise<void> => {
       }),
   );
   const onProgress = createTaskProgress(run);
-  const classify = createClassifier(stack, present);
+  const classify = createClassifier(stack, current);
   await startInSlices(services.filter(isDesired), (target) =>
     run.runTarget(target, async (runningTarget) => {
       const service = desired.get(runningTarget.name);

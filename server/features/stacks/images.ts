@@ -77,10 +77,10 @@ export const withDigests = async (
     current: present,
   }: { when: ResolveImage; credentials: string | null; current: readonly DeployedService[] },
 ): Promise<Stack> => {
-  const current = indexByName(present);
+  const deployedByName = indexByName(present);
   const shouldResolve = (service: DesiredObject): boolean => {
     if (when === 'NEVER') return false;
-    const label = current.get(service.name)?.spec.Labels?.[imageLabel];
+    const label = deployedByName.get(service.name)?.spec.Labels?.[imageLabel];
     return when === 'ALWAYS' || label !== (service.spec.Labels as Json)[imageLabel];
   };
   /**
@@ -92,7 +92,7 @@ export const withDigests = async (
     stack.services
       .filter((service) => getImage(service) === image)
       .every(({ name }) => {
-        const deployed = current.get(name);
+        const deployed = deployedByName.get(name);
         return deployed !== undefined && getImage(deployed) === image;
       });
   const images = [...new Set(stack.services.filter(shouldResolve).map(getImage))];

@@ -11,16 +11,21 @@ import { Failure, interrupted, nameTaken } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
-import type { Deliver } from './deliver.ts';
+import type { WebhookSender } from './deliver.ts';
 import type { Deliveries } from './deliveries.ts';
-import { addressInput, alarmsInput, clustersInput, webhookName } from './input.ts';
+import {
+  alarmKindsSchema,
+  createWebhookUrlSchema,
+  webhookClustersSchema,
+  webhookNameSchema,
+} from './input.ts';
 import type { Webhooks } from './registry.ts';
 import { newSecret, type Webhook } from './webhook.ts';
 
 export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
   webhooks: Webhooks;
   deliveries: Deliveries;
-  deliver: Deliver;
+  deliver: WebhookSender;
   seal: Seal;
   linkLocalAllowed: boolean;
 };
@@ -96,7 +101,7 @@ const maxWebhooks = 100;
 /** One lock covers all names, so that concurrent operations cannot create duplicates. */
 const nameLock = 'webhooks';
 const checkName = ({ webhooks }: WebhookDeps, name: string | null, id: string): void => {
-  if (name !== null && (webhooks.ofName(name)?.id ?? id) !== id) throw nameTaken(name, 'webhook');
+  if (name !== null && (webhooks.findByName(name)?.id ?? id) !== id) throw nameTaken(name, 'webhook');
 };
 
 /**
@@ -115,10 +120,10 @@ export const createWebhookAction = (deps: WebhookDeps) =>
     permission: 'webhook:write',
     writesServerData: true,
     input: z.object({
-      name: webhookName,
-      url: addressInput(deps.linkLocalAllowed),
-      alarms: alarmsInput,
-      clusters: optional(clustersInput),
+      name: webhookNameSchema,
+      url: createWebhookUrlSchema(deps.linkLocalAllowed),
+      alarms: alarmKindsSchema,
+      clusters: optional(webhookClustersSchema),
     }),
     secrets: ['url'],
     namedTargets: ({ name }) => [{ kind: 'WEBHOOK', name }],
@@ -180,10 +185,10 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
     input: z
       .object({
         id: z.string().min(1),
-        name: optional(webhookName),
-        url: optional(addressInput(deps.linkLocalAllowed)),
-        alarms: optional(alarmsInput),
-        clusters: optional(clustersInput),
+        name: optional(webhookNameSchema),
+        url: optional(createWebhookUrlSchema(deps.linkLocalAllowed)),
+        alarms: optional(alarmKindsSchema),
+        clusters: optional(webhookClustersSchema),
         allClusters: optional(z.boolean(), false),
         enabled: optional(z.boolean()),
       })
@@ -233,10 +238,10 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
             ...(enabled === false && { disabled: disabled ?? { at: now, reason: 'BY_OPERATOR' as const } }),
           }),
           async (tx, _, after) => {
-            if (after.disabled) deps.deliveries.giveUp(tx, id, now);
+            if (after.disabled) deps.deliveries.failPending(tx, id, now);
             // From now on, a caller who is limited to these clusters may change the URL, so deliveries about
             // other clusters are dropped.
-            else if (clusters) deps.deliveries.giveUpBeyond(tx, id, clusters, now);
+            else if (clusters) deps.deliveries.failPendingOutside(tx, id, clusters, now);
           },
         );
         if (host !== null) run.changed(id, [{ path: 'host', old: hostBefore, new: host }]);

@@ -1,43 +1,43 @@
-// What holds now and is worth an alarm. Pure: what a step makes of it, and which messages follow.
+// Pure functions over the active alarm conditions: how a transition changes them, and which messages follow.
 import type { AlarmCondition as Row } from '../../../prisma/generated/client.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { type AlarmKind, alarms, withdrawnMessageType } from './alarms.ts';
-import type { Message, Told } from './message.ts';
+import type { AlarmPayload, WebhookMessage } from './message.ts';
 
 /**
- * `id` is the alarm's: its beginning and its end name it. `subjectId`: a node, a host, a cluster or a token. `toldAt`:
- * null while it does not hold for long enough yet.
+ * `id` identifies the alarm in its start and end messages. `subjectId` is a node, host, cluster or token.
+ * `toldAt` is when it was reported, or null during the grace period.
  */
-export type Condition = Omit<Row, 'kind' | 'toldJson'> & { kind: AlarmKind; told: Told };
+export type AlarmCondition = Omit<Row, 'kind' | 'toldJson'> & { kind: AlarmKind; told: AlarmPayload };
 
-export type Step =
+export type AlarmTransition =
   | {
       do: 'begin';
       kind: AlarmKind;
       subjectId: string;
       clusterId: string | null;
       since: Date;
-      told: Told;
-      /** Of the alarm, where it was told before it could be written. Default: a new one. */
+      told: AlarmPayload;
+      /** The alarm's id, if it was sent before it could be stored. Defaults to a new id. */
       id?: string;
     }
-  | { do: 'end'; kind: AlarmKind; subjectId: string; told: Told }
-  /** It neither ended nor goes on. */
+  | { do: 'end'; kind: AlarmKind; subjectId: string; told: AlarmPayload }
+  /** Withdraws an alarm that has neither ended nor continues. */
   | { do: 'drop'; kind: AlarmKind; subjectId: string; reason: string }
-  /** Nothing that holds: it happened. */
-  | { do: 'once'; kind: AlarmKind; clusterId: string | null; at: Date; told: Told };
+  /** A one-time event rather than a lasting condition. */
+  | { do: 'once'; kind: AlarmKind; clusterId: string | null; at: Date; told: AlarmPayload };
 
-export type Conditions = ReadonlyMap<string, Condition>;
-export const keyOf = ({ kind, subjectId }: { kind: AlarmKind; subjectId: string }): string =>
+export type AlarmConditions = ReadonlyMap<string, AlarmCondition>;
+export const getConditionKey = ({ kind, subjectId }: { kind: AlarmKind; subjectId: string }): string =>
   `${kind} ${subjectId}`;
 
-export const beginning = ({
+export const toStartMessage = ({
   id,
   kind,
   clusterId,
   since,
   told,
-}: Omit<Condition, 'subjectId' | 'toldAt'>): Message => ({
+}: Omit<AlarmCondition, 'subjectId' | 'toldAt'>): WebhookMessage => ({
   kind,
   type: alarms[kind].begins,
   clusterId,
@@ -45,14 +45,14 @@ export const beginning = ({
   told,
 });
 
-/** @returns what holds afterwards, and what is to be told, in order. */
-export const applySteps = (
-  before: Conditions,
-  steps: readonly Step[],
+/** @returns the conditions after the transitions, and the messages to send, in order. */
+export const applyTransitions = (
+  before: AlarmConditions,
+  steps: readonly AlarmTransition[],
   now: Date,
-): { after: Map<string, Condition>; messages: Message[] } => {
+): { after: Map<string, AlarmCondition>; messages: WebhookMessage[] } => {
   const after = new Map(before);
-  const messages: Message[] = [];
+  const messages: WebhookMessage[] = [];
   for (const step of steps) {
     if (step.do === 'once') {
       const { kind, clusterId, at, told } = step;
@@ -60,22 +60,26 @@ export const applySteps = (
       messages.push({ kind, type: alarms[kind].begins, clusterId, alarm, told });
       continue;
     }
-    const key = keyOf(step);
-    const known = after.get(key);
+    const key = getConditionKey(step);
+    const existing = after.get(key);
     if (step.do === 'begin') {
-      if (known) continue;
+      if (existing) continue;
       const { do: _, ...rest } = step;
-      const waits = alarms[step.kind].waits;
-      const condition: Condition = { ...rest, id: step.id ?? uuidv7(), toldAt: waits ? null : now };
+      const hasGracePeriod = alarms[step.kind].waits;
+      const condition: AlarmCondition = {
+        ...rest,
+        id: step.id ?? uuidv7(),
+        toldAt: hasGracePeriod ? null : now,
+      };
       after.set(key, condition);
-      if (!waits) messages.push(beginning(condition));
+      if (!hasGracePeriod) messages.push(toStartMessage(condition));
       continue;
     }
-    if (!known) continue;
+    if (!existing) continue;
     after.delete(key);
-    // It was over before anybody was told.
-    if (!known.toldAt) continue;
-    const { id, kind, clusterId, since } = known;
+    // The condition ended before it was reported.
+    if (!existing.toldAt) continue;
+    const { id, kind, clusterId, since } = existing;
     const alarm = { id, since };
     const { ends } = alarms[kind];
     if (step.do === 'drop')
@@ -84,7 +88,7 @@ export const applySteps = (
         type: withdrawnMessageType,
         clusterId,
         alarm,
-        told: known.told,
+        told: existing.told,
         reason: step.reason,
       });
     else if (ends) messages.push({ kind, type: ends, clusterId, alarm, told: step.told });
@@ -92,41 +96,44 @@ export const applySteps = (
   return { after, messages };
 };
 
-/** When it has held for long enough. @param startedAt of the server: before, nobody saw whether it was over. */
-export const dueAt = ({ since }: Condition, startedAt: Date, graceMs: number): Date =>
+/**
+ * Returns when the grace period ends.
+ * @param startedAt the server's start. Before it, the condition was not observed and may have ended.
+ */
+export const getDueAt = ({ since }: AlarmCondition, startedAt: Date, graceMs: number): Date =>
   new Date(Math.max(since.getTime(), startedAt.getTime()) + graceMs);
 
 /**
- * Tells those that have held for long enough, so many at most: the rest is due when it is called again. One that began later than now, for the clock was set back, holds from now on:
- * it would wait until the clock is there again.
+ * Reports the conditions whose grace period has ended, up to `maxMessages`; the rest follow in the next call.
+ * A start time in the future, after the clock was set back, is reset to now so that the alarm is not delayed.
  */
-export const tellDue = (
-  before: Conditions,
+export const notifyDueConditions = (
+  before: AlarmConditions,
   now: Date,
   startedAt: Date,
   graceMs: number,
-  most = Number.POSITIVE_INFINITY,
-): { after: Map<string, Condition>; messages: Message[] } => {
+  maxMessages = Number.POSITIVE_INFINITY,
+): { after: Map<string, AlarmCondition>; messages: WebhookMessage[] } => {
   const after = new Map(before);
-  const messages: Message[] = [];
-  for (const [key, kept] of before) {
-    if (messages.length >= most) break;
-    if (kept.toldAt) continue;
-    const condition = kept.since > now ? { ...kept, since: now } : kept;
+  const messages: WebhookMessage[] = [];
+  for (const [key, stored] of before) {
+    if (messages.length >= maxMessages) break;
+    if (stored.toldAt) continue;
+    const condition = stored.since > now ? { ...stored, since: now } : stored;
     after.set(key, condition);
-    if (dueAt(condition, startedAt, graceMs) > now) continue;
+    if (getDueAt(condition, startedAt, graceMs) > now) continue;
     after.set(key, { ...condition, toldAt: now });
-    messages.push(beginning(condition));
+    messages.push(toStartMessage(condition));
   }
   return { after, messages };
 };
 
-export const conditionOf = ({ toldJson, ...row }: Row): Condition => ({
+export const fromConditionRow = ({ toldJson, ...row }: Row): AlarmCondition => ({
   ...row,
   kind: row.kind as AlarmKind,
   told: JSON.parse(toldJson),
 });
-export const rowOf = ({ told, ...condition }: Condition): Row => ({
+export const toConditionRow = ({ told, ...condition }: AlarmCondition): Row => ({
   ...condition,
   toldJson: JSON.stringify(told),
 });

@@ -1,4 +1,5 @@
-// Sends what is due: each webhook on its own, so that a receiver that does not answer holds up no other one.
+// Sends due deliveries. Webhooks are handled independently, so that an unresponsive receiver does not delay
+// the others.
 
 import { Webhook as Signer } from 'standardwebhooks';
 import { system } from '../../audit/actor.ts';
@@ -7,25 +8,25 @@ import type { Transaction } from '../../platform/database/database.ts';
 import type { Emit } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
-import { type Deliveries, isSeen, newId } from './deliveries.ts';
-import { type Attempt, type Delivery, isTaken, nextAttempt } from './delivery.ts';
-import type { Message } from './message.ts';
-import type { Post, Posted } from './post.ts';
+import { createDeliveryId, type Deliveries, isDeliveryInScope } from './deliveries.ts';
+import { type Attempt, computeNextAttemptAt, type Delivery, isSuccessStatus } from './delivery.ts';
+import type { WebhookMessage } from './message.ts';
+import type { Post, PostResult } from './post.ts';
 import type { Webhooks } from './registry.ts';
 import { type DisabledReason, isToldOf, signing, type Webhook } from './webhook.ts';
 
-export type Deliver = ReturnType<typeof createDeliver>;
+export type WebhookSender = ReturnType<typeof createWebhookSender>;
 
-/** Of one webhook: a slow receiver gets no more until one of these is answered. */
-const atOnce = 4;
-const restMs = 60_000;
-const pruneMs = 3_600_000;
-/** Until the database takes what became of an attempt. */
-const againMs = 1_000;
+/** A slow receiver gets no further request until one of these completes. */
+const maxConcurrentPerWebhook = 4;
+const maxIdleMs = 60_000;
+const pruneIntervalMs = 3_600_000;
+/** The retry interval while the database rejects the result of an attempt. */
+const retryWriteMs = 1_000;
 const goneStatus = 410;
 
 /** https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md#webhook-headers-sending-metadata-to-consumers */
-export const headersOf = (id: string, at: Date, body: string, secrets: readonly string[]) => ({
+export const buildWebhookHeaders = (id: string, at: Date, body: string, secrets: readonly string[]) => ({
   'content-type': 'application/json',
   'user-agent': 'Skep',
   'webhook-id': id,
@@ -33,10 +34,10 @@ export const headersOf = (id: string, at: Date, body: string, secrets: readonly 
   'webhook-signature': secrets.map((secret) => new Signer(secret).sign(id, at, body)).join(' '),
 });
 
-/** An attempt, and what the receiver said of the next one. */
-type Tried = Attempt & Pick<Posted, 'retryAfterSeconds'>;
+/** An attempt, with the receiver's Retry-After value. */
+type AttemptResult = Attempt & Pick<PostResult, 'retryAfterSeconds'>;
 
-export const createDeliver = ({
+export const createWebhookSender = ({
   webhooks,
   deliveries,
   post,
@@ -56,24 +57,32 @@ export const createDeliver = ({
 }) => {
   const { wake, wait } = createLatchedWakeSignal(clock);
   const stopping = new AbortController();
-  const onTheWay = new Map<string, Promise<void>>();
-  /** Deliveries that are on their way, with their webhooks. */
+  const inFlight = new Map<string, Promise<void>>();
+  /** The webhook id of each in-flight delivery, by delivery id. */
   const sending = new Map<string, string>();
-  const ofWebhook = (webhookId: string): string[] =>
-    [...sending].flatMap(([id, of]) => (of === webhookId ? [id] : []));
+  const listInFlight = (webhookId: string): string[] =>
+    [...sending].flatMap(([id, ownerId]) => (ownerId === webhookId ? [id] : []));
 
-  const attempt = async ({ id, body }: Pick<Delivery, 'id' | 'body'>, webhook: Webhook): Promise<Tried> => {
+  const attempt = async (
+    { id, body }: Pick<Delivery, 'id' | 'body'>,
+    webhook: Webhook,
+  ): Promise<AttemptResult> => {
     const at = clock.now();
     const secrets = signing(webhook, at);
     if (webhook.url === null || secrets.length === 0)
       return { at, durationMs: 0, status: null, error: 'KEY_CHANGED' };
     await failpoint('webhook.beforeSend');
-    const posted = await post(webhook.url, headersOf(id, at, body, secrets), body, stopping.signal);
+    const response = await post(
+      webhook.url,
+      buildWebhookHeaders(id, at, body, secrets),
+      body,
+      stopping.signal,
+    );
     await failpoint('webhook.answered');
-    return { at, ...posted };
+    return { at, ...response };
   };
 
-  /** By the server itself, and on record: nobody asked for it. */
+  /** Disables a webhook automatically. This is audited here, because no operation requested it. */
   const disable = async (
     tx: Transaction,
     emit: Emit,
@@ -81,7 +90,7 @@ export const createDeliver = ({
     reason: DisabledReason,
     now: Date,
   ): Promise<void> => {
-    deliveries.giveUp(tx, id, now);
+    deliveries.failPending(tx, id, now);
     await audit.append(tx, emit, {
       phase: 'OBSERVED',
       action: 'webhookDisabled',
@@ -91,46 +100,51 @@ export const createDeliver = ({
     });
   };
 
-  /** What became of it: the delivery, how its webhook stands, and a record when that is disabled, in one transaction. */
-  const settle = async (
+  /**
+   * Stores an attempt's result in one transaction: the delivery, the webhook's status, and an audit record if
+   * it is disabled.
+   */
+  const recordAttempt = async (
     delivery: Delivery,
-    { retryAfterSeconds, ...made }: Tried,
+    { retryAfterSeconds, ...result }: AttemptResult,
     isLast: boolean,
   ): Promise<void> => {
     const now = clock.now();
-    const taken = isTaken(made.status);
+    const accepted = isSuccessStatus(result.status);
     const tries = delivery.tries + 1;
     const next =
-      taken || isLast || made.status === goneStatus
+      accepted || isLast || result.status === goneStatus
         ? null
-        : nextAttempt(tries, retrySeconds, now, random(), retryAfterSeconds);
-    const state = taken ? 'SUCCEEDED' : next === null ? 'FAILED' : 'PENDING';
-    const reasonOf = ({ disabled, failingSince }: Webhook): DisabledReason | null => {
-      if (disabled || taken || isLast) return null;
-      if (made.status === goneStatus) return 'GONE';
-      const failedForMs = now.getTime() - (failingSince ?? made.at).getTime();
+        : computeNextAttemptAt(tries, retrySeconds, now, random(), retryAfterSeconds);
+    const state = accepted ? 'SUCCEEDED' : next === null ? 'FAILED' : 'PENDING';
+    const getDisableReason = ({ disabled, failingSince }: Webhook): DisabledReason | null => {
+      if (disabled || accepted || isLast) return null;
+      if (result.status === goneStatus) return 'GONE';
+      const failedForMs = now.getTime() - (failingSince ?? result.at).getTime();
       return state === 'FAILED' && failedForMs >= disableAfterMs ? 'FAILING' : null;
     };
     let reason: DisabledReason | null = null;
-    /** Disabled meanwhile, or told of its cluster no longer. */
-    let givenUp = false;
+    /** Whether the webhook was disabled in the meantime, or no longer covers the delivery's cluster. */
+    let isAbandoned = false;
     await webhooks.change(
       delivery.webhookId,
       (before) => {
-        reason = reasonOf(before);
-        givenUp = before.disabled !== null || !isSeen(delivery, before.clusters);
+        reason = getDisableReason(before);
+        isAbandoned = before.disabled !== null || !isDeliveryInScope(delivery, before.clusters);
         return {
-          ...(isLast && !taken ? {} : { failingSince: taken ? null : (before.failingSince ?? made.at) }),
+          ...(isLast && !accepted
+            ? {}
+            : { failingSince: accepted ? null : (before.failingSince ?? result.at) }),
           ...(reason && { disabled: { at: now, reason } }),
         };
       },
       async (tx, emit, after) => {
         if (reason) await disable(tx, emit, after, reason, now);
-        const ends = state !== 'PENDING' || givenUp;
+        const ends = state !== 'PENDING' || isAbandoned;
         deliveries.change(tx, delivery.id, {
           state: ends && state === 'PENDING' ? 'FAILED' : state,
           tries,
-          attempts: [...delivery.attempts, made],
+          attempts: [...delivery.attempts, result],
           nextAttemptAt: ends ? null : next,
           endedAt: ends ? now : null,
         });
@@ -139,15 +153,19 @@ export const createDeliver = ({
     if (reason) log.warn({ webhook: delivery.webhookId, reason }, 'a webhook was disabled');
   };
 
-  /** Until it is written: an attempt that is not on record would be made again at once. */
-  const settled = async (delivery: Delivery, made: Tried, isLast: boolean): Promise<void> => {
+  /** Retries until the result is stored, because an unrecorded attempt would be repeated immediately. */
+  const recordAttemptWithRetry = async (
+    delivery: Delivery,
+    result: AttemptResult,
+    isLast: boolean,
+  ): Promise<void> => {
     while (!stopping.signal.aborted) {
       try {
-        await settle(delivery, made, isLast);
+        await recordAttempt(delivery, result, isLast);
         return;
       } catch (error) {
         log.error({ err: error, delivery: delivery.id }, 'what became of a delivery could not be written');
-        await clock.delay(againMs, stopping.signal);
+        await clock.delay(retryWriteMs, stopping.signal);
       }
     }
   };
@@ -155,22 +173,22 @@ export const createDeliver = ({
   const send = async (delivery: Delivery): Promise<void> => {
     const webhook = webhooks.find(delivery.webhookId);
     if (!webhook) return;
-    // Once: the attempt that is made now is written over them.
+    // This is logged only once, because the new attempt overwrites the unreadable ones.
     if (delivery.attemptsBroken)
       log.error(
         { delivery: delivery.id, webhook: webhook.id },
         'what was tried of a delivery before cannot be read; it is sent as if nothing had been',
       );
-    const made = await attempt(delivery, webhook).catch((error: unknown): Tried => {
+    const result = await attempt(delivery, webhook).catch((error: unknown): AttemptResult => {
       if (stopping.signal.aborted) throw error;
-      // A try like any other: what is not on record would be made again at once, and for ever.
+      // Count this as a normal attempt; otherwise it would be repeated immediately and forever.
       log.error({ err: error, delivery: delivery.id }, 'a delivery could not be tried');
       return { at: clock.now(), durationMs: 0, status: null, error: 'BROKEN' };
     });
-    await settled(delivery, made, false);
+    await recordAttemptWithRetry(delivery, result, false);
   };
 
-  const begin = (delivery: Delivery): void => {
+  const startSending = (delivery: Delivery): void => {
     sending.set(delivery.id, delivery.webhookId);
     const work = send(delivery)
       .catch((error: unknown) => {
@@ -178,42 +196,49 @@ export const createDeliver = ({
       })
       .finally(() => {
         sending.delete(delivery.id);
-        onTheWay.delete(delivery.id);
+        inFlight.delete(delivery.id);
         wake();
       });
-    onTheWay.set(delivery.id, work);
+    inFlight.set(delivery.id, work);
   };
 
-  /** @returns milliseconds until the next is due. */
-  const look = async (): Promise<number> => {
+  /**
+   * Starts the due deliveries.
+   * @returns the milliseconds until the next one is due.
+   */
+  const sendDue = async (): Promise<number> => {
     const now = clock.now();
     const enabled = webhooks.list().filter(({ disabled }) => disabled === null);
     for (const { id } of enabled) {
-      const busy = ofWebhook(id);
-      if (busy.length >= atOnce) continue;
-      const found = await deliveries.due(id, now, atOnce + busy.length);
-      // One that was on its way when the list was asked for may have ended since, and still be in it.
-      for (const delivery of found.filter((each) => !busy.includes(each.id)).slice(0, atOnce - busy.length))
-        begin(delivery);
+      const busy = listInFlight(id);
+      if (busy.length >= maxConcurrentPerWebhook) continue;
+      const found = await deliveries.listDue(id, now, maxConcurrentPerWebhook + busy.length);
+      // A delivery that was in flight during the query may have finished since and still be in the result.
+      for (const delivery of found
+        .filter((candidate) => !busy.includes(candidate.id))
+        .slice(0, maxConcurrentPerWebhook - busy.length))
+        startSending(delivery);
     }
-    const next = await deliveries.nextDue(
+    const next = await deliveries.getNextDueAt(
       enabled.map(({ id }) => id),
       now,
     );
-    return next === null ? restMs : Math.max(0, Math.min(restMs, next.getTime() - clock.now().getTime()));
+    return next === null
+      ? maxIdleMs
+      : Math.max(0, Math.min(maxIdleMs, next.getTime() - clock.now().getTime()));
   };
 
   const loop = (async () => {
     let prunedAt = Number.NEGATIVE_INFINITY;
     const maxWaitMs = 1_200 * Math.max(...retrySeconds);
     while (!stopping.signal.aborted) {
-      let waitMs = againMs;
+      let waitMs = retryWriteMs;
       try {
-        if (clock.monotonicMs() - prunedAt > pruneMs) {
+        if (clock.monotonicMs() - prunedAt > pruneIntervalMs) {
           prunedAt = clock.monotonicMs();
           await deliveries.prune(new Date(clock.now().getTime() + maxWaitMs));
         }
-        waitMs = await look();
+        waitMs = await sendDue();
       } catch (error) {
         log.error({ err: error }, 'deliveries could not be looked at');
       }
@@ -223,35 +248,42 @@ export const createDeliver = ({
   webhooks.onChange(wake);
 
   return {
-    /** Something may be due. */
+    /** Checks for due deliveries immediately. */
     wake,
     /**
-     * Posts it now, once, to all that are to be told, and writes nothing: for what the database cannot take.
+     * Posts a message once to all subscribed webhooks without storing anything. Used when the database cannot
+     * be written.
      */
-    unwritten: async (message: Message): Promise<void> => {
+    sendUnrecorded: async (message: WebhookMessage): Promise<void> => {
       const { kind, clusterId } = message;
       const at = clock.now();
-      const told = kind === null ? [] : webhooks.list().filter((each) => isToldOf(each, kind, clusterId));
+      const subscribers =
+        kind === null ? [] : webhooks.list().filter((candidate) => isToldOf(candidate, kind, clusterId));
       await Promise.all(
-        told.map((webhook) => attempt({ id: newId(), body: deliveries.bodyOf(message, at) }, webhook)),
+        subscribers.map((webhook) =>
+          attempt({ id: createDeliveryId(), body: deliveries.buildBody(message, at) }, webhook),
+        ),
       ).catch((error: unknown) => {
         if (!stopping.signal.aborted) log.error({ err: error }, 'an alarm could not be posted');
       });
     },
-    /** Makes one attempt now and no further one. @returns how it went; null: the delivery or its webhook is gone. */
-    once: async (id: string): Promise<Attempt | null> => {
+    /**
+     * Makes a single attempt now, without retries.
+     * @returns its result, or null if the delivery or its webhook no longer exists.
+     */
+    sendOnce: async (id: string): Promise<Attempt | null> => {
       const delivery = await deliveries.find(id);
       const webhook = delivery && webhooks.find(delivery.webhookId);
       if (!delivery || !webhook) return null;
-      const made = await attempt(delivery, webhook);
-      await settled(delivery, made, true);
-      return made;
+      const result = await attempt(delivery, webhook);
+      await recordAttemptWithRetry(delivery, result, true);
+      return result;
     },
-    /** Resolves when nothing is on its way any more; what was is sent again at the next start. */
+    /** Resolves when no request is in flight. Interrupted deliveries are sent again at the next start. */
     stop: async (): Promise<void> => {
       stopping.abort();
       await loop;
-      await Promise.all(onTheWay.values());
+      await Promise.all(inFlight.values());
     },
   };
 };

@@ -1,30 +1,37 @@
-// The deliveries in the database: made with the alarm in one transaction, kept for a while as a log.
+// Stores deliveries. They are created in the same transaction as their alarm, and retained for a while as a
+// log.
 import type { WebhookDelivery as Row } from '../../../prisma/generated/client.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { testMessageType } from './alarms.ts';
-import { attemptsJson, type Delivery, type DeliveryState, deliveryOf } from './delivery.ts';
-import { bodyOf, type Message } from './message.ts';
+import { attemptsJson, type Delivery, type DeliveryState, fromDeliveryRow } from './delivery.ts';
+import { buildMessageBody, type WebhookMessage } from './message.ts';
 import type { Webhooks } from './registry.ts';
 import { isToldOf } from './webhook.ts';
 
-/** How long an ended delivery is kept, and how many of one webhook are. */
-export const kept = { days: 30, ofWebhook: 1_000 } as const;
-/** Of one webhook, waiting: a receiver that has been away for a day while everything failed is not told of more. */
+/** How long finished deliveries are retained, and how many per webhook. */
+export const deliveryRetention = { days: 30, perWebhook: 1_000 } as const;
+/**
+ * The most pending deliveries per webhook. A receiver that stays unreachable through many alarms gets no
+ * further ones.
+ */
 const maxPending = 5_000;
 const dayMs = 24 * 3_600_000;
 
-/** A webhook may have been told of more clusters before it was changed. @param scope clusters; null: all. */
-export const isSeen = ({ clusterId, type }: Delivery, scope: readonly string[] | null): boolean =>
+/**
+ * A webhook may have covered more clusters before it was updated.
+ * @param scope the visible clusters, or null for all.
+ */
+export const isDeliveryInScope = ({ clusterId, type }: Delivery, scope: readonly string[] | null): boolean =>
   scope === null || type === testMessageType || (clusterId !== null && scope.includes(clusterId));
 
-export const newId = (): string => `msg_${uuidv7().replaceAll('-', '')}`;
+export const createDeliveryId = (): string => `msg_${uuidv7().replaceAll('-', '')}`;
 
 export type Deliveries = ReturnType<typeof createDeliveries>;
 
-/** @param consoleUrl null: messages name no page. @param added called when something is to be sent. */
+/** @param consoleUrl null if messages should not link to the console. */
 export const createDeliveries = ({
   db,
   webhooks,
@@ -34,12 +41,12 @@ export const createDeliveries = ({
   webhooks: Webhooks;
   consoleUrl: string | null;
 }) => {
-  const rowOf = (id: string, webhookId: string, message: Message, nextAttemptAt: Date | null) => ({
+  const toRow = (id: string, webhookId: string, message: WebhookMessage, nextAttemptAt: Date | null) => ({
     id,
     webhookId,
     type: message.type,
     clusterId: message.clusterId,
-    body: bodyOf(message, clock.now(), consoleUrl),
+    body: buildMessageBody(message, clock.now(), consoleUrl),
     state: 'PENDING',
     tries: 0,
     attemptsJson: '[]',
@@ -47,11 +54,11 @@ export const createDeliveries = ({
     nextAttemptAt,
     endedAt: null,
   });
-  /** How many wait for each webhook, counted once a transaction. */
-  const waiting = new WeakMap<Transaction, Map<string, number>>();
+  /** The number of pending deliveries per webhook, counted once per transaction. */
+  const pendingCounts = new WeakMap<Transaction, Map<string, number>>();
   const isFull = async (tx: Transaction, webhookId: string): Promise<boolean> => {
-    const counts = waiting.get(tx) ?? new Map<string, number>();
-    waiting.set(tx, counts);
+    const counts = pendingCounts.get(tx) ?? new Map<string, number>();
+    pendingCounts.set(tx, counts);
     const count =
       counts.get(webhookId) ??
       (
@@ -66,13 +73,16 @@ export const createDeliveries = ({
   };
 
   return {
-    /** Within the caller's transaction: one for each webhook that is to be told. @returns how many. */
-    add: async (tx: Transaction, message: Message): Promise<number> => {
+    /**
+     * Adds a delivery for each subscribed webhook, in the caller's transaction.
+     * @returns how many were added.
+     */
+    add: async (tx: Transaction, message: WebhookMessage): Promise<number> => {
       const { kind, clusterId } = message;
       if (kind === null) return 0;
-      const told = webhooks.list().filter((webhook) => isToldOf(webhook, kind, clusterId));
-      for (const webhook of told) {
-        const row = rowOf(newId(), webhook.id, message, clock.now());
+      const subscribers = webhooks.list().filter((webhook) => isToldOf(webhook, kind, clusterId));
+      for (const webhook of subscribers) {
+        const row = toRow(createDeliveryId(), webhook.id, message, clock.now());
         tx.$sql.insert(
           'WebhookDelivery',
           (await isFull(tx, webhook.id))
@@ -81,18 +91,18 @@ export const createDeliveries = ({
         );
         await failpoint('webhook.alarmWritten');
       }
-      return told.length;
+      return subscribers.length;
     },
-    /** One for this webhook, which is not sent by itself. */
-    addAlone: (id: string, webhookId: string, message: Message): Promise<void> =>
-      db.write(async (tx) => void tx.$sql.insert('WebhookDelivery', rowOf(id, webhookId, message, null))),
-    /** What is signed and posted of it. */
-    bodyOf: (message: Message, at: Date): string => bodyOf(message, at, consoleUrl),
+    /** Adds a delivery for one webhook that is not sent automatically. */
+    addUnscheduled: (id: string, webhookId: string, message: WebhookMessage): Promise<void> =>
+      db.write(async (tx) => void tx.$sql.insert('WebhookDelivery', toRow(id, webhookId, message, null))),
+    /** Builds the body that is signed and posted. */
+    buildBody: (message: WebhookMessage, at: Date): string => buildMessageBody(message, at, consoleUrl),
     find: async (id: string): Promise<Delivery | null> => {
       const row = await db.read.webhookDelivery.findUnique({ where: { id } });
-      return row && deliveryOf(row);
+      return row && fromDeliveryRow(row);
     },
-    /** Newest first, or oldest first: ids between the bounds, exclusive. */
+    /** Lists the deliveries whose ids are strictly between the bounds, in either order. */
     list: async (
       webhookId: string,
       {
@@ -108,7 +118,7 @@ export const createDeliveries = ({
         order: 'asc' | 'desc';
         take: number;
         states: readonly DeliveryState[] | null;
-        /** Of these clusters alone, see {@link isSeen}; null: all. */
+        /** Only these clusters, or all if null. See {@link isDeliveryInScope}. */
         scope: readonly string[] | null;
       },
     ): Promise<Delivery[]> =>
@@ -123,18 +133,18 @@ export const createDeliveries = ({
           orderBy: { id: order },
           take,
         })
-      ).map(deliveryOf),
-    /** Those whose time has come, in its order. */
-    due: async (webhookId: string, now: Date, take: number): Promise<Delivery[]> =>
+      ).map(fromDeliveryRow),
+    /** Lists the due deliveries, earliest first. */
+    listDue: async (webhookId: string, now: Date, take: number): Promise<Delivery[]> =>
       (
         await db.read.webhookDelivery.findMany({
           where: { webhookId, state: 'PENDING', nextAttemptAt: { lte: now } },
           orderBy: [{ nextAttemptAt: 'asc' }, { id: 'asc' }],
           take,
         })
-      ).map(deliveryOf),
-    /** When the next of these webhooks is due that is not yet; null: none. */
-    nextDue: async (webhookIds: readonly string[], now: Date): Promise<Date | null> =>
+      ).map(fromDeliveryRow),
+    /** Returns the next future attempt time among these webhooks, or null. */
+    getNextDueAt: async (webhookIds: readonly string[], now: Date): Promise<Date | null> =>
       (
         await db.read.webhookDelivery.findFirst({
           where: { webhookId: { in: [...webhookIds] }, state: 'PENDING', nextAttemptAt: { gt: now } },
@@ -142,7 +152,7 @@ export const createDeliveries = ({
           select: { nextAttemptAt: true },
         })
       )?.nextAttemptAt ?? null,
-    /** Within the caller's transaction. */
+    /** Updates a delivery in the caller's transaction. */
     change: (
       tx: Transaction,
       id: string,
@@ -154,27 +164,27 @@ export const createDeliveries = ({
       const columns: Partial<Row> = { ...rest, ...(attempts && { attemptsJson: attemptsJson(attempts) }) };
       tx.$sql.update('WebhookDelivery', id, columns);
     },
-    /** Ends all that is still to be sent, as FAILED. */
-    giveUp: (tx: Transaction, webhookId: string, now: Date): void =>
+    /** Marks all pending deliveries of a webhook as FAILED. */
+    failPending: (tx: Transaction, webhookId: string, now: Date): void =>
       void tx.$sql.run(
         'UPDATE "WebhookDelivery" SET "state" = \'FAILED\', "nextAttemptAt" = NULL, "endedAt" = ? WHERE "webhookId" = ? AND "state" = \'PENDING\'',
         [now, webhookId],
       ),
-    /** The same of what is not of these clusters, see {@link isSeen}. */
-    giveUpBeyond: (tx: Transaction, webhookId: string, clusters: readonly string[], now: Date): void =>
+    /** Marks the pending deliveries outside these clusters as FAILED. See {@link isDeliveryInScope}. */
+    failPendingOutside: (tx: Transaction, webhookId: string, clusters: readonly string[], now: Date): void =>
       void tx.$sql.run(
         `UPDATE "WebhookDelivery" SET "state" = 'FAILED', "nextAttemptAt" = NULL, "endedAt" = ? WHERE "webhookId" = ? AND "state" = 'PENDING' AND "type" <> ? AND ("clusterId" IS NULL OR "clusterId" NOT IN (${clusters.map(() => '?').join(', ')}))`,
         [now, webhookId, testMessageType, ...clusters],
       ),
     /**
-     * Takes those away that are no longer kept.
-     * @param latest nothing waits for longer by itself: what is to be sent after it was put off by a clock that was wrong, and
-     * is due now.
+     * Deletes the deliveries beyond the retention limits.
+     * @param latest the latest time that a retry can be scheduled for. Later ones were scheduled by a wrong
+     * clock and become due now.
      */
     prune: async (latest: Date): Promise<void> => {
-      const before = new Date(clock.now().getTime() - kept.days * dayMs);
+      const cutoff = new Date(clock.now().getTime() - deliveryRetention.days * dayMs);
       await db.write(async (tx) => {
-        tx.$sql.run('DELETE FROM "WebhookDelivery" WHERE "state" <> \'PENDING\' AND "endedAt" < ?', [before]);
+        tx.$sql.run('DELETE FROM "WebhookDelivery" WHERE "state" <> \'PENDING\' AND "endedAt" < ?', [cutoff]);
         tx.$sql.run(
           'UPDATE "WebhookDelivery" SET "nextAttemptAt" = ? WHERE "state" = \'PENDING\' AND "nextAttemptAt" > ?',
           [clock.now(), latest],
@@ -182,7 +192,7 @@ export const createDeliveries = ({
         for (const { id } of webhooks.list())
           tx.$sql.run(
             'DELETE FROM "WebhookDelivery" WHERE "webhookId" = ? AND "state" <> \'PENDING\' AND "id" < (SELECT "id" FROM "WebhookDelivery" WHERE "webhookId" = ? ORDER BY "id" DESC LIMIT 1 OFFSET ?)',
-            [id, id, kept.ofWebhook - 1],
+            [id, id, deliveryRetention.perWebhook - 1],
           );
       });
     },

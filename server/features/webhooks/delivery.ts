@@ -1,4 +1,4 @@
-// One message for one webhook, and its row: what was tried, and what is to be tried next.
+// A delivery is one message for one webhook, with its past attempts and its next one.
 import * as z from 'zod';
 import type { WebhookDelivery as Row } from '../../../prisma/generated/client.ts';
 import type { PostError } from './post.ts';
@@ -6,22 +6,22 @@ import type { PostError } from './post.ts';
 export const deliveryStates = ['PENDING', 'SUCCEEDED', 'FAILED'] as const;
 export type DeliveryState = (typeof deliveryStates)[number];
 
-/** `status`: the receiver's; null: none came, and `error` says why. */
+/** `status` is the receiver's HTTP status. If it is null, `error` gives the reason. */
 export type Attempt = { at: Date; durationMs: number; status: number | null; error: PostError | null };
 
-/** `id`: the `webhook-id` of each attempt. */
+/** `id` is sent as the `webhook-id` of every attempt. */
 export type Delivery = Omit<Row, 'state' | 'attemptsJson'> & {
   state: DeliveryState;
-  /** The newest {@link mostAttempts}, oldest first. */
+  /** The newest {@link maxAttempts} attempts, oldest first. */
   attempts: readonly Attempt[];
-  /** The row has others that cannot be read: `attempts` is empty, and the next one takes their place. */
+  /** The stored attempts are unreadable. `attempts` is empty, and the next attempt overwrites them. */
   attemptsBroken: boolean;
 };
 
-/** More come only by asking for one again and again. */
+/** Only repeated manual redeliveries exceed this. */
 const maxAttempts = 40;
 
-const storedAttempts = z.array(
+const storedAttemptsSchema = z.array(
   z.object({
     at: z.coerce.date(),
     durationMs: z.number(),
@@ -30,18 +30,21 @@ const storedAttempts = z.array(
   }),
 );
 
-/** Null: they cannot be read. */
-const attemptsOf = (json: string): Attempt[] | null => {
+/** Returns null if the JSON is unreadable. */
+const parseAttempts = (json: string): Attempt[] | null => {
   try {
-    return storedAttempts.parse(JSON.parse(json)) as Attempt[];
+    return storedAttemptsSchema.parse(JSON.parse(json)) as Attempt[];
   } catch {
     return null;
   }
 };
 
-/** One whose attempts cannot be read must not hold up all that come after it: they are a log, and it can still be sent. */
-export const deliveryOf = ({ attemptsJson, ...row }: Row): Delivery => {
-  const attempts = attemptsOf(attemptsJson);
+/**
+ * Tolerates unreadable attempts, so that one row does not block later deliveries. The attempts are only a
+ * log, and the delivery can still be sent.
+ */
+export const fromDeliveryRow = ({ attemptsJson, ...row }: Row): Delivery => {
+  const attempts = parseAttempts(attemptsJson);
   return {
     ...row,
     state: row.state as DeliveryState,
@@ -53,24 +56,24 @@ export const deliveryOf = ({ attemptsJson, ...row }: Row): Delivery => {
 export const attemptsJson = (attempts: readonly Attempt[]): string =>
   JSON.stringify(attempts.slice(-maxAttempts));
 
-/** Whether the receiver took it. */
-export const isTaken = (status: number | null): boolean => status !== null && status >= 200 && status < 300;
+export const isSuccessStatus = (status: number | null): boolean =>
+  status !== null && status >= 200 && status < 300;
 
 /**
- * When it is tried again after so many tries; null: no more. Each wait is lengthened by up to a fifth, so that what failed
- * together does not come together again.
- * @param random 0 to 1.
- * @param askedSeconds how long the receiver asked to be left alone: at least so long, but no longer than the longest wait.
+ * Returns the time of the next retry, or null if none remain. Each delay gets up to 20% jitter, so that
+ * deliveries that failed together are not retried together.
+ * @param random a number from 0 to 1.
+ * @param retryAfterSeconds the receiver's requested delay. It is honored up to the longest configured delay.
  */
-export const nextAttempt = (
+export const computeNextAttemptAt = (
   tries: number,
   retrySeconds: readonly number[],
   now: Date,
   random: number,
-  askedSeconds = 0,
+  retryAfterSeconds = 0,
 ): Date | null => {
-  const own = retrySeconds[tries - 1];
-  if (own === undefined) return null;
-  const seconds = Math.max(own, Math.min(askedSeconds, Math.max(...retrySeconds)));
+  const scheduledSeconds = retrySeconds[tries - 1];
+  if (scheduledSeconds === undefined) return null;
+  const seconds = Math.max(scheduledSeconds, Math.min(retryAfterSeconds, Math.max(...retrySeconds)));
   return new Date(now.getTime() + seconds * 1_000 * (1 + random / 5));
 };

@@ -1,35 +1,35 @@
-// From an operation that failed to its alarm.
+// Derives alarms from the events of failed operations.
 
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { StoredEvent, Topic } from '../../platform/events/event.ts';
-import type { Step } from './conditions.ts';
-import type { Told } from './message.ts';
+import type { AlarmTransition } from './conditions.ts';
+import type { AlarmPayload } from './message.ts';
 
-/** Names of what events name by id. */
-export type Names = {
+/** Resolves the ids in events to names. */
+export type NameResolver = {
   cluster(id: string | null): { id: string; name: string } | null;
   hostOfNode(nodeId: string): { id: string; name: string } | null;
 };
 
-/** The only alarms that events tell of: the others follow from the list of problems. */
-export const topic = 'OPERATION' satisfies Topic;
+/** Only operation alarms come from events; the others are derived from the list of problems. */
+export const alarmEventTopic = 'OPERATION' satisfies Topic;
 
-type Between<T> = { before: T | null; after: T };
+type BeforeAfter<T> = { before: T | null; after: T };
 
-/** Whoever asks for a test hears how it went. */
-const quiet: ReadonlySet<string> = new Set(['testWebhook']);
+/** The caller of a test gets its result directly. */
+const silentActions: ReadonlySet<string> = new Set(['testWebhook']);
 
-export const ofOperation = (
-  { before, after }: Between<Operation>,
+export const getOperationTransitions = (
+  { before, after }: BeforeAfter<Operation>,
   clusterId: string | null,
   at: Date,
-  names: Names,
-): Step[] => {
+  names: NameResolver,
+): AlarmTransition[] => {
   const { id, action, state, actor, failure, targets } = after;
   if (state !== 'FAILED' && state !== 'UNRESOLVED') return [];
-  if ((before && isFinal(before.state)) || quiet.has(action)) return [];
-  const told: Told = {
+  if ((before && isFinal(before.state)) || silentActions.has(action)) return [];
+  const payload: AlarmPayload = {
     cluster: names.cluster(clusterId),
     operation: {
       id,
@@ -48,12 +48,20 @@ export const ofOperation = (
     to: state,
     page: `/operations/${id}`,
   };
-  return [{ do: 'once', kind: 'OPERATION_FAILED', clusterId, at, told }];
+  return [{ do: 'once', kind: 'OPERATION_FAILED', clusterId, at, told: payload }];
 };
 
-/** @param event of {@link topic} */
-export const stepsOf = ({ kind, clusterId, at, before, after }: StoredEvent, names: Names): Step[] =>
-  // What is gone is seen by looking at what is there.
+/** @param event an event of {@link alarmEventTopic}. */
+export const getEventTransitions = (
+  { kind, clusterId, at, before, after }: StoredEvent,
+  names: NameResolver,
+): AlarmTransition[] =>
+  // Removals are detected from the current state instead.
   kind === 'REMOVED'
     ? []
-    : ofOperation({ before: before as Operation | null, after: after as Operation }, clusterId, at, names);
+    : getOperationTransitions(
+        { before: before as Operation | null, after: after as Operation },
+        clusterId,
+        at,
+        names,
+      );

@@ -1,4 +1,5 @@
-// From the list of problems to what holds: the same things are wrong for a receiver as for `skep problems`.
+// Derives alarm conditions from the list of problems, so that receivers see the same problems as `skep
+// problems`.
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
 import { toClusterScalars } from '../../swarm/clusters/cluster.ts';
@@ -8,19 +9,24 @@ import type { Declarations } from '../fleet/declarations.ts';
 import type { ProblemKind } from '../problems/problem.ts';
 import type { Problems } from '../problems/watch.ts';
 import type { AlarmKind } from './alarms.ts';
-import { type Condition, type Conditions, keyOf, type Step } from './conditions.ts';
-import type { Names } from './from-events.ts';
-import type { Told } from './message.ts';
+import {
+  type AlarmCondition,
+  type AlarmConditions,
+  type AlarmTransition,
+  getConditionKey,
+} from './conditions.ts';
+import type { NameResolver } from './from-events.ts';
+import type { AlarmPayload } from './message.ts';
 
-export type World = Pick<ClusterDeps, 'hosts' | 'clusters'> & {
+export type AlarmStateDeps = Pick<ClusterDeps, 'hosts' | 'clusters'> & {
   declarations: Declarations;
   problems: Pick<Problems, 'listAll' | 'onChange'>;
-  names: Names;
+  names: NameResolver;
   sql: PreparedRead;
 };
 
-/** The alarm of a problem; a node that was left behind is Down as well. */
-const alarmOf = {
+/** The alarm for each problem kind. A stale node is also Down. */
+const alarmByProblem = {
   NODE_DOWN: 'NODE_DOWN',
   NODE_STALE: 'NODE_DOWN',
   AGENT_SILENT: 'AGENT_SILENT',
@@ -29,14 +35,14 @@ const alarmOf = {
   CLUSTER_SPLIT: 'CLUSTER_SPLIT',
   FLEET_DRIFT: 'FLEET_DRIFT',
 } as const satisfies Partial<Record<ProblemKind, AlarmKind>>;
-type OfProblem = (typeof alarmOf)[keyof typeof alarmOf];
-const isOfProblem = (kind: AlarmKind): kind is OfProblem => Object.hasOwn(alarmOf, kind);
+type ProblemAlarmKind = (typeof alarmByProblem)[keyof typeof alarmByProblem];
+const isProblemAlarm = (kind: AlarmKind): kind is ProblemAlarmKind => Object.hasOwn(alarmByProblem, kind);
 
-/** States in which the managers were just read. */
-const readStates: ReadonlySet<string> = new Set(['DISCOVERED', 'HEALTHY', 'AT_RISK']);
+/** The states in which the managers were just read successfully. */
+const readableStates: ReadonlySet<string> = new Set(['DISCOVERED', 'HEALTHY', 'AT_RISK']);
 
-/** What it was before it became what it is. */
-const stateBefore = async (
+/** Reads the subject's state before its latest state change. */
+const readPreviousState = async (
   sql: PreparedRead,
   topic: 'NODE' | 'CLUSTER',
   subjectId: string,
@@ -48,14 +54,14 @@ const stateBefore = async (
   return typeof found?.old === 'string' ? found.old : null;
 };
 
-const toldOf = async (
-  kind: OfProblem,
+const buildPayload = async (
+  kind: ProblemAlarmKind,
   subjectId: string,
   clusterId: string | null,
-  begins: boolean,
-  world: World,
-): Promise<Told> => {
-  const { hosts, clusters, declarations, names, sql } = world;
+  isStart: boolean,
+  deps: AlarmStateDeps,
+): Promise<AlarmPayload> => {
+  const { hosts, clusters, declarations, names, sql } = deps;
   const cluster = names.cluster(clusterId);
   const found = clusterId === null ? null : clusters.find(clusterId);
   if (kind === 'NODE_DOWN') {
@@ -64,7 +70,7 @@ const toldOf = async (
       cluster,
       node: node ? { id: node.id, hostname: node.hostname, role: node.role } : null,
       host: names.hostOfNode(subjectId),
-      from: (await stateBefore(sql, 'NODE', subjectId)) ?? (begins ? 'READY' : 'DOWN'),
+      from: (await readPreviousState(sql, 'NODE', subjectId)) ?? (isStart ? 'READY' : 'DOWN'),
       to: node?.status.state ?? null,
       page: `/nodes/${subjectId}`,
     };
@@ -74,7 +80,7 @@ const toldOf = async (
     return {
       cluster,
       host: host && { id: host.id, name: host.name },
-      from: begins ? 'CONNECTED' : 'DISCONNECTED',
+      from: isStart ? 'CONNECTED' : 'DISCONNECTED',
       to: host?.status ?? null,
       detail: { lastSeenAt: host?.lastSeenAt ?? null },
       page: `/hosts/${subjectId}`,
@@ -84,12 +90,14 @@ const toldOf = async (
     const differences = declarations.find(subjectId)?.drift.differences ?? [];
     return {
       cluster,
-      from: begins ? 'IN_SYNC' : 'DRIFTED',
-      to: begins ? 'DRIFTED' : 'IN_SYNC',
+      from: isStart ? 'IN_SYNC' : 'DRIFTED',
+      to: isStart ? 'DRIFTED' : 'IN_SYNC',
       detail: {
         differences: differences.length,
-        // Never the values: an environment may be among them.
-        first: differences.slice(0, 20).map(({ kind: of, id, name, path }) => ({ kind: of, id, name, path })),
+        // Values are never included, because they may contain environment variables.
+        first: differences
+          .slice(0, 20)
+          .map(({ kind: objectKind, id, name, path }) => ({ kind: objectKind, id, name, path })),
       },
       page: '/fleet',
     };
@@ -97,89 +105,118 @@ const toldOf = async (
   const { state = null, managers = 0, reachable = 0, tolerates = 0 } = found ? toClusterScalars(found) : {};
   return {
     cluster,
-    from: await stateBefore(sql, 'CLUSTER', subjectId),
+    from: await readPreviousState(sql, 'CLUSTER', subjectId),
     to: state,
     detail: { managers, reachable, tolerates },
     page: '/',
   };
 };
 
-/** Also while nobody knows: a node that is not known to be up, a cluster that cannot be read. */
-const goesOn = ({ kind, subjectId, clusterId }: Condition, { clusters }: World): boolean => {
+/**
+ * A condition also continues while its state is unknown: a node that is not known to be up, or a cluster that
+ * cannot be read.
+ */
+const mayStillHold = (
+  { kind, subjectId, clusterId }: AlarmCondition,
+  { clusters }: AlarmStateDeps,
+): boolean => {
   const cluster = clusterId === null ? null : clusters.find(clusterId);
   if (!cluster) return false;
   if (kind === 'NODE_DOWN') return cluster.nodes.get(subjectId)?.status.state !== 'READY';
   const { state, tolerates } = toClusterScalars(cluster);
-  if (kind === 'QUORUM_AT_RISK') return !readStates.has(state) || tolerates <= 0;
-  return (kind === 'QUORUM_LOST' || kind === 'CLUSTER_SPLIT') && !readStates.has(state);
+  if (kind === 'QUORUM_AT_RISK') return !readableStates.has(state) || tolerates <= 0;
+  return (kind === 'QUORUM_LOST' || kind === 'CLUSTER_SPLIT') && !readableStates.has(state);
 };
 
-/** The problems that are alarms. */
-export const listedAlarms = ({ problems }: Pick<World, 'problems'>) =>
+/** Lists the problems that raise alarms. */
+export const listProblemAlarms = ({ problems }: Pick<AlarmStateDeps, 'problems'>) =>
   problems.listAll().flatMap(({ kind, subject, clusterId, since }) => {
-    const alarm = Object.hasOwn(alarmOf, kind) ? alarmOf[kind as keyof typeof alarmOf] : null;
+    const alarm = Object.hasOwn(alarmByProblem, kind)
+      ? alarmByProblem[kind as keyof typeof alarmByProblem]
+      : null;
     return alarm === null ? [] : [{ kind: alarm, subjectId: subject.id, clusterId, since }];
   });
 
-const ofProblems = async (
-  holds: Conditions,
-  world: World,
+const getProblemTransitions = async (
+  conditions: AlarmConditions,
+  deps: AlarmStateDeps,
   mayEnd: (key: string) => boolean,
-): Promise<Step[]> => {
-  const listed = listedAlarms(world);
-  const keys = new Set(listed.map(keyOf));
-  const steps: Step[] = [];
-  for (const each of listed) {
-    if (holds.has(keyOf(each))) continue;
-    const { kind, subjectId, clusterId } = each;
-    steps.push({ do: 'begin', ...each, told: await toldOf(kind, subjectId, clusterId, true, world) });
+): Promise<AlarmTransition[]> => {
+  const listed = listProblemAlarms(deps);
+  const keys = new Set(listed.map(getConditionKey));
+  const steps: AlarmTransition[] = [];
+  for (const alarm of listed) {
+    if (conditions.has(getConditionKey(alarm))) continue;
+    const { kind, subjectId, clusterId } = alarm;
+    steps.push({ do: 'begin', ...alarm, told: await buildPayload(kind, subjectId, clusterId, true, deps) });
   }
-  for (const condition of holds.values()) {
+  for (const condition of conditions.values()) {
     const { kind, subjectId, clusterId } = condition;
-    const key = keyOf(condition);
-    if (!isOfProblem(kind) || keys.has(key) || !mayEnd(key) || goesOn(condition, world)) continue;
-    steps.push({ do: 'end', kind, subjectId, told: await toldOf(kind, subjectId, clusterId, false, world) });
+    const key = getConditionKey(condition);
+    if (!isProblemAlarm(kind) || keys.has(key) || !mayEnd(key) || mayStillHold(condition, deps)) continue;
+    steps.push({
+      do: 'end',
+      kind,
+      subjectId,
+      told: await buildPayload(kind, subjectId, clusterId, false, deps),
+    });
   }
   return steps;
 };
 
-const ofTokens = (holds: Conditions, { clusters, names }: World, now: Date): Step[] => {
+const getTokenTransitions = (
+  conditions: AlarmConditions,
+  { clusters, names }: AlarmStateDeps,
+  now: Date,
+): AlarmTransition[] => {
   const overdue = clusters
     .list()
     .filter(({ dissolvedAt }) => dissolvedAt === null)
     .flatMap((cluster) => findOverdueTokens(cluster, now).map((token) => ({ cluster, token })));
-  const told = (clusterId: string | null, detail: Told['detail']): Told => ({
+  const buildTokenPayload = (clusterId: string | null, detail: AlarmPayload['detail']): AlarmPayload => ({
     cluster: names.cluster(clusterId),
     detail,
     page: '/',
   });
-  const begins = new Map(
-    overdue.map(({ cluster, token }): [string, Step] => {
+  const starts = new Map(
+    overdue.map(({ cluster, token }): [string, AlarmTransition] => {
       const of = { kind: 'TOKEN_OVERDUE' as const, subjectId: `${cluster.id} ${token.role}` };
       const since = token.due;
       return [
-        keyOf(of),
-        { do: 'begin', ...of, clusterId: cluster.id, since, told: told(cluster.id, { ...token }) },
+        getConditionKey(of),
+        {
+          do: 'begin',
+          ...of,
+          clusterId: cluster.id,
+          since,
+          told: buildTokenPayload(cluster.id, { ...token }),
+        },
       ];
     }),
   );
   return [
-    ...[...begins].flatMap(([key, step]) => (holds.has(key) ? [] : [step])),
-    ...[...holds.values()].flatMap((condition): Step[] =>
-      condition.kind === 'TOKEN_OVERDUE' && !begins.has(keyOf(condition))
-        ? [{ do: 'end', ...of(condition), told: told(condition.clusterId, roleOf(condition)) }]
+    ...[...starts].flatMap(([key, step]) => (conditions.has(key) ? [] : [step])),
+    ...[...conditions.values()].flatMap((condition): AlarmTransition[] =>
+      condition.kind === 'TOKEN_OVERDUE' && !starts.has(getConditionKey(condition))
+        ? [
+            {
+              do: 'end',
+              ...of(condition),
+              told: buildTokenPayload(condition.clusterId, getRoleDetail(condition)),
+            },
+          ]
         : [],
     ),
   ];
 };
 
-const of = ({ kind, subjectId }: Condition) => ({ kind, subjectId });
-const roleOf = ({ told }: Condition): Told['detail'] => ({ role: told.detail?.role });
+const of = ({ kind, subjectId }: AlarmCondition) => ({ kind, subjectId });
+const getRoleDetail = ({ told }: AlarmCondition): AlarmPayload['detail'] => ({ role: told.detail?.role });
 
-/** Why a condition can neither end nor go on; null: what it is about is there. */
-const whyGone = (
-  { kind, subjectId, clusterId }: Condition,
-  { hosts, clusters, declarations }: World,
+/** Returns why a condition must be withdrawn, or null if its subject still exists. */
+const getWithdrawalReason = (
+  { kind, subjectId, clusterId }: AlarmCondition,
+  { hosts, clusters, declarations }: AlarmStateDeps,
 ): string | null => {
   if (kind === 'AUDIT_UNAVAILABLE') return null;
   if (kind === 'AGENT_SILENT') {
@@ -195,18 +232,22 @@ const whyGone = (
 };
 
 /**
- * What differs between what holds and what is; nothing, most of the time.
- * @param mayEnd false while it may be that nobody has looked yet
+ * Returns the transitions from the stored conditions to the current state; usually none.
+ * @param mayEnd returns false while the subject may not have been observed yet.
  */
-export const stepsOfState = async (
-  holds: Conditions,
-  world: World,
+export const getStateTransitions = async (
+  conditions: AlarmConditions,
+  deps: AlarmStateDeps,
   now: Date,
   mayEnd: (key: string) => boolean,
-): Promise<Step[]> => {
-  const gone = [...holds.values()].flatMap((condition): Step[] => {
-    const reason = whyGone(condition, world);
+): Promise<AlarmTransition[]> => {
+  const withdrawals = [...conditions.values()].flatMap((condition): AlarmTransition[] => {
+    const reason = getWithdrawalReason(condition, deps);
     return reason === null ? [] : [{ do: 'drop', ...of(condition), reason }];
   });
-  return [...gone, ...(await ofProblems(holds, world, mayEnd)), ...ofTokens(holds, world, now)];
+  return [
+    ...withdrawals,
+    ...(await getProblemTransitions(conditions, deps, mayEnd)),
+    ...getTokenTransitions(conditions, deps, now),
+  ];
 };

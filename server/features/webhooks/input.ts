@@ -1,13 +1,13 @@
-// What the inputs of webhooks have in common.
+// Input schemas that the webhook actions share.
 import * as z from 'zod';
 import { parseOutboundUrl } from '../../platform/post-address.ts';
 import { type AlarmKind, alarmKinds } from './alarms.ts';
 import { isLinkLocal } from './post.ts';
 
-export const webhookName = z.string().trim().min(1).max(100);
+export const webhookNameSchema = z.string().trim().min(1).max(100);
 
-/** It may hold a secret: a refusal does not repeat it. */
-export const addressInput = (linkLocalAllowed: boolean) =>
+/** The URL may contain a secret, so error messages do not repeat it. */
+export const createWebhookUrlSchema = (linkLocalAllowed: boolean) =>
   z
     .string()
     .max(2_000)
@@ -22,12 +22,12 @@ export const addressInput = (linkLocalAllowed: boolean) =>
       'is a link-local address; to allow these, set SKEP_WEBHOOK_LINK_LOCAL on the server',
     );
 
-export const alarmsInput = z
+export const alarmKindsSchema = z
   .array(z.enum(alarmKinds as [AlarmKind, ...AlarmKind[]]))
   .min(1, 'must have at least one alarm')
   .transform((kinds) => alarmKinds.filter((kind) => kinds.includes(kind)));
 
-export const clustersInput = z
+export const webhookClustersSchema = z
   .array(z.string().min(1))
   .min(1, 'must not be empty; leave it out for all clusters')
   .max(1_000);

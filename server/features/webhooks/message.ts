@@ -1,36 +1,37 @@
-// What a receiver is told: the JSON that is signed. Its shape is promised by docs/monitoring.md; `version` moves when it breaks.
+// Builds the signed JSON that a receiver gets. Its format is documented in docs/monitoring.md; a breaking
+// change increments `version`.
 import type { AlarmKind } from './alarms.ts';
 
-/** Names what it is of; null: of none, or not known. */
-export type Told = {
+/** Identifies the subject of an alarm. A field is null if it does not apply or is unknown. */
+export type AlarmPayload = {
   cluster?: { id: string; name: string } | null;
   node?: { id: string; hostname: string; role: string } | null;
   host?: { id: string; name: string } | null;
   operation?: Record<string, unknown> | null;
   from?: string | null;
   to?: string | null;
-  /** What only alarms of this kind have. */
+  /** Fields that are specific to the kind of alarm. */
   detail?: Record<string, unknown> | null;
-  /** Of the console, behind its address: `/nodes/…`. */
+  /** A path in the console, such as `/nodes/…`. */
   page?: string | null;
 };
 
-export type Message = {
+export type WebhookMessage = {
   kind: AlarmKind | null;
   type: string;
   clusterId: string | null;
-  /** Of the alarm: the same for its beginning and its end. */
+  /** The alarm's id is the same in its start and end messages. */
   alarm: { id: string; since: Date } | null;
-  told: Told;
-  /** Why it is told though it has not ended: what it was about is gone. */
+  told: AlarmPayload;
+  /** Why an alarm is withdrawn without having ended: its subject no longer exists. */
   reason?: string;
 };
 
 const version = 1;
 
-/** @param consoleUrl null: no page is named. */
-export const bodyOf = (
-  { kind, type, alarm, told, reason }: Message,
+/** @param consoleUrl null if the message should not link to the console. */
+export const buildMessageBody = (
+  { kind, type, alarm, told, reason }: WebhookMessage,
   at: Date,
   consoleUrl: string | null,
 ): string =>

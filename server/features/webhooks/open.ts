@@ -1,16 +1,17 @@
-// The parts of this slice, put together: what is made before the one door, and the watch that begins when it is open.
+// Creates the webhook subsystem. Its services are created before the operations exist; the alarm watcher
+// starts afterwards.
 
 import type { Audited } from '../../audit/audited.ts';
 import type { ServerIdentity } from '../../hosts/agents/server-identity.ts';
 import { createSeal } from '../../platform/seal.ts';
-import { createDeliver } from './deliver.ts';
+import { createWebhookSender } from './deliver.ts';
 import { createDeliveries } from './deliveries.ts';
-import type { World } from './from-state.ts';
+import type { AlarmStateDeps } from './from-state.ts';
 import { createPost } from './post.ts';
 import { createWebhooks } from './registry.ts';
 import { createWatchAlarms, type WatchAlarms } from './watch.ts';
 
-/** As `server/config/config.ts` has them. */
+/** The settings from `server/config/config.ts`. */
 export type WebhookSettings = {
   consoleUrl: string | null;
   webhookGraceSeconds: number;
@@ -37,7 +38,7 @@ export const openWebhooks = async ({
   const consoleUrl = settings.consoleUrl?.replace(/\/$/, '') ?? null;
   const deliveries = createDeliveries({ db, webhooks, consoleUrl, clock });
   const linkLocalAllowed = settings.webhookLinkLocal;
-  const deliver = createDeliver({
+  const deliver = createWebhookSender({
     webhooks,
     deliveries,
     post: createPost({ timeoutMs: settings.webhookSeconds * 1_000, linkLocalAllowed }),
@@ -47,21 +48,30 @@ export const openWebhooks = async ({
     clock,
     log,
   });
-  let watching: WatchAlarms | null = null;
+  let alarmWatcher: WatchAlarms | null = null;
   return {
     webhooks,
     deliveries,
     deliver,
     seal,
     linkLocalAllowed,
-    /** An act could not be put on record, or one could again. */
-    onAuditWrite: (could: boolean): void => watching?.onAuditWrite(could),
-    /** Begins to look for alarms. */
-    watch: async (world: Omit<World, 'names' | 'sql'>): Promise<void> => {
+    /** Reports whether the latest change could be written to the audit log. */
+    onAuditWrite: (succeeded: boolean): void => alarmWatcher?.onAuditWrite(succeeded),
+    /** Starts watching for alarms. */
+    watch: async (sources: Omit<AlarmStateDeps, 'names' | 'sql'>): Promise<void> => {
       const graceMs = settings.webhookGraceSeconds * 1_000;
-      watching = await createWatchAlarms({ db, events, deliveries, world, graceMs, deliver, clock, log });
+      alarmWatcher = await createWatchAlarms({
+        db,
+        events,
+        deliveries,
+        world: sources,
+        graceMs,
+        deliver,
+        clock,
+        log,
+      });
     },
-    /** Resolves when nothing of it is under way any more. */
-    stop: async (): Promise<void> => void (await Promise.all([watching?.stop(), deliver.stop()])),
+    /** Resolves when the watcher and the sender have stopped. */
+    stop: async (): Promise<void> => void (await Promise.all([alarmWatcher?.stop(), deliver.stop()])),
   };
 };

@@ -1,4 +1,5 @@
-// One POST to a receiver: no redirect is followed, and nothing of the answer is kept but its status, for it may hold anything.
+// Sends one POST to a receiver. Redirects are not followed, and the response body is discarded because it may
+// contain anything.
 import { type LookupAddress, lookup, promises } from 'node:dns';
 import { once } from 'node:events';
 import { type RequestOptions, request as requestHttp } from 'node:http';
@@ -7,7 +8,7 @@ import { BlockList, isIP, type LookupFunction } from 'node:net';
 import { findProxy, ProxyError } from '../../../shared/proxy.ts';
 import { createHttpAgent, openTunnel } from '../../../shared/proxy-tunnel.ts';
 
-/** Why no status came; `meaning` for whoever reads the log of deliveries. */
+/** The reasons why no status was received, with descriptions for the delivery log. */
 export const postErrors = {
   TIMEOUT: 'The receiver did not answer in time.',
   REFUSED: 'The connection was refused.',
@@ -20,12 +21,12 @@ export const postErrors = {
 } as const;
 export type PostError = keyof typeof postErrors;
 
-/** `status` null: none came, and `error` says why. */
-export type Posted = {
+/** If `status` is null, `error` gives the reason. */
+export type PostResult = {
   status: number | null;
   error: PostError | null;
   durationMs: number;
-  /** How long the receiver asks to be left alone; left out: it says nothing. */
+  /** The receiver's Retry-After delay, if it sent one. */
   retryAfterSeconds?: number;
 };
 export type Post = (
@@ -33,9 +34,11 @@ export type Post = (
   headers: Readonly<Record<string, string>>,
   body: string,
   signal: AbortSignal,
-) => Promise<Posted>;
+) => Promise<PostResult>;
 
-/** Where clouds answer any program of the machine with the machine’s credentials. */
+/**
+ * Cloud metadata services use link-local addresses, and give the machine's credentials to any program on it.
+ */
 const linkLocal = new BlockList();
 linkLocal.addSubnet('169.254.0.0', 16, 'ipv4');
 linkLocal.addSubnet('fe80::', 10, 'ipv6');
@@ -45,21 +48,25 @@ export const isLinkLocal = (address: string): boolean => {
   return version !== 0 && linkLocal.check(address, version === 4 ? 'ipv4' : 'ipv6');
 };
 
-/** Seconds, or a date: https://www.rfc-editor.org/rfc/rfc9110#field.retry-after */
-const secondsOf = (retryAfter: string | undefined, now: number): number | null => {
+/** Accepts seconds or a date: https://www.rfc-editor.org/rfc/rfc9110#field.retry-after */
+const parseRetryAfter = (retryAfter: string | undefined, now: number): number | null => {
   if (retryAfter === undefined) return null;
   const seconds = /^\d+$/.test(retryAfter) ? Number(retryAfter) : (Date.parse(retryAfter) - now) / 1_000;
   return seconds > 0 ? seconds : null;
 };
 
-class Blocked extends Error {}
+class BlockedAddressError extends Error {}
 
-/** Looked at when it is resolved for this very connection: a name may lead elsewhere a moment later. */
+/**
+ * Checks the addresses that are resolved for this connection, because a name may resolve differently a moment
+ * later.
+ */
 const lookupAllowed: LookupFunction = (hostname, options, callback) =>
   lookup(hostname, { ...options, all: true }, (error, addresses) => {
     const [first] = addresses ?? [];
     const refusal =
-      error ?? (addresses.some(({ address }) => isLinkLocal(address)) ? new Blocked('link-local') : null);
+      error ??
+      (addresses.some(({ address }) => isLinkLocal(address)) ? new BlockedAddressError('link-local') : null);
     if (refusal || !first) callback(refusal ?? new Error('no address'), '', 4);
     else if (options.all) callback(null, addresses);
     else callback(null, first.address, first.family);
@@ -73,19 +80,19 @@ const checkName = async (addresses: Promise<LookupAddress[]>, signal: AbortSigna
   // A lookup cannot be cancelled, and must not outlast the delivery's timeout.
   const found = await Promise.race([addresses.catch(() => []), once(signal, 'abort').then(() => [])]);
   signal.throwIfAborted();
-  if (found.some(({ address }) => isLinkLocal(address))) throw new Blocked('link-local');
+  if (found.some(({ address }) => isLinkLocal(address))) throw new BlockedAddressError('link-local');
 };
 
 type PostOptions = {
   timeoutMs: number;
   /** See SKEP_WEBHOOK_LINK_LOCAL. */
   linkLocalAllowed: boolean;
-  /** Resolves a name for the guard before a proxy is asked for it. */
+  /** Resolves a name for the guard before the request goes to a proxy. */
   resolveName?: (hostname: string) => Promise<LookupAddress[]>;
 };
 
 /** @throws ProxyError */
-const connectionOptions = (
+const getConnectionOptions = (
   url: URL,
   { linkLocalAllowed, resolveName = (hostname) => promises.lookup(hostname, { all: true }) }: PostOptions,
   signal: AbortSignal,
@@ -99,9 +106,9 @@ const connectionOptions = (
   return { agent };
 };
 
-const errorOf = (error: unknown): PostError => {
+const toPostError = (error: unknown): PostError => {
   if (error instanceof ProxyError) return 'PROXY_FAILED';
-  if (error instanceof Blocked) return 'BLOCKED_ADDRESS';
+  if (error instanceof BlockedAddressError) return 'BLOCKED_ADDRESS';
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (code === 'ECONNREFUSED') return 'REFUSED';
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return 'NAME_UNKNOWN';
@@ -112,20 +119,20 @@ export const createPost =
   (options: PostOptions): Post =>
   (address, headers, body, signal) => {
     const { timeoutMs, linkLocalAllowed } = options;
-    const began = performance.now();
+    const startedAt = performance.now();
     const url = new URL(address);
-    const late = AbortSignal.timeout(timeoutMs);
+    const timeout = AbortSignal.timeout(timeoutMs);
     return new Promise((resolve, reject) => {
-      const ended = (status: number | null, error: PostError | null): void =>
-        resolve({ status, error, durationMs: Math.round(performance.now() - began) });
+      const finish = (status: number | null, error: PostError | null): void =>
+        resolve({ status, error, durationMs: Math.round(performance.now() - startedAt) });
       const literal = url.hostname.replace(/^\[(.*)\]$/, '$1');
-      if (!linkLocalAllowed && isLinkLocal(literal)) return ended(null, 'BLOCKED_ADDRESS');
-      const aborted = AbortSignal.any([signal, late]);
+      if (!linkLocalAllowed && isLinkLocal(literal)) return finish(null, 'BLOCKED_ADDRESS');
+      const aborted = AbortSignal.any([signal, timeout]);
       let connection: RequestOptions;
       try {
-        connection = connectionOptions(url, options, aborted);
+        connection = getConnectionOptions(url, options, aborted);
       } catch (error) {
-        return ended(null, errorOf(error));
+        return finish(null, toPostError(error));
       }
       const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(
         url,
@@ -136,11 +143,11 @@ export const createPost =
           ...connection,
         },
         (response) => {
-          const retryAfterSeconds = secondsOf(response.headers['retry-after'], Date.now());
+          const retryAfterSeconds = parseRetryAfter(response.headers['retry-after'], Date.now());
           resolve({
             status: response.statusCode ?? null,
             error: response.statusCode === undefined ? 'BROKEN' : null,
-            durationMs: Math.round(performance.now() - began),
+            durationMs: Math.round(performance.now() - startedAt),
             ...(retryAfterSeconds !== null && { retryAfterSeconds }),
           });
           response.destroy();
@@ -148,7 +155,7 @@ export const createPost =
       );
       request.on('error', (error) => {
         if (signal.aborted) reject(signal.reason);
-        else ended(null, late.aborted ? 'TIMEOUT' : errorOf(error));
+        else finish(null, timeout.aborted ? 'TIMEOUT' : toPostError(error));
       });
       request.end(body);
     });

@@ -1,4 +1,4 @@
-// The webhooks: a row each, and in memory, for every alarm asks who is to be told.
+// Stores webhooks. They are also cached in memory, because every alarm looks up its receivers.
 
 import type { Webhook as Row } from '../../../prisma/generated/client.ts';
 import type { Transaction } from '../../platform/database/database.ts';
@@ -28,15 +28,15 @@ export const createWebhooks = async ({
         'a webhook was sealed by another key than this server’s: give it its address again and rotate its secret',
       );
   }
-  const tell = (): void => {
+  const notifyListeners = (): void => {
     for (const listener of listeners) listener();
   };
 
   return {
     find: (id: string): Webhook | null => webhooks.get(id) ?? null,
-    /** By name. */
+    /** Returns the webhooks sorted by name. */
     list: (): readonly Webhook[] => [...webhooks.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),
-    ofName: (name: string): Webhook | null =>
+    findByName: (name: string): Webhook | null =>
       [...webhooks.values()].find((webhook) => webhook.name === name) ?? null,
     create: async (webhook: Webhook): Promise<void> => {
       const columns = columnsOf(webhook.id, webhook, seal) as Omit<Row, 'id'>;
@@ -44,16 +44,16 @@ export const createWebhooks = async ({
         async (tx) => void (await tx.webhook.create({ data: { ...columns, id: webhook.id } })),
         () => void webhooks.set(webhook.id, webhook),
       );
-      tell();
+      notifyListeners();
     },
     /**
-     * Changes one inside the write queue; `also` writes what belongs to the change in the same transaction.
-     * @returns it as it is then; null: it is gone, or `change` left it as it was.
+     * Updates a webhook inside the write queue. `writeRelated` adds related writes to the same transaction.
+     * @returns the updated webhook, or null if it no longer exists or `change` returned null.
      */
     change: async (
       id: string,
       change: (before: Webhook) => Partial<Omit<Webhook, 'id'>> | null,
-      also: (tx: Transaction, emit: Emit, after: Webhook) => Promise<void> = async () => undefined,
+      writeRelated: (tx: Transaction, emit: Emit, after: Webhook) => Promise<void> = async () => undefined,
     ): Promise<Webhook | null> => {
       const changed = await events.transact(
         async (tx, emit) => {
@@ -63,15 +63,15 @@ export const createWebhooks = async ({
           const after = { ...before, ...next };
           const columns = columnsOf(id, next, seal);
           tx.$sql.update('Webhook', id, columns);
-          await also(tx, emit, after);
+          await writeRelated(tx, emit, after);
           return after;
         },
         (after) => after && void webhooks.set(id, after),
       );
-      tell();
+      notifyListeners();
       return changed;
     },
-    /** With all that was delivered to it. */
+    /** Removes a webhook and all its deliveries. */
     remove: async (id: string): Promise<void> => {
       await events.transact(
         async (tx) => {
@@ -80,9 +80,9 @@ export const createWebhooks = async ({
         },
         () => void webhooks.delete(id),
       );
-      tell();
+      notifyListeners();
     },
-    /** Called after each change, with what was written. */
+    /** The listener is called after each change is written. */
     onChange: (listener: () => void): void => void listeners.push(listener),
   };
 };

@@ -1,4 +1,4 @@
-// Webhooks in GraphQL: what they are told of, what was delivered, their mutations.
+// The GraphQL schema for webhooks: their alarms, deliveries and mutations.
 import './schema/enums.ts';
 import './schema/webhook-ref.ts';
 import './schema/webhook.ts';

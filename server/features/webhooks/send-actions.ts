@@ -1,12 +1,12 @@
-// Deliveries that somebody asks for: a test, and one that is sent again.
+// The actions that send a delivery on request: testWebhook and redeliver.
 import * as z from 'zod';
 import { isWithinScope } from '../../access/rights.ts';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWebhook, resolveWebhookTarget, type WebhookDeps } from './actions.ts';
 import { testMessageType } from './alarms.ts';
-import { isSeen, newId } from './deliveries.ts';
-import { isTaken } from './delivery.ts';
+import { createDeliveryId, isDeliveryInScope } from './deliveries.ts';
+import { isSuccessStatus } from './delivery.ts';
 import { postErrors } from './post.ts';
 
 export const testWebhookAction = (deps: WebhookDeps) =>
@@ -18,26 +18,26 @@ export const testWebhookAction = (deps: WebhookDeps) =>
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
       ...resolveWebhookTarget(findWebhook(deps, id, requester), deps.scopeOf(requester)),
-      plan: { id, delivery: newId() },
+      plan: { id, delivery: createDeliveryId() },
     }),
     execute: async (run, { id, delivery }) => {
       await run.forEachTarget(async () => {
-        const known = await deps.deliveries.find(delivery);
-        if (!known)
-          await deps.deliveries.addAlone(delivery, id, {
+        const existing = await deps.deliveries.find(delivery);
+        if (!existing)
+          await deps.deliveries.addUnscheduled(delivery, id, {
             kind: null,
             type: testMessageType,
             clusterId: null,
             alarm: null,
             told: { page: '/' },
           });
-        // One that an earlier process sent and wrote down is not sent again.
-        const made = known?.attempts.at(-1) ?? (await deps.deliver.once(delivery));
-        if (made === null) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
-        if (!isTaken(made.status))
+        // If an earlier process sent and recorded the delivery, it is not sent again.
+        const attempt = existing?.attempts.at(-1) ?? (await deps.deliver.sendOnce(delivery));
+        if (attempt === null) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
+        if (!isSuccessStatus(attempt.status))
           throw new Failure(
             'DELIVERY_FAILED',
-            made.error ? postErrors[made.error] : `The receiver answered ${made.status}.`,
+            attempt.error ? postErrors[attempt.error] : `The receiver answered ${attempt.status}.`,
             'check the receiver, then test again',
           );
       });
@@ -56,7 +56,7 @@ export const redeliverAction = (deps: WebhookDeps) =>
       const found = await deps.deliveries.find(delivery);
       const scope = deps.scopeOf(requester);
       const webhook = found && deps.webhooks.find(found.webhookId);
-      if (!found || !webhook || !isSeen(found, scope) || !isWithinScope(webhook.clusters, scope))
+      if (!found || !webhook || !isDeliveryInScope(found, scope) || !isWithinScope(webhook.clusters, scope))
         throw new Failure('NOT_FOUND', `no delivery ${delivery}`, 'list the deliveries of the webhook');
       const { clusterId, targets, locks } = resolveWebhookTarget(webhook, scope);
       return {

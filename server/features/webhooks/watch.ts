@@ -9,21 +9,21 @@ import type { Platform } from '../../platform/platform.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import { isAlarmKind } from './alarms.ts';
 import {
-  applySteps,
-  beginning,
-  type Condition,
-  conditionOf,
-  dueAt,
-  keyOf,
-  rowOf,
-  type Step,
-  tellDue,
+  type AlarmCondition,
+  type AlarmTransition,
+  applyTransitions,
+  fromConditionRow,
+  getConditionKey,
+  getDueAt,
+  notifyDueConditions,
+  toConditionRow,
+  toStartMessage,
 } from './conditions.ts';
-import type { Deliver } from './deliver.ts';
+import type { WebhookSender } from './deliver.ts';
 import type { Deliveries } from './deliveries.ts';
-import { type Names, stepsOf, topic } from './from-events.ts';
-import { listedAlarms, stepsOfState, type World } from './from-state.ts';
-import type { Told } from './message.ts';
+import { alarmEventTopic, getEventTransitions, type NameResolver } from './from-events.ts';
+import { type AlarmStateDeps, getStateTransitions, listProblemAlarms } from './from-state.ts';
+import type { AlarmPayload } from './message.ts';
 
 export type WatchAlarms = Awaited<ReturnType<typeof createWatchAlarms>>;
 
@@ -55,9 +55,9 @@ export const createWatchAlarms = async ({
   log,
 }: Platform & {
   deliveries: Deliveries;
-  world: Omit<World, 'names' | 'sql'>;
+  world: Omit<AlarmStateDeps, 'names' | 'sql'>;
   graceMs: number;
-  deliver: Deliver;
+  deliver: WebhookSender;
 }) => {
   const { reader } = events;
   const { hosts, clusters } = world;
@@ -65,7 +65,7 @@ export const createWatchAlarms = async ({
   const stopping = new AbortController();
   /** Or when the clock was set back to, if it was: a grace that began later than now would not end. */
   let startedAt = clock.now();
-  const names: Names = {
+  const names: NameResolver = {
     cluster: (id) => {
       const cluster = id === null ? null : clusters.find(id);
       return cluster && { id: cluster.id, name: cluster.name };
@@ -86,24 +86,24 @@ export const createWatchAlarms = async ({
     );
   // At once: a server that is killed before its first alarm would begin anew behind it.
   if (!kept) await db.write(async (tx) => keepPosition(tx, position));
-  let holds: ReadonlyMap<string, Condition> = new Map(
+  let holds: ReadonlyMap<string, AlarmCondition> = new Map(
     (await db.read.alarmCondition.findMany())
       // One of a kind that a later version knew is left as it is.
       .filter(({ kind }) => isAlarmKind(kind))
-      .map(conditionOf)
-      .map((each) => [keyOf(each), each]),
+      .map(fromConditionRow)
+      .map((each) => [getConditionKey(each), each]),
   );
-  let given: Step[] = [];
+  let given: AlarmTransition[] = [];
   let stateAt = Number.NEGATIVE_INFINITY;
   /** It was looked at a moment ago, and something came since. */
   let stateIsLate = false;
 
   /** What follows from the steps, with the position, in one transaction. */
-  const write = async (steps: readonly Step[], to: number): Promise<void> => {
+  const write = async (steps: readonly AlarmTransition[], to: number): Promise<void> => {
     const now = clock.now();
     if (now < startedAt) startedAt = now;
-    const first = applySteps(holds, steps, now);
-    const { after, messages } = tellDue(first.after, now, startedAt, graceMs, maxAtOnce);
+    const first = applyTransitions(holds, steps, now);
+    const { after, messages } = notifyDueConditions(first.after, now, startedAt, graceMs, maxAtOnce);
     const all = [...first.messages, ...messages];
     const gone = [...holds].filter(([key, { id }]) => after.get(key)?.id !== id);
     const news = [...after].filter(([key, condition]) => holds.get(key) !== condition);
@@ -117,7 +117,7 @@ export const createWatchAlarms = async ({
     const made = await db.write(async (tx) => {
       for (const [, { id }] of gone) tx.$sql.run('DELETE FROM "AlarmCondition" WHERE "id" = ?', [id]);
       for (const [key, condition] of news) {
-        const { id, ...columns } = rowOf(condition);
+        const { id, ...columns } = toConditionRow(condition);
         if (holds.get(key)?.id === id) tx.$sql.update('AlarmCondition', id, columns);
         else tx.$sql.insert('AlarmCondition', { id, ...columns });
       }
@@ -133,7 +133,7 @@ export const createWatchAlarms = async ({
   };
 
   /** For what follows from what is, not from events: what is written of it before a kill does not follow again. */
-  const writeInParts = async (steps: readonly Step[], to: number): Promise<void> => {
+  const writeInParts = async (steps: readonly AlarmTransition[], to: number): Promise<void> => {
     let at = 0;
     for (; steps.length - at > maxAtOnce; at += maxAtOnce)
       await write(steps.slice(at, at + maxAtOnce), position);
@@ -141,17 +141,17 @@ export const createWatchAlarms = async ({
   };
 
   /** One that cannot be understood must not hold up all that come after it. */
-  const understood = (event: StoredEvent): Step[] => {
+  const understood = (event: StoredEvent): AlarmTransition[] => {
     try {
-      return stepsOf(event, names);
+      return getEventTransitions(event, names);
     } catch (error) {
       log.error({ err: error, seq: event.seq }, 'alarms: an event could not be understood');
       return [];
     }
   };
 
-  const next = async (): Promise<{ steps: Step[]; to: number }> => {
-    const page = await reader.page(topic, position, reader.head());
+  const next = async (): Promise<{ steps: AlarmTransition[]; to: number }> => {
+    const page = await reader.page(alarmEventTopic, position, reader.head());
     const taken = page.events.slice(0, maxAtOnce);
     const to = page.events.length > taken.length ? (taken.at(-1)?.seq ?? page.to) : page.to;
     return { steps: taken.flatMap(understood), to };
@@ -159,13 +159,13 @@ export const createWatchAlarms = async ({
 
   /** Alarms that this process has seen in the list of problems: only of these it is known at once that they are over. */
   const seen = new Set<string>();
-  const stepsNow = async (): Promise<Step[]> => {
+  const stepsNow = async (): Promise<AlarmTransition[]> => {
     const now = clock.now();
     const isSettled = now.getTime() - startedAt.getTime() > settleMs;
-    for (const alarm of listedAlarms(world)) seen.add(keyOf(alarm));
+    for (const alarm of listProblemAlarms(world)) seen.add(getConditionKey(alarm));
     const mayEnd = (key: string): boolean => isSettled || seen.has(key);
-    const steps = await stepsOfState(holds, { ...world, names, sql: db.sql }, now, mayEnd);
-    for (const step of steps) if (step.do === 'end') seen.delete(keyOf(step));
+    const steps = await getStateTransitions(holds, { ...world, names, sql: db.sql }, now, mayEnd);
+    for (const step of steps) if (step.do === 'end') seen.delete(getConditionKey(step));
     return steps;
   };
 
@@ -193,7 +193,7 @@ export const createWatchAlarms = async ({
     const now = clock.now();
     const due = [...holds.values()]
       .filter(({ toldAt }) => toldAt === null)
-      .map((condition) => dueAt(condition, startedAt, graceMs).getTime() - now.getTime());
+      .map((condition) => getDueAt(condition, startedAt, graceMs).getTime() - now.getTime());
     return Math.max(0, Math.min(restMs, ...due));
   };
 
@@ -216,7 +216,7 @@ export const createWatchAlarms = async ({
     /** An act could not be put on record, or one could again. */
     onAuditWrite: (could: boolean): void => {
       const of = { kind: 'AUDIT_UNAVAILABLE' as const, subjectId: 'audit' };
-      const told: Told = {
+      const told: AlarmPayload = {
         from: could ? 'UNAVAILABLE' : 'AVAILABLE',
         to: could ? 'AVAILABLE' : 'UNAVAILABLE',
         page: '/audit',
@@ -224,7 +224,7 @@ export const createWatchAlarms = async ({
       const begin = { ...of, id: uuidv7(), clusterId: null, since: clock.now(), told };
       given = [...given, could ? { do: 'end', ...of, told } : { do: 'begin', ...begin }];
       // The database may take no alarm either, so it is posted as well before it is written.
-      if (!could) void deliver.unwritten(beginning(begin));
+      if (!could) void deliver.sendUnrecorded(toStartMessage(begin));
       wake();
     },
     /** Resolves when nothing of it is under way any more. */

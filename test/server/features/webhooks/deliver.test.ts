@@ -1,6 +1,6 @@
 // How deliveries are sent when something goes wrong, or comes at a bad moment.
 import { expect, it } from 'vitest';
-import { createDeliver, type Deliver } from '../../../../server/features/webhooks/deliver.ts';
+import { createWebhookSender, type WebhookSender } from '../../../../server/features/webhooks/deliver.ts';
 import type { Post } from '../../../../server/features/webhooks/post.ts';
 import { newSecret } from '../../../../server/features/webhooks/webhook.ts';
 import { createLog } from '../../../../server/platform/log.ts';
@@ -10,7 +10,7 @@ import { until } from '../../../support/until.ts';
 const delivery = { id: 'msg_1', webhookId: 'w', clusterId: null, body: '{}', tries: 0, attempts: [] };
 
 /** Sends to one webhook. @param due what the database says is due. @param changes what was written of deliveries. */
-const startDeliver = (due: () => Promise<object[]>, post: Post, changes: object[]): Deliver => {
+const startDeliver = (due: () => Promise<object[]>, post: Post, changes: object[]): WebhookSender => {
   const webhook = {
     id: 'w',
     url: 'https://x',
@@ -18,7 +18,7 @@ const startDeliver = (due: () => Promise<object[]>, post: Post, changes: object[
     disabled: null,
     clusters: null,
   };
-  return createDeliver({
+  return createWebhookSender({
     webhooks: {
       list: () => [webhook],
       find: () => webhook,

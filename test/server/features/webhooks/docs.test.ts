@@ -12,7 +12,7 @@ import { readLog, reservePort } from '../../../../lab/processes.ts';
 import { openCertificate } from '../../../../server/api/certificate.ts';
 import { readConfig } from '../../../../server/config/config.ts';
 import { alarmKinds, alarms } from '../../../../server/features/webhooks/alarms.ts';
-import { headersOf } from '../../../../server/features/webhooks/deliver.ts';
+import { buildWebhookHeaders } from '../../../../server/features/webhooks/deliver.ts';
 import { postgresLacks } from '../../../support/database.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { readSnippets, replaceTable } from '../../../support/snippets.ts';
@@ -119,13 +119,13 @@ describe('receivers, on no engines', () => {
     const post = async (text: string, headers: Record<string, string>): Promise<number> =>
       (await fetch(url, { method: 'POST', body: text, headers })).status;
     const now = new Date();
-    const genuine = headersOf('msg_1', now, body, [secret]);
+    const genuine = buildWebhookHeaders('msg_1', now, body, [secret]);
     expect(await post(body, genuine)).toBe(204);
     expect(await post(body.replace('test', 'tset'), genuine)).toBe(401);
     expect(await post(body, { ...genuine, 'webhook-id': 'msg_2' })).toBe(401);
-    expect(await post(body, headersOf('msg_1', new Date(now.getTime() - 3_600_000), body, [secret]))).toBe(
-      401,
-    );
+    expect(
+      await post(body, buildWebhookHeaders('msg_1', new Date(now.getTime() - 3_600_000), body, [secret])),
+    ).toBe(401);
     expect(await post(body, { 'content-type': 'application/json' })).toBe(401);
   });
 

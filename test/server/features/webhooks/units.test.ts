@@ -5,9 +5,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
 import { readConfig } from '../../../../server/config/config.ts';
-import { applySteps, type Step, tellDue } from '../../../../server/features/webhooks/conditions.ts';
-import { nextAttempt } from '../../../../server/features/webhooks/delivery.ts';
-import type { Message } from '../../../../server/features/webhooks/message.ts';
+import {
+  type AlarmTransition,
+  applyTransitions,
+  notifyDueConditions,
+} from '../../../../server/features/webhooks/conditions.ts';
+import { computeNextAttemptAt } from '../../../../server/features/webhooks/delivery.ts';
+import type { WebhookMessage } from '../../../../server/features/webhooks/message.ts';
 import { createPost, isLinkLocal } from '../../../../server/features/webhooks/post.ts';
 import { createSeal } from '../../../../server/platform/seal.ts';
 
@@ -18,7 +22,7 @@ it('waits longer each time, as Standard Webhooks has it, with up to a fifth more
   const waits = (random: number): number[] => {
     const found: number[] = [];
     for (let tries = 1; ; tries += 1) {
-      const next = nextAttempt(tries, webhookRetrySeconds, now, random);
+      const next = computeNextAttemptAt(tries, webhookRetrySeconds, now, random);
       if (next === null) return found;
       found.push((next.getTime() - now.getTime()) / 1_000);
     }
@@ -29,9 +33,10 @@ it('waits longer each time, as Standard Webhooks has it, with up to a fifth more
 
 it('waits at least as long as the receiver asks, and no longer than the longest wait', () => {
   const wait = (tries: number, asked: number): number =>
-    ((nextAttempt(tries, webhookRetrySeconds, now, 0, asked)?.getTime() ?? 0) - now.getTime()) / 1_000;
+    ((computeNextAttemptAt(tries, webhookRetrySeconds, now, 0, asked)?.getTime() ?? 0) - now.getTime()) /
+    1_000;
   expect([wait(1, 120), wait(2, 120), wait(1, 1e9)]).toEqual([120, 300, 36_000]);
-  expect(nextAttempt(8, webhookRetrySeconds, now, 0, 120)).toBeNull();
+  expect(computeNextAttemptAt(8, webhookRetrySeconds, now, 0, 120)).toBeNull();
 });
 
 it.each(['', '5,', '5;6', '-1', '1.5', '604801', Array(21).fill('1').join()])(
@@ -73,38 +78,40 @@ it.each([
 });
 
 const of = { kind: 'NODE_DOWN' as const, subjectId: 'n' };
-const begin: Step = { do: 'begin', ...of, clusterId: 'c', since: now, told: { to: 'DOWN' } };
-const end: Step = { do: 'end', ...of, told: { to: 'READY' } };
+const begin: AlarmTransition = { do: 'begin', ...of, clusterId: 'c', since: now, told: { to: 'DOWN' } };
+const end: AlarmTransition = { do: 'end', ...of, told: { to: 'READY' } };
 const later = (ms: number): Date => new Date(now.getTime() + ms);
-const typesOf = (messages: readonly Message[]): string[] => messages.map(({ type }) => type);
+const typesOf = (messages: readonly WebhookMessage[]): string[] => messages.map(({ type }) => type);
 
 it('what is over within the grace is told to nobody, however often it comes', () => {
-  const flapped = applySteps(new Map(), [begin, end, begin, end], now);
+  const flapped = applyTransitions(new Map(), [begin, end, begin, end], now);
   expect(flapped).toEqual({ after: new Map(), messages: [] });
-  const { after, messages } = applySteps(new Map(), [begin, begin], now);
+  const { after, messages } = applyTransitions(new Map(), [begin, begin], now);
   expect(messages).toEqual([]);
-  expect(tellDue(after, later(999), now, 1_000).messages).toEqual([]);
-  const told = tellDue(after, later(1_000), now, 1_000);
+  expect(notifyDueConditions(after, later(999), now, 1_000).messages).toEqual([]);
+  const told = notifyDueConditions(after, later(1_000), now, 1_000);
   expect(typesOf(told.messages)).toEqual(['node.down']);
-  expect(tellDue(told.after, later(9_000), now, 1_000).messages).toEqual([]);
-  const ended = applySteps(told.after, [end, end], later(2_000));
+  expect(notifyDueConditions(told.after, later(9_000), now, 1_000).messages).toEqual([]);
+  const ended = applyTransitions(told.after, [end, end], later(2_000));
   expect(typesOf(ended.messages)).toEqual(['node.up']);
   expect(ended.messages[0]?.alarm).toEqual(told.messages[0]?.alarm);
 });
 
 it('the grace begins anew with the server: what was over while it was away is not told', () => {
-  const { after } = applySteps(new Map(), [begin], now);
+  const { after } = applyTransitions(new Map(), [begin], now);
   const startedAt = later(60_000);
-  expect(tellDue(after, startedAt, startedAt, 1_000).messages).toEqual([]);
-  expect(typesOf(tellDue(after, later(61_000), startedAt, 1_000).messages)).toEqual(['node.down']);
+  expect(notifyDueConditions(after, startedAt, startedAt, 1_000).messages).toEqual([]);
+  expect(typesOf(notifyDueConditions(after, later(61_000), startedAt, 1_000).messages)).toEqual([
+    'node.down',
+  ]);
 });
 
 it('what is gone before it was told is forgotten, and afterwards withdrawn', () => {
-  const drop: Step = { do: 'drop', ...of, reason: 'NODE_REMOVED' };
-  const { after } = applySteps(new Map(), [begin], now);
-  expect(applySteps(after, [drop], now)).toEqual({ after: new Map(), messages: [] });
-  const told = tellDue(after, now, now, 0);
-  expect(applySteps(told.after, [drop], now).messages).toMatchObject([
+  const drop: AlarmTransition = { do: 'drop', ...of, reason: 'NODE_REMOVED' };
+  const { after } = applyTransitions(new Map(), [begin], now);
+  expect(applyTransitions(after, [drop], now)).toEqual({ after: new Map(), messages: [] });
+  const told = notifyDueConditions(after, now, now, 0);
+  expect(applyTransitions(told.after, [drop], now).messages).toMatchObject([
     { type: 'alarm.withdrawn', reason: 'NODE_REMOVED' },
   ]);
 });

@@ -1,7 +1,7 @@
 // The watch of alarms where no server shows it in a short time: events deleted before they were read, one that cannot be
 // parsed, a clock that is set back, an alarm of a later version. What is wrong comes from the list of problems.
 import { expect, it, onTestFinished } from 'vitest';
-import type { Message } from '../../../../server/features/webhooks/message.ts';
+import type { WebhookMessage } from '../../../../server/features/webhooks/message.ts';
 import { createWatchAlarms } from '../../../../server/features/webhooks/watch.ts';
 import type { Topic } from '../../../../server/platform/events/event.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
@@ -82,7 +82,7 @@ const opened = async () => {
   let offsetMs = 0;
   const clock = { ...createClock(), now: () => new Date(Date.now() + offsetMs) };
   const events = await createEvents({ db, clock, generation: 'g' });
-  const told: Message[] = [];
+  const told: WebhookMessage[] = [];
   /** Messages of each transaction. */
   const written = new Map<unknown, number>();
   /** @param read as after a restart, when nothing is in memory. */
@@ -95,7 +95,7 @@ const opened = async () => {
       clock,
       log: createLog({ level: 'silent' }),
       deliveries: {
-        add: async (tx: unknown, message: Message) => {
+        add: async (tx: unknown, message: WebhookMessage) => {
           written.set(tx, (written.get(tx) ?? 0) + 1);
           return told.push(message);
         },
@@ -133,7 +133,7 @@ const opened = async () => {
     },
   };
 };
-const typesOf = (messages: readonly Message[]): string[] =>
+const typesOf = (messages: readonly WebhookMessage[]): string[] =>
   messages.map(({ type, told }) => `${type} ${told.node?.id ?? told.cluster?.id}`).sort();
 
 it('tells what is so when the events were deleted before they were read', async () => {
