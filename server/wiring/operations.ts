@@ -48,7 +48,7 @@ export const wireOperations = ({
   const { clusters, managers, services } = swarm;
   // Circular dependency: some actions look up or start other operations.
   const getOperations = (): Operations => operations;
-  const limitsOf = createStackLimits({
+  const getLimits = createStackLimits({
     holders,
     services,
     clusters,
@@ -113,7 +113,7 @@ export const wireOperations = ({
   });
   const operations: Operations = createOperations({
     actions,
-    getLimits: limitsOf,
+    getLimits,
     db,
     events,
     audit,

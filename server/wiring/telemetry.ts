@@ -23,10 +23,10 @@ export const createTelemetry = async ({
   clock: Clock;
   log: Log;
 }) => {
-  const counts = createMetricRecorders();
+  const recorders = createMetricRecorders();
   const tracing = await createTracing({ url: otlpUrl, version, log });
   const onCommandSent: OnCommandSent = (command) => {
-    const counted = counts.commands.sent(command);
+    const counted = recorders.commands.sent(command);
     const traced = tracing.sent(command);
     return {
       trace: traced.trace,
@@ -37,21 +37,21 @@ export const createTelemetry = async ({
     };
   };
   return {
-    onEventsCommitted: counts.audit.committed,
+    onEventsCommitted: recorders.audit.committed,
     onCommandSent,
-    onOperationEnd: counts.operations.ended,
+    onOperationEnd: recorders.operations.ended,
     operationTrace: tracing.trace,
-    requestCounts: counts.callers.counts,
+    requestCounts: recorders.callers.counts,
     requestTrace: tracing.requests,
     /** Agents report the timing of their engine calls only while this is true. */
     isTracing: tracing.isOn,
     /** Wraps the audit verification, so that /metrics shows its latest result. */
     reportVerification: (verify: () => Promise<FullVerification>) => async (): Promise<FullVerification> => {
       const verification = await verify();
-      counts.audit.verified(verification.ok, clock.now());
+      recorders.audit.verified(verification.ok, clock.now());
       return verification;
     },
-    createScrape: (sources: MetricSources): Scrape => createMetrics({ ...sources, counts }).scrape,
+    createScrape: (sources: MetricSources): Scrape => createMetrics({ ...sources, counts: recorders }).scrape,
     /** Flushes the remaining spans. */
     stop: tracing.stop,
   };

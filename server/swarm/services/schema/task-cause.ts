@@ -1,4 +1,4 @@
-// Why a task does not run.
+// Adds `Task.cause`, which explains why a task is not running.
 import { builder } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
 import { listClustersInScope } from '../../clusters/find.ts';

@@ -1,4 +1,4 @@
-// The ports of a task on its node.
+// Adds `Task.ports`: the ports that a task publishes on its node.
 import { builder } from '../../../graphql/builder.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
