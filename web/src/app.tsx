@@ -8,7 +8,7 @@ import { claimBrowserStorage, clearBrowserStorage } from './session/browser-stor
 import { takeSignInError } from './session/provider.ts';
 import { type SignInError, signIn, takeTicket } from './session/session.ts';
 import type { Viewer } from './session/viewer.tsx';
-import { Errors, Loading } from './ui/notice.tsx';
+import { ErrorList, Loading } from './ui/notice.tsx';
 
 const SignIn = lazy(() => import('./session/sign-in.tsx'));
 
@@ -61,7 +61,7 @@ export const App = () => {
   if (state.status === 'unreachable')
     return (
       <main>
-        <Errors errors={state.error.errors} onRetry={() => void loadViewer()} />
+        <ErrorList errors={state.error.errors} onRetry={() => void loadViewer()} />
       </main>
     );
   return <Console key={state.viewer.id} viewer={state.viewer} after={state.after} onEnd={showSignIn} />;

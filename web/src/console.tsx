@@ -12,7 +12,7 @@ import { Routes } from './routes.tsx';
 import { type SignInError, signOut } from './session/session.ts';
 import { type Viewer, ViewerProvider } from './session/viewer.tsx';
 import { DialogProvider } from './ui/dialog.tsx';
-import { Message } from './ui/message.tsx';
+import { MessageToast } from './ui/message.tsx';
 
 const sessionEnded: SignInError = {
   code: 'SESSION_ENDED',
@@ -63,7 +63,7 @@ export const Console = ({
             </Frame>
           </DialogProvider>
         </SituationProvider>
-        <Message />
+        <MessageToast />
       </LiveProvider>
     </ViewerProvider>
   );

@@ -9,7 +9,7 @@ import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { ReasonField, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
-import { Errors } from '../ui/notice.tsx';
+import { ErrorList } from '../ui/notice.tsx';
 import { type Action, isOverridable } from './action.ts';
 import { DryRunResult } from './cost.tsx';
 import { OperationMessage } from './operation-message.tsx';
@@ -147,7 +147,7 @@ export const ActionDialog = ({
           <Button onClick={alternative.onChoose}>{alternative.button}</Button>
         </div>
       )}
-      <Errors errors={errors} />
+      <ErrorList errors={errors} />
       <ReasonField value={reason} onChange={setReason} />
       {action.confirm && (
         <TextField
@@ -173,7 +173,7 @@ export const ActionDialog = ({
           </>
         )
       }
-      foot={
+      footer={
         <>
           <span className="start error" role="alert">
             {submitError}
@@ -181,7 +181,7 @@ export const ActionDialog = ({
           <Button onClick={onClose}>Cancel</Button>
           <Button
             type="submit"
-            look="main"
+            variant="main"
             isRisky={Boolean(action.confirm) || Boolean(dryRun?.guards.length)}
             isBusy={isBusy || isChecking}
           >

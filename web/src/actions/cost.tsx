@@ -2,8 +2,8 @@
 // be overridden.
 import type { Guard } from '../../generated/documents.ts';
 import type { LiveOperation } from '../live/store.ts';
-import { Check } from '../ui/field.tsx';
-import { names, plural } from '../ui/words.ts';
+import { Checkbox } from '../ui/field.tsx';
+import { formatNames, plural } from '../ui/words.ts';
 
 type Impact = NonNullable<LiveOperation['impact']>;
 type Figure = { value: string | number; text: string; isBad?: boolean };
@@ -43,8 +43,8 @@ const ImpactDetails = ({ impact }: { impact: Impact }) => {
   const { servicesWithGap, unplaceable, standaloneContainers } = impact;
   const lines = [
     servicesWithGap?.length &&
-      `Interrupted until their tasks have started elsewhere: ${names(servicesWithGap, 'service', 8)}.`,
-    unplaceable?.length && `No other node can run ${names(unplaceable, 'service', 8)}.`,
+      `Interrupted until their tasks have started elsewhere: ${formatNames(servicesWithGap, 'service', 8)}.`,
+    unplaceable?.length && `No other node can run ${formatNames(unplaceable, 'service', 8)}.`,
     standaloneContainers &&
       `${plural(standaloneContainers, 'container')} outside the swarm ${standaloneContainers === 1 ? 'stays' : 'stay'}.`,
   ].filter((line) => typeof line === 'string');
@@ -91,7 +91,7 @@ export const DryRunResult = ({
       {guards.map(({ guard, message }) => (
         <div key={guard} className="warning bad" data-code={guard}>
           <b>{message}</b>
-          <Check
+          <Checkbox
             label="Do it anyway"
             text="The history will show that you overrode this warning."
             isOn={overridden.includes(guard)}

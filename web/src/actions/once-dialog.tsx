@@ -5,7 +5,7 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { ReasonField } from '../ui/field.tsx';
-import { Errors } from '../ui/notice.tsx';
+import { ErrorList } from '../ui/notice.tsx';
 
 /** @param run performs the action and returns the value to display, or the failure. */
 export const OneTimeResultDialog = <Result,>({
@@ -57,8 +57,8 @@ export const OneTimeResultDialog = <Result,>({
         key="shown"
         title={title}
         onClose={onClose}
-        foot={
-          <Button look="main" onClick={onClose}>
+        footer={
+          <Button variant="main" onClick={onClose}>
             Done
           </Button>
         }
@@ -72,10 +72,10 @@ export const OneTimeResultDialog = <Result,>({
       text={text}
       onSubmit={() => void start()}
       onClose={onClose}
-      foot={
+      footer={
         <>
           <Button onClick={onClose}>Cancel</Button>
-          <Button type="submit" look="main" isBusy={isBusy} whyNot={permissionError}>
+          <Button type="submit" variant="main" isBusy={isBusy} disabledReason={permissionError}>
             {submitLabel}
           </Button>
         </>
@@ -83,8 +83,8 @@ export const OneTimeResultDialog = <Result,>({
     >
       {permissionError && <div className="warning">{permissionError}.</div>}
       {children}
-      <Errors errors={errors} />
-      <ReasonField value={reason} onChange={setReason} isNeeded={isReasonRequired} />
+      <ErrorList errors={errors} />
+      <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />
     </Dialog>
   );
 };

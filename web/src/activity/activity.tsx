@@ -8,11 +8,11 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Choice } from '../ui/field.tsx';
-import { matches } from '../ui/filter.tsx';
+import { matchesQuery } from '../ui/filter.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Empty, Errors, Loading } from '../ui/notice.tsx';
+import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
-import { useAddressPart } from '../ui/use-address-part.ts';
+import { useQueryParam } from '../ui/use-address-part.ts';
 import { ActiveOperationRow, AuditRecordRow } from './history-row.tsx';
 import { describeRecord } from './rows.tsx';
 import { type AuditRecord, useAuditLog } from './use-history.ts';
@@ -74,8 +74,8 @@ const formatDay = (at: string): string => {
 
 export default () => {
   const [search, setSearch] = useSearchParams();
-  const [text, setText] = useAddressPart('text');
-  const [groupId, setGroupId] = useAddressPart('show');
+  const [text, setText] = useQueryParam('text');
+  const [groupId, setGroupId] = useQueryParam('show');
   const checkPermission = usePermission();
   const openDialog = useDialog();
   const group = groups.find(({ id }) => id === groupId) ?? defaultGroup;
@@ -88,7 +88,7 @@ export default () => {
   const isSearching = text.trim() !== '' || group !== defaultGroup;
   const visibleRecords = records.filter(
     (record) =>
-      (group.includes?.(record) ?? true) && (text.trim() === '' || matches(getSearchText(record), text)),
+      (group.includes?.(record) ?? true) && (text.trim() === '' || matchesQuery(getSearchText(record), text)),
   );
   useEffect(() => {
     if (!isLoading && visibleRecords.length < minVisibleRows && records.length < maxAutoLoadedRecords) more();
@@ -116,14 +116,14 @@ export default () => {
               title: format.toUpperCase(),
               text:
                 format === 'csv' ? 'For a spreadsheet' : 'One record per line, to verify without this server',
-              whyNot: checkPermission('audit:export'),
+              disabledReason: checkPermission('audit:export'),
               onChoose: () => location.assign(getExportUrl(format)),
             })),
             null,
             {
               title: 'Verify',
               text: 'Check that nothing was changed or removed',
-              whyNot: checkPermission('audit:read'),
+              disabledReason: checkPermission('audit:read'),
               onChoose: () => openDialog((close) => <VerifyDialog onClose={close} />),
             },
           ]}
@@ -148,12 +148,12 @@ export default () => {
           onChange={(id) => setGroupId(id || null)}
         />
         {activeFilters.length > 0 && (
-          <Button look="bare" icon="close" onClick={() => setSearch({})}>
+          <Button variant="bare" icon="close" onClick={() => setSearch({})}>
             Only one {activeFilters[0]}
           </Button>
         )}
       </search>
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       <div className="history">
         {activeOperations.length > 0 && <h2>Now</h2>}
         {activeOperations.map(({ node }) => (
@@ -172,7 +172,7 @@ export default () => {
       </div>
       {isLoading && records.length === 0 && <Loading what="the history" />}
       {!isLoading && visibleRecords.length === 0 && errors.length === 0 && (
-        <Empty title={isSearching ? 'Nothing matches' : 'Nothing was done yet'} />
+        <EmptyState title={isSearching ? 'Nothing matches' : 'Nothing was done yet'} />
       )}
       {nextCursor !== null && (
         <p className="more">

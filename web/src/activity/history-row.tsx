@@ -3,8 +3,8 @@ import { type ReactNode, useState } from 'react';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { State, type StateName } from '../ui/state.tsx';
-import { When } from '../ui/time.tsx';
-import { duration } from '../ui/words.ts';
+import { Timestamp } from '../ui/time.tsx';
+import { formatDuration } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
 import { describeRecord } from './rows.tsx';
 import { formatActor } from './sentence.ts';
@@ -34,7 +34,7 @@ const ExpandableRow = ({
     <details className="open" data-activity={id} onToggle={({ currentTarget: { open } }) => setOpen(open)}>
       <summary>
         <span className="quiet">
-          <When at={at} />
+          <Timestamp at={at} />
         </span>
         <span className="what">
           <b>{summary}</b>
@@ -88,10 +88,10 @@ export const AuditRecordRow = ({ record }: { record: AuditRecord }) => {
             description={`This undoes what ${formatActor(actor)} did: ${describeRecord(record)}.`}
           />
         )}
-        <LinkButton look="bare" href={operationId ? `/activity/${operationId}` : `/activity/${seq}`}>
+        <LinkButton variant="bare" href={operationId ? `/activity/${operationId}` : `/activity/${seq}`}>
           Details
         </LinkButton>
-        {durationMs !== null && <span className="small quiet">Took {duration(durationMs)}</span>}
+        {durationMs !== null && <span className="small quiet">Took {formatDuration(durationMs)}</span>}
       </div>
     </ExpandableRow>
   );

@@ -2,7 +2,7 @@
 import { RunningDocument, type RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
-import { Strip } from '../ui/notice.tsx';
+import { Banner } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { formatActor } from './sentence.ts';
 import { StopButton } from './stop.tsx';
@@ -30,7 +30,7 @@ export const ActiveOperationBanner = ({ operation }: { operation: RunningOperati
   const { id, action, targets, progress } = operation;
   const summary = capitalize(describeAction(action, targets, 'doing'));
   return (
-    <Strip
+    <Banner
       title={progress ? `${summary}: ${progress.done} of ${progress.total} ${progress.unit}` : summary}
       actions={
         <>
@@ -38,9 +38,9 @@ export const ActiveOperationBanner = ({ operation }: { operation: RunningOperati
           <StopButton operation={operation} />
         </>
       }
-      below={<Progress progress={progress} isOpen />}
+      below={<Progress progress={progress} isRunning />}
     >
       {formatStartedBy(operation)}
-    </Strip>
+    </Banner>
   );
 };

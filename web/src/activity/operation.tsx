@@ -8,12 +8,12 @@ import {
 } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { State, type StateName } from '../ui/state.tsx';
-import { When } from '../ui/time.tsx';
-import { duration, stepWords, targetWords, words } from '../ui/words.ts';
+import { Timestamp } from '../ui/time.tsx';
+import { formatDuration, formatEnum, formatStepName, parseTargetName } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
 import { ChangeRow } from './rows.tsx';
 import { describeChanges, formatActor } from './sentence.ts';
@@ -62,7 +62,7 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
   if (steps.length === 0) return null;
   const findTargetName = (id: string | null): string | undefined => {
     const found = targets.find((target) => target.id !== null && target.id === id);
-    return found && targetWords(action, found.name).name;
+    return found && parseTargetName(action, found.name).name;
   };
   return (
     <Section title="Steps">
@@ -73,9 +73,9 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
             <ChangeRow
               key={`${name} ${target} ${startedAt}`}
               at={endedAt ?? startedAt}
-              end={<State is={toStateName(state)}>{words(state)}</State>}
+              end={<State is={toStateName(state)}>{formatEnum(state)}</State>}
             >
-              {capitalize(stepWords(name))}
+              {capitalize(formatStepName(name))}
               {subject && !name.endsWith(`:${subject}`) && ` ${subject}`}
               {detail && (
                 <StepDetail detail={detail} childOperationId={state === 'FAILED' ? null : childOperationId} />
@@ -137,8 +137,12 @@ export const OperationPage = ({ id }: { id: string }) => {
   const operation = data?.operation;
   if (!operation)
     return (
-      <Page title="Operation not found" path={path} text="It may belong to a cluster that you cannot see.">
-        <Errors errors={errors} onRetry={reload} />
+      <Page
+        title="Operation not found"
+        breadcrumbs={path}
+        text="It may belong to a cluster that you cannot see."
+      >
+        <ErrorList errors={errors} onRetry={reload} />
       </Page>
     );
   const { state, actor, startedAt, endedAt, reason, progress, failure, guards, warnings, overrides } =
@@ -147,20 +151,20 @@ export const OperationPage = ({ id }: { id: string }) => {
   return (
     <Page
       title={formatOperationTitle(operation)}
-      path={path}
+      breadcrumbs={path}
       text={
         <>
-          <State is={toStateName(state)}>{capitalize(words(state))}</State>
+          <State is={toStateName(state)}>{capitalize(formatEnum(state))}</State>
           {progress && `, ${progress.done} of ${progress.total} ${progress.unit}`}. By {formatActor(actor)},{' '}
-          <When at={startedAt} />
-          {durationMs !== null && `, took ${duration(durationMs)}`}
+          <Timestamp at={startedAt} />
+          {durationMs !== null && `, took ${formatDuration(durationMs)}`}
           {reason && `: “${reason}”`}
         </>
       }
       actions={<OperationButtons operation={operation} />}
     >
       <div data-operation={state}>
-        <Progress progress={progress} isOpen={!isFinal(state)} />
+        <Progress progress={progress} isRunning={!isFinal(state)} />
         {failure && (
           <div className="warning bad" role="alert" data-code={failure.code}>
             <b>{failure.message}</b>

@@ -3,9 +3,9 @@ import { Link } from 'wouter';
 import { RecordPageDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
-import { Facts, Page, Section } from '../ui/page.tsx';
-import { moment, words } from '../ui/words.ts';
+import { ErrorList, Loading } from '../ui/notice.tsx';
+import { DescriptionList, Page, Section } from '../ui/page.tsx';
+import { formatDateTime, formatEnum } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
 import { describeRecord } from './rows.tsx';
 import { formatActor } from './sentence.ts';
@@ -24,17 +24,17 @@ export const RecordPage = ({ seq }: { seq: number }) => {
     return (
       <Page
         title="Record not found"
-        path={path}
+        breadcrumbs={path}
         text="It may belong to a cluster that you cannot see, or it was archived."
       >
-        <Errors errors={errors} onRetry={reload} />
+        <ErrorList errors={errors} onRetry={reload} />
       </Page>
     );
   const { actor, at, reason, phase, outcome, failure, operationId, targets, input } = record;
   return (
     <Page
       title={`Record ${seq}`}
-      path={path}
+      breadcrumbs={path}
       text={`${formatActor(actor)} ${describeRecord(record)}${reason ? `: “${reason}”` : ''}`}
       actions={
         <>
@@ -55,13 +55,13 @@ export const RecordPage = ({ seq }: { seq: number }) => {
         </Section>
       )}
       <Section title="Details">
-        <Facts
+        <DescriptionList
           facts={{
-            Time: moment(at),
-            Who: `${actor.name}, ${words(actor.kind)}`,
-            Kind: words(phase),
-            Result: outcome && words(outcome),
-            Of: targets.map(({ kind, name }) => `${words(kind)} ${name}`).join(', ') || null,
+            Time: formatDateTime(at),
+            Who: `${actor.name}, ${formatEnum(actor.kind)}`,
+            Kind: formatEnum(phase),
+            Result: outcome && formatEnum(outcome),
+            Of: targets.map(({ kind, name }) => `${formatEnum(kind)} ${name}`).join(', ') || null,
             Cluster: record.cluster?.name,
             Operation: operationId && <Link href={`/activity/${operationId}`}>{operationId}</Link>,
             Address: record.sourceAddress,

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { State } from '../ui/state.tsx';
-import { When } from '../ui/time.tsx';
+import { Timestamp } from '../ui/time.tsx';
 import { describeChanges, formatActor } from './sentence.ts';
 import { describeAction } from './verbs.ts';
 
@@ -19,7 +19,7 @@ export const ChangeRow = ({
   children: ReactNode;
 }) => (
   <li>
-    <When at={at} />
+    <Timestamp at={at} />
     <span className="say">
       {children}
       {reason && (

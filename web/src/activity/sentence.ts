@@ -1,5 +1,5 @@
 // Describes an action's changes in prose, without field names: `removed the label disk=ssd from w-1 and w-2`.
-import { list, plural } from '../ui/words.ts';
+import { formatList, plural } from '../ui/words.ts';
 import { describeAction, formatTargetNames } from './verbs.ts';
 
 type Target = { kind: string; id: string | null; name: string };
@@ -55,8 +55,10 @@ const describeLabelChanges = (fieldChanges: readonly FieldChange[]): string[] =>
     }
     return [...byNames].map(
       ([names, labelTexts]) =>
-        template.replace('{}', () => `${labelTexts.length > 1 ? 'labels' : 'label'} ${list(labelTexts)}`) +
-        names,
+        template.replace(
+          '{}',
+          () => `${labelTexts.length > 1 ? 'labels' : 'label'} ${formatList(labelTexts)}`,
+        ) + names,
     );
   };
   return [

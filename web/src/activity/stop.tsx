@@ -28,7 +28,7 @@ export const StopButton = ({
   );
   return (
     <Button
-      whyNot={permissionError}
+      disabledReason={permissionError}
       onClick={() => openDialog((close) => <ActionDialog action={cancel} onClose={close} />)}
     >
       Stop

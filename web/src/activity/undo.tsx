@@ -82,7 +82,7 @@ export const UndoButton = ({ id, description }: { id: string; description: strin
   return (
     <Button
       icon="undo"
-      whyNot={permissionError}
+      disabledReason={permissionError}
       onClick={() => openDialog((close) => <UndoDialog id={id} description={description} onClose={close} />)}
     >
       Undo this

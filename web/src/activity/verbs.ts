@@ -1,5 +1,5 @@
 // Describes actions in prose: `Draining w-1`, `Drained w-1`, `platform drained w-1`.
-import { names, words } from '../ui/words.ts';
+import { formatEnum, formatNames } from '../ui/words.ts';
 
 /**
  * The infinitive, present participle and past tense, then an optional object in which `{}` stands for the
@@ -118,9 +118,9 @@ type Target = { kind: string; name: string };
 export const formatTargetNames = (targets: readonly Target[]): string => {
   // Targets of other kinds, such as a host's enrolment, only add context to the first.
   const kind = targets[0]?.kind ?? 'NODE';
-  return names(
+  return formatNames(
     targets.filter((target) => target.kind === kind).map(({ name }) => name),
-    kindLabels[kind] ?? words(kind),
+    kindLabels[kind] ?? formatEnum(kind),
   );
 };
 

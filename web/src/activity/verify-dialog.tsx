@@ -6,7 +6,7 @@ import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
-import { Errors } from '../ui/notice.tsx';
+import { ErrorList } from '../ui/notice.tsx';
 import { Mark, State } from '../ui/state.tsx';
 import { plural } from '../ui/words.ts';
 
@@ -64,9 +64,9 @@ export const VerifyDialog = ({ onClose }: { onClose: () => void }) => {
       title="Was the history changed?"
       text="Skep checks each record, and compares the history with the copies that agents keep."
       onClose={onClose}
-      foot={<Button onClick={onClose}>Close</Button>}
+      footer={<Button onClick={onClose}>Close</Button>}
     >
-      <Errors errors={errors} />
+      <ErrorList errors={errors} />
       {result ? (
         <VerificationResult result={result} />
       ) : (

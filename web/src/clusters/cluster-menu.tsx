@@ -90,7 +90,7 @@ export const ClusterMenu = ({ cluster }: { cluster: ClusterSummary }) => {
       label={`Actions for ${cluster.name}`}
       items={menuActions.map(({ title, permission: requiredPermission, Content }) => ({
         title,
-        whyNot: checkPermission(requiredPermission),
+        disabledReason: checkPermission(requiredPermission),
         onChoose: () => openDialog((close) => <Content cluster={cluster} onClose={close} />),
       }))}
     />

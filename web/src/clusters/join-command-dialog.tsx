@@ -8,9 +8,9 @@ import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Choice, ReasonField } from '../ui/field.tsx';
-import { Errors } from '../ui/notice.tsx';
-import { Paste } from '../ui/paste.tsx';
-import { Span } from '../ui/time.tsx';
+import { ErrorList } from '../ui/notice.tsx';
+import { CopyField } from '../ui/paste.tsx';
+import { TimeSpan } from '../ui/time.tsx';
 import { type Role, roleChoices } from './roles.ts';
 
 export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummary; onClose: () => void }) => {
@@ -40,11 +40,11 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
       text="For machines without an agent. Anyone who has this command can join until you rotate the token."
       onSubmit={() => void revealCommand()}
       onClose={onClose}
-      foot={
+      footer={
         <>
           <Button onClick={onClose}>{command ? 'Close' : 'Cancel'}</Button>
           {!command && (
-            <Button type="submit" look="main">
+            <Button type="submit" variant="main">
               Show the command
             </Button>
           )}
@@ -62,12 +62,12 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
       />
       {token?.rotatedAt && (
         <p className="small quiet">
-          This token is <Span at={token.rotatedAt} /> old.
+          This token is <TimeSpan at={token.rotatedAt} /> old.
         </p>
       )}
-      <Errors errors={errors} />
+      <ErrorList errors={errors} />
       {command ? (
-        <Paste text={command} label="join command" />
+        <CopyField text={command} label="join command" />
       ) : (
         <ReasonField value={reason} onChange={setReason} />
       )}

@@ -1,7 +1,7 @@
 // A table that compares the values declared in a fleet document with the actual ones.
 import type { FleetDifferenceFieldsFragment } from '../../generated/documents.ts';
 import { type Column, Table } from '../ui/table.tsx';
-import { words } from '../ui/words.ts';
+import { formatEnum } from '../ui/words.ts';
 
 type DifferenceRow = FleetDifferenceFieldsFragment & { key: string };
 
@@ -17,7 +17,7 @@ const columns: readonly Column<DifferenceRow & { id: string }>[] = [
     title: 'What',
     cell: ({ kind, name, path, changeable }) => (
       <>
-        <b>{name}</b> <span className="quiet">{path || words(kind)}</span>
+        <b>{name}</b> <span className="quiet">{path || formatEnum(kind)}</span>
         {!changeable && <small className="bad">Cannot be changed in place</small>}
       </>
     ),

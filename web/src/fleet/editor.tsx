@@ -10,7 +10,7 @@ import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Errors } from '../ui/notice.tsx';
+import { ErrorList } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { plural } from '../ui/words.ts';
 import { describePlanStep, type FleetPlan, FleetPlanView } from './plan.tsx';
@@ -104,16 +104,18 @@ export const FleetEditor = ({ text, onChange }: { text: string; onChange: (text:
         />
         <div className="acts">
           <Button
-            look={currentPlan ? undefined : 'main'}
+            variant={currentPlan ? undefined : 'main'}
             isBusy={isBusy}
-            whyNot={planDisabledReason}
+            disabledReason={planDisabledReason}
             onClick={() => void loadPlan()}
           >
             Show differences
           </Button>
           <Button
-            look={currentPlan ? 'main' : undefined}
-            whyNot={checkPermission('fleet:apply') ?? (currentPlan ? null : 'Show the differences first')}
+            variant={currentPlan ? 'main' : undefined}
+            disabledReason={
+              checkPermission('fleet:apply') ?? (currentPlan ? null : 'Show the differences first')
+            }
             onClick={() =>
               currentPlan &&
               openDialog((close) => <ApplyDialog text={text} plan={currentPlan} onClose={close} />)
@@ -131,7 +133,7 @@ export const FleetEditor = ({ text, onChange }: { text: string; onChange: (text:
             />
           </label>
         </div>
-        <Errors errors={errors} />
+        <ErrorList errors={errors} />
         {lastPlan && !currentPlan && lastPlan.plan && (
           <p className="quiet">The document has changed. Show the differences again.</p>
         )}

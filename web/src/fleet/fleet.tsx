@@ -15,11 +15,11 @@ import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
-import { Span, When } from '../ui/time.tsx';
-import { plural, words } from '../ui/words.ts';
+import { TimeSpan, Timestamp } from '../ui/time.tsx';
+import { formatEnum, plural } from '../ui/words.ts';
 import { FleetDifferences } from './differences.tsx';
 import { FleetEditor } from './editor.tsx';
 
@@ -62,7 +62,7 @@ const ClusterSection = ({
         <span className="acts">
           <Button onClick={() => onEdit(fleet.document)}>Edit</Button>
           <Button
-            whyNot={permissionError}
+            disabledReason={permissionError}
             onClick={() => openDialog((close) => <ActionDialog action={forget} onClose={close} />)}
           >
             Forget
@@ -77,7 +77,7 @@ const ClusterSection = ({
             {driftSince && (
               <>
                 {' '}
-                for <Span at={driftSince} />
+                for <TimeSpan at={driftSince} />
               </>
             )}
           </State>
@@ -93,10 +93,10 @@ const ClusterSection = ({
       )}
       {drift.length > 0 && <FleetDifferences differences={drift} label={`Differences of ${name}`} />}
       <p className="quiet after">
-        Applied by {formatActor(fleet.actor)}, <When at={fleet.appliedAt} />
+        Applied by {formatActor(fleet.actor)}, <Timestamp at={fleet.appliedAt} />
         {fleet.checkedAt && (
           <>
-            , checked <Span at={fleet.checkedAt} /> ago
+            , checked <TimeSpan at={fleet.checkedAt} /> ago
           </>
         )}
         .
@@ -117,7 +117,7 @@ const PastApplications = () => {
             key={id}
             at={startedAt}
             reason={reason}
-            end={<Link href={`/activity/${id}`}>{words(state)}</Link>}
+            end={<Link href={`/activity/${id}`}>{formatEnum(state)}</Link>}
           >
             {formatActor(actor)} applied a document to {cluster?.name ?? 'a new cluster'}, in{' '}
             {plural(children.length, 'step')}
@@ -143,7 +143,7 @@ export default () => {
   return (
     <Page title="Fleet" text="Describe how clusters should be. Skep shows what differs, and applies it.">
       <FleetEditor text={text} onChange={updateDraft} />
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {loading && <Loading what="fleet documents" />}
       {data?.clusters.map((cluster) => (
         <ClusterSection

@@ -4,7 +4,7 @@ import type { PlanFleetQuery } from '../../generated/documents.ts';
 import { capitalize, describeAction } from '../activity/verbs.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Mark } from '../ui/state.tsx';
-import { plural, words } from '../ui/words.ts';
+import { formatEnum, plural } from '../ui/words.ts';
 import { FleetDifferences } from './differences.tsx';
 
 export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;
@@ -55,7 +55,7 @@ export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared }
           {kinds
             .map((kind) => {
               const names = undeclared.filter((item) => item.kind === kind).map(({ name }) => name);
-              return `${plural(names.length, words(kind))} (${names.join(', ')})`;
+              return `${plural(names.length, formatEnum(kind))} (${names.join(', ')})`;
             })
             .join('; ')}
           .

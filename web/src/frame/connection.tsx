@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'react';
 import { useLiveState } from '../live/live.tsx';
 import { useWebSocketBlocked } from '../live/websocket-blocked.ts';
-import { Strip } from '../ui/notice.tsx';
+import { Banner } from '../ui/notice.tsx';
 
 /** Interruptions shorter than this are not reported. */
 const gracePeriodMs = 5_000;
@@ -31,10 +31,10 @@ export const ConnectionBanner = () => {
   const isBlocked = useWebSocketBlocked(isStale);
   if (!isStale) return null;
   return (
-    <Strip is="warn" title={`Not connected since ${new Date(since).toLocaleTimeString('en-GB')}`}>
+    <Banner is="warn" title={`Not connected since ${new Date(since).toLocaleTimeString('en-GB')}`}>
       {isBlocked
         ? 'The server answers, but its WebSocket cannot be opened. If a proxy is in front of the server, make it forward WebSockets: the headers Upgrade and Connection, over HTTP/1.1.'
         : 'You see the data from that time. Skep tries to reconnect; changes are possible again after that.'}
-    </Strip>
+    </Banner>
   );
 };

@@ -2,7 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { Button } from '../ui/button.tsx';
-import { Hive, Icon } from '../ui/icon.tsx';
+import { Icon, Logo } from '../ui/icon.tsx';
 import { plural } from '../ui/words.ts';
 import { useCluster, useClusterHref } from './cluster.ts';
 import { ConnectionBanner, useConnection } from './connection.tsx';
@@ -48,7 +48,7 @@ const ClusterButton = ({ onOpen }: { onOpen: () => void }) => {
     : plural(cluster?.counts.nodes ?? 0, 'node');
   return (
     <button type="button" className="cluster" onClick={onOpen} title="Change the cluster">
-      <Hive />
+      <Logo />
       <span>
         <b>{name}</b>
         <small className={connection.isStale ? 'warn' : undefined} data-connection={connection.state}>
@@ -88,7 +88,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
       </a>
       <header className="phonebar">
         <ClusterButton onOpen={chooseCluster} />
-        <Button look="bare" icon="search" label="Search or act" onClick={() => setSearch('')} />
+        <Button variant="bare" icon="search" label="Search or act" onClick={() => setSearch('')} />
       </header>
       <div className="shell">
         <div className="side">
@@ -111,7 +111,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
           </nav>
           <footer>
             <ViewerMenu onSignOut={onSignOut} />
-            <Button look="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />
+            <Button variant="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />
           </footer>
         </div>
         <main id="main" tabIndex={-1}>

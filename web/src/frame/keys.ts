@@ -2,7 +2,7 @@
 // page's letter to navigate.
 import { useEffect, useRef } from 'react';
 import { useLocation } from 'wouter';
-import { isForPage } from '../ui/page-keys.ts';
+import { isPageShortcut } from '../ui/page-keys.ts';
 import { useClusterHref } from './cluster.ts';
 import { allPages } from './pages.ts';
 
@@ -20,7 +20,7 @@ export const useKeyboardShortcuts = ({ onSearch }: { onSearch: () => void }): vo
         onSearch();
         return;
       }
-      if (!isForPage(event)) return;
+      if (!isPageShortcut(event)) return;
       const page = previousKey === 'g' ? allPages.find(({ shortcut }) => shortcut === event.key) : undefined;
       previousKey = event.key;
       if (page) go(hrefOf(page.href));

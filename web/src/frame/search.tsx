@@ -2,7 +2,7 @@
 import { type KeyboardEvent, useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { useRequest } from '../live/live.tsx';
-import { matches } from '../ui/filter.tsx';
+import { matchesQuery } from '../ui/filter.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Mark } from '../ui/state.tsx';
 import { useClusterHref } from './cluster.ts';
@@ -47,7 +47,7 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
     };
   }, [query]);
   const localResults = getLocalResults(clusters, getHref).filter(({ kind, name }) =>
-    matches(`${kind} ${name}`, query),
+    matchesQuery(`${kind} ${name}`, query),
   );
   const results = [...localResults, ...serverResults]
     .sort((a, b) => rankByPrefix(a, query) - rankByPrefix(b, query))

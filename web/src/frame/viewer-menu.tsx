@@ -2,14 +2,14 @@
 import { signOutEverywhere } from '../session/session.ts';
 import { useViewer } from '../session/viewer.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { words } from '../ui/words.ts';
+import { formatEnum } from '../ui/words.ts';
 
 export const ViewerMenu = ({ onSignOut }: { onSignOut: () => void }) => {
   const { kind, name, role } = useViewer();
   const items = [
     {
       title: 'Sign out',
-      text: words(role),
+      text: formatEnum(role),
       onChoose: onSignOut,
     },
     ...(kind === 'PERSON'

@@ -9,10 +9,10 @@ import { useLiveList } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Page } from '../ui/page.tsx';
-import { Paste } from '../ui/paste.tsx';
+import { CopyField } from '../ui/paste.tsx';
 import { State } from '../ui/state.tsx';
-import { When } from '../ui/time.tsx';
-import { bytes, list, plural } from '../ui/words.ts';
+import { Timestamp } from '../ui/time.tsx';
+import { formatBytes, formatList, plural } from '../ui/words.ts';
 import { CreateSwarmDialog } from './create-swarm-dialog.tsx';
 import { HostChecks } from './host-checks.tsx';
 import { JoinDialog } from './join-dialog.tsx';
@@ -50,7 +50,7 @@ const HostStatus = ({ host: { name, engine, node } }: { host: HostSummary }) => 
       <State is="ok">
         {name}
         {engine &&
-          `: ${plural(engine.cpus, 'core')}, ${bytes(engine.memoryBytes)}, ${engine.operatingSystem}, Docker ${engine.version}`}
+          `: ${plural(engine.cpus, 'core')}, ${formatBytes(engine.memoryBytes)}, ${engine.operatingSystem}, Docker ${engine.version}`}
       </State>
     )}
   </p>
@@ -64,7 +64,7 @@ const JoinButton = ({ hosts: freeHosts }: { hosts: readonly HostSummary[] }) => 
   if (cluster)
     return (
       <Button
-        look="main"
+        variant="main"
         onClick={() => openDialog((close) => <JoinDialog hosts={freeHosts} onClose={close} />)}
       >
         Join {cluster.name}
@@ -72,7 +72,7 @@ const JoinButton = ({ hosts: freeHosts }: { hosts: readonly HostSummary[] }) => 
     );
   return (
     <Button
-      look="main"
+      variant="main"
       onClick={() => openDialog((close) => <CreateSwarmDialog hosts={[first, ...others]} onClose={close} />)}
     >
       Create a swarm
@@ -109,7 +109,7 @@ export default () => {
   return (
     <Page
       title="Add a host"
-      path={[{ title: 'Hosts', href: '/hosts' }]}
+      breadcrumbs={[{ title: 'Hosts', href: '/hosts' }]}
       text="Any Linux machine with Docker 20.10 or newer."
     >
       <ol className="guide">
@@ -118,11 +118,11 @@ export default () => {
             <InstallCommandForm onCreate={setCommand} />
           ) : (
             <>
-              <Paste text={command.text} label="line to run" />
+              <CopyField text={command.text} label="line to run" />
               <p className="quiet">
                 Works {command.hosts === 1 ? 'once' : `on ${command.hosts} machines`}, until{' '}
-                <When at={command.expiresAt} />. It installs the agent, which connects to Skep and opens no
-                port.
+                <Timestamp at={command.expiresAt} />. It installs the agent, which connects to Skep and opens
+                no port.
               </p>
             </>
           )}
@@ -132,7 +132,7 @@ export default () => {
           title={
             addedHosts.length === 0
               ? 'Wait for it to appear'
-              : `${list(addedHosts.map(({ name }) => name))} ${addedHosts.length === 1 ? 'is' : 'are'} here`
+              : `${formatList(addedHosts.map(({ name }) => name))} ${addedHosts.length === 1 ? 'is' : 'are'} here`
           }
           isLater={command === null && addedHosts.length === 0}
         >

@@ -6,7 +6,7 @@ import { InitClusterDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
-import { Check, TextField } from '../ui/field.tsx';
+import { Checkbox, TextField } from '../ui/field.tsx';
 import { AddressField } from './address-field.tsx';
 import { createMultiHostSwarmAction, describeHostRoles } from './create-swarm.ts';
 import { DataPathPortField } from './data-path-port-field.tsx';
@@ -111,7 +111,7 @@ export const CreateSwarmDialog = ({
             value={subnetSize}
             onChange={setSubnetSize}
           />
-          <Check
+          <Checkbox
             label="Autolock"
             text="Managers need the unlock key after a restart."
             isOn={autolock}

@@ -2,13 +2,13 @@
 import { JoinHostsDocument, type NodeRole } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { list } from '../ui/words.ts';
+import { formatList } from '../ui/words.ts';
 import type { HostSummary } from './state.ts';
 
 /** A new swarm gets three managers if possible, so that one can fail. */
 const getManagerCount = (count: number): number => (count < 3 ? 1 : 3);
 
-const listHostNames = (hosts: readonly HostSummary[]): string => list(hosts.map(({ name }) => name));
+const listHostNames = (hosts: readonly HostSummary[]): string => formatList(hosts.map(({ name }) => name));
 
 /** Returns text such as `a, b and c become managers, so one of them can fail. d becomes a worker.` */
 export const describeHostRoles = (hosts: readonly HostSummary[]): string => {

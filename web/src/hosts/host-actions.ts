@@ -8,11 +8,11 @@ import {
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { names, plural } from '../ui/words.ts';
+import { formatNames, plural } from '../ui/words.ts';
 import type { HostSummary } from './state.ts';
 
 export const formatHostNames = (hosts: readonly HostSummary[]): string =>
-  names(
+  formatNames(
     hosts.map(({ name }) => name),
     'host',
   );

@@ -5,9 +5,9 @@ import { capitalize } from '../activity/verbs.ts';
 import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
-import { Errors } from '../ui/notice.tsx';
+import { ErrorList } from '../ui/notice.tsx';
 import { Mark, State } from '../ui/state.tsx';
-import { list, plural } from '../ui/words.ts';
+import { formatList, plural } from '../ui/words.ts';
 import type { HostSummary } from './state.ts';
 
 /** The check is delayed because hosts usually appear several at a time. */
@@ -37,7 +37,7 @@ const FindingLine = ({ finding: { severity, message, remedy, otherHosts } }: { f
     <Mark is={severity === 'BLOCKS' ? 'bad' : 'warn'} label={severity === 'BLOCKS' ? 'Problem' : 'Warning'} />
     <span>
       {capitalize(message)}
-      {otherHosts.length > 0 && `. The same on ${list(otherHosts)}`}.
+      {otherHosts.length > 0 && `. The same on ${formatList(otherHosts)}`}.
     </span>
     {remedy && <small>{capitalize(remedy)}.</small>}
   </div>
@@ -75,7 +75,7 @@ export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSummary[]; 
     return () => clearTimeout(timer);
   }, [request, cluster, ids, shouldCheck]);
   if (!shouldCheck) return null;
-  if (errors.length > 0) return <Errors errors={errors} />;
+  if (errors.length > 0) return <ErrorList errors={errors} />;
   if (!readiness)
     return (
       <p>

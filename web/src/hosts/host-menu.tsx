@@ -6,7 +6,7 @@ import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Check, Choice, TextField } from '../ui/field.tsx';
+import { Checkbox, Choice, TextField } from '../ui/field.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
 import { CreateSwarmDialog } from './create-swarm-dialog.tsx';
 import {
@@ -28,7 +28,12 @@ const LeaveDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; onClos
   return (
     <ActionDialog action={leaveSwarmAction(useRequest(), hosts, force)} onClose={onClose}>
       {isOrphaned(hosts) && permissionError === null && (
-        <Check label="By force" text="No swarm lists this host any more." isOn={force} onChange={setForce} />
+        <Checkbox
+          label="By force"
+          text="No swarm lists this host any more."
+          isOn={force}
+          onChange={setForce}
+        />
       )}
     </ActionDialog>
   );
@@ -85,7 +90,7 @@ export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] 
     {
       title: 'Join swarm',
       text: 'As a worker or a manager',
-      whyNot:
+      disabledReason:
         checkPermission('host:join') ??
         (clusters.length === 0 ? 'There is no swarm yet. Create one first' : null) ??
         (everyHost(({ swarm }) => swarm?.membership === 'MEMBER') ? 'In a swarm already' : null),
@@ -94,21 +99,21 @@ export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] 
     {
       title: 'Create swarm',
       text: isSingleHost ? 'With this host as the first manager' : 'Of these hosts',
-      whyNot:
+      disabledReason:
         checkPermission('cluster:init') ??
         (hosts.some(({ swarm }) => swarm?.membership === 'MEMBER') ? 'In a swarm already' : null),
       onChoose: () => openDialog((close) => <CreateSwarmDialog hosts={[host, ...others]} onClose={close} />),
     },
     {
       title: 'Rename',
-      whyNot: checkPermission('host:update') ?? selectionError,
+      disabledReason: checkPermission('host:update') ?? selectionError,
       onChoose: () => openDialog((close) => <RenameDialog host={host} onClose={close} />),
     },
     ...(host.quarantine
       ? [
           {
             title: 'Release from quarantine',
-            whyNot: checkPermission('host:enrol') ?? selectionError,
+            disabledReason: checkPermission('host:enrol') ?? selectionError,
             onChoose: () => openDialog((close) => <ReleaseDialog host={host} onClose={close} />),
           },
         ]
@@ -117,7 +122,7 @@ export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] 
     {
       title: 'Leave swarm',
       isRisky: true,
-      whyNot:
+      disabledReason:
         checkPermission('host:leave') ??
         (everyHost(({ swarm }) => swarm?.localState === 'INACTIVE') ? 'In no swarm' : null) ??
         (() =>
@@ -130,7 +135,7 @@ export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] 
       title: 'Revoke',
       text: 'If its key was copied or it is not yours any more',
       isRisky: true,
-      whyNot:
+      disabledReason:
         checkPermission('host:update') ??
         selectionError ??
         (host.status === 'REVOKED' ? 'Revoked already' : null),
@@ -140,7 +145,7 @@ export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] 
     {
       title: 'Forget',
       isRisky: true,
-      whyNot:
+      disabledReason:
         checkPermission('host:update') ??
         selectionError ??
         (() => findActionRefusal(forgetHostAction(request, host))),

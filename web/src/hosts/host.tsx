@@ -8,11 +8,11 @@ import { ProblemsSection } from '../overview/problems.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
-import { Facts, Page, Section } from '../ui/page.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
+import { DescriptionList, Page, Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
-import { Span, When } from '../ui/time.tsx';
-import { bytes, plural, words } from '../ui/words.ts';
+import { TimeSpan, Timestamp } from '../ui/time.tsx';
+import { formatBytes, formatEnum, plural } from '../ui/words.ts';
 import { useHostMenu } from './host-menu.tsx';
 import { JoinDialog } from './join-dialog.tsx';
 import { describeHostCluster, getHostState, isAvailableToJoin } from './state.ts';
@@ -47,8 +47,8 @@ export default ({ id }: { id: string }) => {
   if (loading) return <Loading what="the host" />;
   if (!host)
     return (
-      <Page title="Host not found" path={path} text="It was removed, or you cannot see it.">
-        <Errors errors={errors} onRetry={reload} />
+      <Page title="Host not found" breadcrumbs={path} text="It was removed, or you cannot see it.">
+        <ErrorList errors={errors} onRetry={reload} />
         <Link className="b" href={`/activity?target=${id}`}>
           Show its history
         </Link>
@@ -60,14 +60,14 @@ export default ({ id }: { id: string }) => {
   return (
     <Page
       title={host.name}
-      path={path}
+      breadcrumbs={path}
       text={
         <>
           <State is={stateName}>{stateText}</State>
           {host.status === 'DISCONNECTED' && host.lastSeenAt && (
             <>
               {' '}
-              for <Span at={host.lastSeenAt} />
+              for <TimeSpan at={host.lastSeenAt} />
             </>
           )}
           .{' '}
@@ -85,7 +85,7 @@ export default ({ id }: { id: string }) => {
         <>
           {isAvailableToJoin(host) && (
             <Button
-              look="main"
+              variant="main"
               onClick={() => openDialog((close) => <JoinDialog hosts={[host]} onClose={close} />)}
             >
               Join swarm
@@ -105,7 +105,7 @@ export default ({ id }: { id: string }) => {
       <div className="split">
         <div>
           <Section title="Machine">
-            <Facts
+            <DescriptionList
               facts={{
                 Addresses:
                   host.addresses.map(({ address, interface: name }) => `${address} (${name})`).join(', ') ||
@@ -113,13 +113,13 @@ export default ({ id }: { id: string }) => {
                 System: engine?.operatingSystem,
                 Kernel: engine && `${engine.kernelVersion}, ${engine.architecture}`,
                 Lacks: kernel?.lacks.length ? <span className="warn">{kernel.lacks.join(', ')}</span> : null,
-                Size: engine && `${engine.cpus} cores, ${bytes(engine.memoryBytes)}`,
+                Size: engine && `${engine.cpus} cores, ${formatBytes(engine.memoryBytes)}`,
                 Engine: engine
                   ? `${engine.version}, API ${engine.apiVersion}`
                   : (host.engineFailure ?? 'not known'),
                 Storage: engine?.storageDriver,
                 Labels: engine?.labels.join(', ') || null,
-                Swarm: host.swarm && words(host.swarm.localState),
+                Swarm: host.swarm && formatEnum(host.swarm.localState),
                 'Swarm error': host.swarm?.error || null,
                 'Engine id': engine && <code>{engine.id}</code>,
               }}
@@ -129,12 +129,12 @@ export default ({ id }: { id: string }) => {
         </div>
         <aside>
           <Section title="Agent">
-            <Facts
+            <DescriptionList
               facts={{
                 Version: host.agentVersion,
-                Added: <When at={host.enrolledAt} />,
+                Added: <Timestamp at={host.enrolledAt} />,
                 'Last heard':
-                  host.status === 'CONNECTED' ? 'now' : host.lastSeenAt && <When at={host.lastSeenAt} />,
+                  host.status === 'CONNECTED' ? 'now' : host.lastSeenAt && <Timestamp at={host.lastSeenAt} />,
                 History: auditWitness?.contradiction ? (
                   <span className="bad">differs from the copy that it keeps</span>
                 ) : (

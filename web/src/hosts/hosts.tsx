@@ -6,14 +6,14 @@ import { useLiveList } from '../live/live.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useDialog } from '../ui/dialog.tsx';
-import { type Group, useFilter } from '../ui/filter.tsx';
+import { type FilterGroup, useFilter } from '../ui/filter.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Empty, Errors, Loading } from '../ui/notice.tsx';
+import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { SelectionBar } from '../ui/selection.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { When } from '../ui/time.tsx';
+import { Timestamp } from '../ui/time.tsx';
 import { useHostMenu } from './host-menu.tsx';
 import { JoinDialog } from './join-dialog.tsx';
 import { RejectedAgents } from './rejected.tsx';
@@ -37,7 +37,7 @@ const columns: readonly Column<HostSummary>[] = [
   {
     title: 'Name',
     cell: ({ id, name }) => <Link href={`/hosts/${id}`}>{name}</Link>,
-    order: ({ name }) => name,
+    sortValue: ({ name }) => name,
   },
   {
     title: 'Agent',
@@ -45,7 +45,7 @@ const columns: readonly Column<HostSummary>[] = [
       const [is, text] = getHostState(host);
       return <State is={is}>{text}</State>;
     },
-    order: (host) => `${getUrgencyRank(host)} ${getHostState(host)[1]}`,
+    sortValue: (host) => `${getUrgencyRank(host)} ${getHostState(host)[1]}`,
   },
   {
     title: 'Cluster',
@@ -55,41 +55,42 @@ const columns: readonly Column<HostSummary>[] = [
       ) : (
         <span className="quiet">{describeHostCluster(host)}</span>
       ),
-    order: describeHostCluster,
+    sortValue: describeHostCluster,
   },
   {
     title: 'Address',
     cell: (host) => <span className="quiet">{getReachableAddresses(host)[0]?.address ?? '–'}</span>,
-    order: (host) => getReachableAddresses(host)[0]?.address ?? '',
-    from: 'w',
+    sortValue: (host) => getReachableAddresses(host)[0]?.address ?? '',
+    breakpoint: 'w',
   },
   {
     title: 'System',
     cell: ({ engine }) => <span className="quiet">{engine?.operatingSystem ?? '–'}</span>,
-    order: ({ engine }) => engine?.operatingSystem ?? '',
-    from: 'm',
+    sortValue: ({ engine }) => engine?.operatingSystem ?? '',
+    breakpoint: 'm',
   },
   {
     title: 'Engine',
     cell: ({ engine }) => <span className="quiet">{engine?.version ?? '–'}</span>,
-    order: ({ engine }) => engine?.version ?? '',
-    from: 'w',
+    sortValue: ({ engine }) => engine?.version ?? '',
+    breakpoint: 'w',
   },
   {
     title: 'Last heard',
     cell: ({ status, lastSeenAt }) => (
       <span className="quiet">
-        {status === 'CONNECTED' ? 'now' : lastSeenAt ? <When at={lastSeenAt} /> : 'never'}
+        {status === 'CONNECTED' ? 'now' : lastSeenAt ? <Timestamp at={lastSeenAt} /> : 'never'}
       </span>
     ),
-    order: ({ status, lastSeenAt }) => (status === 'CONNECTED' ? 0 : -Date.parse(lastSeenAt ?? '2000-01-01')),
-    from: 'm',
+    sortValue: ({ status, lastSeenAt }) =>
+      status === 'CONNECTED' ? 0 : -Date.parse(lastSeenAt ?? '2000-01-01'),
+    breakpoint: 'm',
   },
 ];
 
-const groups: readonly Group<HostSummary>[] = [
-  { id: 'problems', title: 'Problems', has: (host) => getUrgencyRank(host) < 2 },
-  { id: 'free', title: 'In no swarm', has: isAvailableToJoin },
+const groups: readonly FilterGroup<HostSummary>[] = [
+  { id: 'problems', title: 'Problems', includes: (host) => getUrgencyRank(host) < 2 },
+  { id: 'free', title: 'In no swarm', includes: isAvailableToJoin },
 ];
 
 const getSearchText = (host: HostSummary): string =>
@@ -111,9 +112,9 @@ export default () => {
     partialTopic: 'host',
   });
   const hosts = useMemo(() => [...(items ?? [])].sort(compareHosts), [items]);
-  const { shown, filter } = useFilter({
+  const { filteredItems, filter } = useFilter({
     items: hosts,
-    textOf: getSearchText,
+    getSearchText,
     groups,
     placeholder: 'Name, address, cluster or state',
   });
@@ -126,29 +127,29 @@ export default () => {
       title="Hosts"
       text="Machines with an agent, whether or not they are in a swarm."
       actions={
-        <LinkButton href="/hosts/add" look="main" icon="plus">
+        <LinkButton href="/hosts/add" variant="main" icon="plus">
           Add a host
         </LinkButton>
       }
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {loading && <Loading what="hosts" />}
       {!loading && hosts.length === 0 && errors.length === 0 && (
-        <Empty title="No hosts yet">
+        <EmptyState title="No hosts yet">
           <p>Add one with a line that you paste on the machine.</p>
-        </Empty>
+        </EmptyState>
       )}
       {hosts.length > 0 && (
         <>
           {filter}
           <Table
             label="Hosts"
-            items={shown}
+            items={filteredItems}
             columns={columns}
             selected={selected}
             onSelect={setSelected}
-            nameOf={({ name }) => name}
-            hasKeys
+            getRowLabel={({ name }) => name}
+            hasKeyboardNavigation
           />
         </>
       )}

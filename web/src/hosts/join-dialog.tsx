@@ -9,7 +9,7 @@ import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Choice, Field, TextField } from '../ui/field.tsx';
-import { names } from '../ui/words.ts';
+import { formatNames } from '../ui/words.ts';
 import { AddressField } from './address-field.tsx';
 import type { HostSummary } from './state.ts';
 
@@ -52,7 +52,7 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; 
     },
     {
       title: 'Join swarm',
-      subject: `with ${names(
+      subject: `with ${formatNames(
         hosts.map(({ name }) => name),
         'host',
       )}`,

@@ -6,8 +6,8 @@ import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
-import { Check, TextField } from '../ui/field.tsx';
-import { Errors } from '../ui/notice.tsx';
+import { Checkbox, TextField } from '../ui/field.tsx';
+import { ErrorList } from '../ui/notice.tsx';
 
 export type InstallCommand = { text: string; createdAt: string; expiresAt: string; hosts: number };
 
@@ -71,7 +71,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
             maxLength={100}
           />
           {optionalCapabilities.map(([id, text]) => (
-            <Check
+            <Checkbox
               key={id}
               label={text}
               isOn={allow.includes(id)}
@@ -80,9 +80,9 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
           ))}
         </div>
       </details>
-      <Errors errors={errors} />
+      <ErrorList errors={errors} />
       <div>
-        <Button type="submit" look="main" whyNot={permissionError} isBusy={isBusy}>
+        <Button type="submit" variant="main" disabledReason={permissionError} isBusy={isBusy}>
           Create the line
         </Button>
       </div>

@@ -3,7 +3,7 @@ import { RejectedDocument } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
-import { Span } from '../ui/time.tsx';
+import { TimeSpan } from '../ui/time.tsx';
 
 /** @param since shows only rejections from this time on. The default is the last 24 hours. */
 export const RejectedAgents = ({ since }: { since?: string }) => {
@@ -20,7 +20,7 @@ export const RejectedAgents = ({ since }: { since?: string }) => {
               <h3>
                 {hostname}{' '}
                 <span className="since">
-                  <Span at={at} /> ago{sourceAddress && `, from ${sourceAddress}`}
+                  <TimeSpan at={at} /> ago{sourceAddress && `, from ${sourceAddress}`}
                 </span>
               </h3>
               <p>

@@ -9,9 +9,9 @@ import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Empty, Errors, Loading } from '../ui/notice.tsx';
+import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { words } from '../ui/words.ts';
+import { formatEnum } from '../ui/words.ts';
 import { RunningMaintenance } from './running.tsx';
 import { StartMaintenanceDialog } from './start-dialog.tsx';
 
@@ -27,7 +27,7 @@ const PastMaintenance = () => {
             key={id}
             at={startedAt}
             reason={reason}
-            end={<Link href={`/activity/${id}`}>{words(state)}</Link>}
+            end={<Link href={`/activity/${id}`}>{formatEnum(state)}</Link>}
           >
             {formatActor(actor)}: {targets.filter((target) => target.state === 'SUCCEEDED').length} of{' '}
             {targets.length} nodes of {cluster?.name ?? 'a cluster'}
@@ -54,8 +54,8 @@ export default () => {
       text="Update or restart many machines, a few at a time."
       actions={
         <Button
-          look={running.length === 0 ? 'main' : undefined}
-          whyNot={disabledReason}
+          variant={running.length === 0 ? 'main' : undefined}
+          disabledReason={disabledReason}
           onClick={() =>
             cluster && openDialog((close) => <StartMaintenanceDialog cluster={cluster} onClose={close} />)
           }
@@ -64,12 +64,12 @@ export default () => {
         </Button>
       }
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {loading && <Loading what="maintenance" />}
       {!loading && running.length === 0 && (
-        <Empty title="No maintenance is running">
+        <EmptyState title="No maintenance is running">
           <p>Skep drains a few nodes, waits while you work on them, and activates them again.</p>
-        </Empty>
+        </EmptyState>
       )}
       {running.map((operation) => (
         <RunningMaintenance key={operation.id} operation={operation} />

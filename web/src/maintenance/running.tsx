@@ -11,8 +11,8 @@ import { Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { When } from '../ui/time.tsx';
-import { plural, words } from '../ui/words.ts';
+import { Timestamp } from '../ui/time.tsx';
+import { formatEnum, plural } from '../ui/words.ts';
 import {
   cancelMaintenanceAction,
   continueMaintenanceAction,
@@ -37,8 +37,8 @@ const getNodeState = ({ state, phase, isWaiting }: NodeProgress): readonly [Stat
   if (state === 'FAILED') return ['bad', 'Failed'];
   if (state === 'SUCCEEDED') return ['ok', 'Done'];
   if (isWaiting) return ['warn', 'Waits for you'];
-  if (phase === null) return ['off', state === 'PENDING' ? 'Not started' : words(state)];
-  return ['busy', phaseLabels[phase] ?? words(phase)];
+  if (phase === null) return ['off', state === 'PENDING' ? 'Not started' : formatEnum(state)];
+  return ['busy', phaseLabels[phase] ?? formatEnum(phase)];
 };
 
 export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperation }) => {
@@ -69,7 +69,7 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
     {
       title: 'Latest step',
       cell: ({ failure, detail }) => <span className="quiet">{failure ?? detail}</span>,
-      from: 'm',
+      breakpoint: 'm',
     },
     {
       title: '',
@@ -77,7 +77,7 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
         node.isWaiting && (
           <Button
             label={`Continue with ${node.name}`}
-            whyNot={permissionError}
+            disabledReason={permissionError}
             onClick={createClickHandler(continueMaintenanceAction(request, id, [node]))}
           >
             Continue
@@ -93,7 +93,7 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
       end={
         <span className="acts">
           <Button
-            whyNot={permissionError}
+            disabledReason={permissionError}
             onClick={createClickHandler(
               isPaused ? resumeMaintenanceAction(request, id) : pauseMaintenanceAction(request, id),
             )}
@@ -101,15 +101,15 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
             {isPaused ? 'Resume' : 'Pause'}
           </Button>
           <Button
-            whyNot={checkPermission('operation:cancel')}
+            disabledReason={checkPermission('operation:cancel')}
             onClick={createClickHandler(cancelMaintenanceAction(request, id))}
           >
             Stop
           </Button>
           {waiting.length > 1 && (
             <Button
-              look="main"
-              whyNot={permissionError}
+              variant="main"
+              disabledReason={permissionError}
               onClick={createClickHandler(continueMaintenanceAction(request, id, waiting))}
             >
               Continue with {waiting.length}
@@ -118,9 +118,9 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
         </span>
       }
     >
-      <Progress progress={progress} isOpen />
+      <Progress progress={progress} isRunning />
       <p className="quiet after">
-        By {formatActor(actor)}, <When at={startedAt} />
+        By {formatActor(actor)}, <Timestamp at={startedAt} />
         {reason && `: “${reason}”`}.{' '}
         {maintenance && `At most ${plural(maintenance.maxUnavailable, 'node')} at the same time.`}{' '}
         {isPaused

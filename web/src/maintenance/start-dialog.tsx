@@ -12,8 +12,8 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveList, useLiveQuery, useRequest } from '../live/live.tsx';
-import { Check, Choice, Field, TextField } from '../ui/field.tsx';
-import { names, plural } from '../ui/words.ts';
+import { Checkbox, Choice, Field, TextField } from '../ui/field.tsx';
+import { formatNames, plural } from '../ui/words.ts';
 
 const proceedLabels: Readonly<Record<ProceedOn, string>> = {
   GO_AHEAD: 'until you continue on this page',
@@ -131,7 +131,7 @@ export const StartMaintenanceDialog = ({
         <fieldset className="checks cols">
           <legend className="sr">Selected nodes</legend>
           {nodes.map(({ id, hostname }) => (
-            <Check
+            <Checkbox
               key={id}
               label={hostname}
               isOn={selectedIds.includes(id)}
@@ -145,7 +145,7 @@ export const StartMaintenanceDialog = ({
       <p role="status" className="quiet">
         {matchingNodes.length === 0
           ? 'No node fits.'
-          : `${names(
+          : `${formatNames(
               matchingNodes.map(({ hostname }) => hostname),
               'node',
               6,

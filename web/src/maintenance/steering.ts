@@ -7,7 +7,7 @@ import {
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { names } from '../ui/words.ts';
+import { formatNames } from '../ui/words.ts';
 import type { NodeProgress } from './waiting.ts';
 
 const permission = 'maintenance:run';
@@ -53,7 +53,7 @@ export const continueMaintenanceAction = (
     { operation, nodes: nodes.map(({ id }) => id) },
     {
       title: 'Continue',
-      subject: `with ${names(
+      subject: `with ${formatNames(
         nodes.map(({ name }) => name),
         'node',
       )}`,

@@ -1,6 +1,6 @@
 // Derives the progress of each node in a rolling maintenance.
 import type { MaintenancesQuery } from '../../generated/documents.ts';
-import { words } from '../ui/words.ts';
+import { formatEnum } from '../ui/words.ts';
 
 export type MaintenanceOperation = MaintenancesQuery['operations']['edges'][number]['node'];
 
@@ -29,7 +29,7 @@ export type NodeProgress = {
 export const getNodeProgress = ({ targets, steps, maintenance }: MaintenanceOperation): NodeProgress[] => {
   const describeLatestStep = (node: string | null) => {
     const step = steps.findLast(({ target }) => target !== null && target === node);
-    return step ? [words(step.name), step.detail].filter(Boolean).join(': ') : null;
+    return step ? [formatEnum(step.name), step.detail].filter(Boolean).join(': ') : null;
   };
   const statusByNode = new Map(maintenance?.nodes.map((status) => [status.id, status]));
   return targets.map(({ id, name, state, failure }) => {

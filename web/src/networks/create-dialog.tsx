@@ -4,7 +4,7 @@ import { CreateNetworkDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
-import { Check, TextField } from '../ui/field.tsx';
+import { Checkbox, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
 
 type SubnetRow = { id: number; subnet: string; gateway: string; ipRange: string };
@@ -53,7 +53,7 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
     <ActionDialog action={action} isComplete={name.trim() !== ''} onClose={onClose}>
       <TextField label="Name" value={name} onChange={setName} spellCheck={false} required data-focus />
       {(Object.keys(optionLabels) as NetworkOption[]).map((option) => (
-        <Check
+        <Checkbox
           key={option}
           label={optionLabels[option][0]}
           text={optionLabels[option][1]}

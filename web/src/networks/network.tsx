@@ -7,10 +7,10 @@ import {
 } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
-import { Errors, Loading, Strip } from '../ui/notice.tsx';
-import { Facts, Page, Section } from '../ui/page.tsx';
+import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
+import { DescriptionList, Page, Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { words } from '../ui/words.ts';
+import { formatEnum } from '../ui/words.ts';
 import { NetworkTraits, RemoveNetworkButton } from './parts.tsx';
 
 type Service = NonNullable<NetworkPageQuery['network']>['services'][number];
@@ -45,7 +45,11 @@ const useHostsMissingService = (
 };
 
 const columns: readonly Column<ServiceRow>[] = [
-  { title: 'Service', cell: ({ name, href }) => <Link href={href}>{name}</Link>, order: ({ name }) => name },
+  {
+    title: 'Service',
+    cell: ({ name, href }) => <Link href={href}>{name}</Link>,
+    sortValue: ({ name }) => name,
+  },
   {
     title: 'Names on this network',
     cell: ({ discovery }) =>
@@ -54,12 +58,12 @@ const columns: readonly Column<ServiceRow>[] = [
       ) : (
         discovery.map(({ name, kind }) => (
           <small key={name}>
-            <code>{name}</code>, {words(kind)}
+            <code>{name}</code>, {formatEnum(kind)}
           </small>
         ))
       ),
   },
-  { title: 'Virtual IP', cell: ({ virtualIp }) => virtualIp ?? 'None', from: 'm' },
+  { title: 'Virtual IP', cell: ({ virtualIp }) => virtualIp ?? 'None', breakpoint: 'm' },
   {
     title: 'Not reached from',
     cell: ({ missingOn }) =>
@@ -70,7 +74,7 @@ const columns: readonly Column<ServiceRow>[] = [
           {missingOn.map(({ name }) => name).join(', ')}
         </span>
       ),
-    from: 'm',
+    breakpoint: 'm',
   },
 ];
 
@@ -85,8 +89,12 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   const network = data?.network;
   if (!network)
     return (
-      <Page title="Network not found" path={path} text="It was removed, or you cannot see its cluster.">
-        <Errors errors={errors} onRetry={reload} />
+      <Page
+        title="Network not found"
+        breadcrumbs={path}
+        text="It was removed, or you cannot see its cluster."
+      >
+        <ErrorList errors={errors} onRetry={reload} />
         <Link className="b" href={`/activity?target=${id}`}>
           Show its history
         </Link>
@@ -100,25 +108,25 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   return (
     <Page
       title={network.name}
-      path={path}
+      breadcrumbs={path}
       text={<NetworkTraits network={network} />}
       actions={<RemoveNetworkButton network={network} />}
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {network.driver === null && (
-        <Strip is="bad" title="This network has no addresses">
+        <Banner is="bad" title="This network has no addresses">
           The swarm gave it none, for example because the subnet is in use. Services on it cannot start.
-        </Strip>
+        </Banner>
       )}
       <Section title="Services" text={rows.length}>
         {rows.length === 0 ? (
           <p className="quiet">Choose the networks of a service when you create or edit it.</p>
         ) : (
-          <Table label="Services" items={rows} columns={columns} isDense={false} hasKeys />
+          <Table label="Services" items={rows} columns={columns} isDense={false} hasKeyboardNavigation />
         )}
       </Section>
       <Section title="Details">
-        <Facts
+        <DescriptionList
           facts={{
             Driver: network.driver,
             Scope: network.scope,

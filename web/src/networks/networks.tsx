@@ -10,7 +10,7 @@ import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { useFilter } from '../ui/filter.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
@@ -21,7 +21,7 @@ const columns: readonly Column<NetworkSummary>[] = [
   {
     title: 'Name',
     cell: ({ id, name, cluster }) => <Link href={`/networks/${cluster.id}/${id}`}>{name}</Link>,
-    order: ({ name }) => name,
+    sortValue: ({ name }) => name,
   },
   {
     title: 'Services on it',
@@ -36,7 +36,7 @@ const columns: readonly Column<NetworkSummary>[] = [
           </span>
         ))
       ),
-    order: ({ services }) => services.length,
+    sortValue: ({ services }) => services.length,
   },
   {
     title: 'Addresses',
@@ -46,11 +46,16 @@ const columns: readonly Column<NetworkSummary>[] = [
       ) : (
         <span className="quiet">{subnets.map(({ subnet }) => subnet).join(', ') || '–'}</span>
       ),
-    order: ({ subnets }) => subnets[0]?.subnet ?? '',
-    from: 'm',
+    sortValue: ({ subnets }) => subnets[0]?.subnet ?? '',
+    breakpoint: 'm',
   },
-  { title: 'Options', cell: (network) => <NetworkTraits network={network} />, from: 'w' },
-  { title: '', cell: (network) => <RemoveNetworkButton network={network} />, isNumber: true, from: 'm' },
+  { title: 'Options', cell: (network) => <NetworkTraits network={network} />, breakpoint: 'w' },
+  {
+    title: '',
+    cell: (network) => <RemoveNetworkButton network={network} />,
+    isNumber: true,
+    breakpoint: 'm',
+  },
 ];
 
 const getSearchText = (network: NetworkSummary): string =>
@@ -71,9 +76,9 @@ export default () => {
     { topics: ['network', 'service'], pause: !cluster },
   );
   const networks = useMemo(() => [...(items ?? [])].sort((a, b) => compareNames(a.name, b.name)), [items]);
-  const { shown, filter } = useFilter({
+  const { filteredItems, filter } = useFilter({
     items: networks,
-    textOf: getSearchText,
+    getSearchText,
     placeholder: 'Name, service or address',
   });
   if (!cluster)
@@ -89,19 +94,25 @@ export default () => {
       actions={
         <Button
           icon="plus"
-          whyNot={permissionError}
+          disabledReason={permissionError}
           onClick={() => openDialog((close) => <CreateNetworkDialog cluster={cluster.id} onClose={close} />)}
         >
           Create network
         </Button>
       }
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {loading && <Loading what="networks" />}
       {networks.length > 0 && (
         <>
           {filter}
-          <Table label="Networks" items={shown} columns={columns} isDense={false} hasKeys />
+          <Table
+            label="Networks"
+            items={filteredItems}
+            columns={columns}
+            isDense={false}
+            hasKeyboardNavigation
+          />
         </>
       )}
     </Page>

@@ -60,9 +60,9 @@ export const RemoveNetworkButton = ({ network }: { network: NetworkSummary }) =>
   );
   return (
     <Button
-      look="bare"
+      variant="bare"
       label={`Remove ${network.name}`}
-      whyNot={disabledReason}
+      disabledReason={disabledReason}
       onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
     >
       Remove

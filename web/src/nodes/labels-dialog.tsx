@@ -68,7 +68,7 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]
               onChange={({ currentTarget }) => updateRow(id, { value: currentTarget.value })}
             />
             <Button
-              look="bare"
+              variant="bare"
               icon="close"
               label={`Remove ${key || 'this row'}`}
               onClick={() => setRows(rows.filter((row) => row.id !== id))}
@@ -77,7 +77,7 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]
         ))}
         <div>
           <Button
-            look="bare"
+            variant="bare"
             icon="plus"
             onClick={() =>
               setRows([

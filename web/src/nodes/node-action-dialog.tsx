@@ -6,7 +6,7 @@ import { ActionDialog, type SaferAlternative } from '../actions/action-dialog.ts
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { useDialog } from '../ui/dialog.tsx';
-import { Check, TextField } from '../ui/field.tsx';
+import { Checkbox, TextField } from '../ui/field.tsx';
 import { createNodeAction, type NodeActionName } from './node-actions.ts';
 import type { NodeSummary } from './state.ts';
 
@@ -88,7 +88,7 @@ export const NodeActionDialog = ({
         />
       )}
       {name === 'drain' && nodes.length > 1 && (
-        <Check
+        <Checkbox
           label="All at the same time"
           text="Faster, but more tasks are missing for a while. Otherwise one node after the other."
           isOn={parallel}
@@ -96,7 +96,7 @@ export const NodeActionDialog = ({
         />
       )}
       {hasForce && (
-        <Check
+        <Checkbox
           label="By force"
           text="Also if the node is up, or does not answer."
           isOn={force}

@@ -9,7 +9,7 @@ import {
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { names, plural } from '../ui/words.ts';
+import { formatNames, plural } from '../ui/words.ts';
 import type { NodeSummary } from './state.ts';
 
 export type NodeActionName =
@@ -47,7 +47,7 @@ export const nodeActions: Readonly<
 };
 
 export const formatNodeNames = (nodes: readonly Pick<NodeSummary, 'hostname'>[]): string =>
-  names(
+  formatNames(
     nodes.map(({ hostname }) => hostname),
     'node',
   );

@@ -1,7 +1,7 @@
 // Shows the steps to recover a node that is down.
 import '../style/guide.css';
 import { Section } from '../ui/page.tsx';
-import { Paste } from '../ui/paste.tsx';
+import { CopyField } from '../ui/paste.tsx';
 
 /**
  * @param hasAgent whether the node's agent is connected, which means that the machine and its network work.
@@ -11,12 +11,12 @@ export const NodeRecoveryGuide = ({ address, hasAgent }: { address: string; hasA
     !hasAgent && (
       <>
         <h3>Check whether the machine answers</h3>
-        <Paste text={`ping -c 3 ${address}`} label="command to reach the machine" />
+        <CopyField text={`ping -c 3 ${address}`} label="command to reach the machine" />
       </>
     ),
     <>
       <h3>{hasAgent ? 'Restart Docker on it' : 'If it does, restart Docker and the agent on it'}</h3>
-      <Paste
+      <CopyField
         text={`sudo systemctl restart docker${hasAgent ? '' : ' skep-agent'}`}
         label="command to restart Docker"
       />

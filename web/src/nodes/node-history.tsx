@@ -4,7 +4,7 @@ import { NodeHistoryDocument, type NodeHistoryQuery } from '../../generated/docu
 import { ChangeRow, CompletedRow } from '../activity/rows.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
-import { words } from '../ui/words.ts';
+import { formatEnum } from '../ui/words.ts';
 
 type NodeEvent = NonNullable<NodeHistoryQuery['node']>['events'][number];
 
@@ -14,7 +14,7 @@ const describeEvent = ({ changes }: NodeEvent): string | null => {
   const state = getNewValue('status.state');
   if (state === 'READY') return 'Came back';
   if (state === 'DOWN') return 'Went down';
-  if (typeof state === 'string') return `Its state became ${words(state)}`;
+  if (typeof state === 'string') return `Its state became ${formatEnum(state)}`;
   if (getNewValue('managerStatus.leader') === true) return 'Became the leader';
   return null;
 };

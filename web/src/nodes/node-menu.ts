@@ -35,7 +35,7 @@ export const useNodeMenu = (nodes: readonly NodeSummary[]): (MenuItem | null)[] 
       title,
       text,
       isRisky,
-      whyNot:
+      disabledReason:
         checkPermission(requiredPermission) ??
         findNodeActionBlocker(name, nodes) ??
         (() => findActionRefusal(createNodeAction(name, { request, nodes, options }))),

@@ -7,13 +7,13 @@ import { ServiceName } from '../services/columns.tsx';
 import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
 import { useServiceNames } from '../services/use-service-names.ts';
 import { ShellLink } from '../shell/link.tsx';
-import { versionOf } from '../stacks/state.ts';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { getImageVersion } from '../stacks/state.ts';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { Span } from '../ui/time.tsx';
-import { bytes, words } from '../ui/words.ts';
+import { TimeSpan } from '../ui/time.tsx';
+import { formatBytes, formatEnum } from '../ui/words.ts';
 
 type Task = NonNullable<NonNullable<NodeTasksQuery['node']>['tasks']>[number];
 type TaskRow = Task & {
@@ -34,50 +34,50 @@ const columns: readonly Column<TaskRow>[] = [
         <span className="quiet">{slot}</span>
       </>
     ),
-    order: ({ service, slot }) => `${service.name} ${slot}`,
+    sortValue: ({ service, slot }) => `${service.name} ${slot}`,
   },
   {
     title: 'State',
     cell: (task) => (
       <>
         <State is={task.isLost ? 'off' : getTaskMark(task)}>
-          {task.isLost ? 'Not known' : capitalize(words(task.state))}
+          {task.isLost ? 'Not known' : capitalize(formatEnum(task.state))}
         </State>
         {task.error && <small>{task.error}</small>}
       </>
     ),
-    order: ({ state }) => state,
+    sortValue: ({ state }) => state,
   },
   {
     title: 'Version',
     cell: ({ image }) => (
       <span className="quiet" title={image ?? undefined}>
-        {versionOf(image)}
+        {getImageVersion(image)}
       </span>
     ),
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'CPU',
     cell: ({ usage }) => (usage?.cpuPercent == null ? '–' : `${Math.round(usage.cpuPercent)}%`),
-    order: ({ usage }) => usage?.cpuPercent ?? -1,
+    sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
     isNumber: true,
   },
   {
     title: 'Memory',
-    cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : bytes(usage.memoryUsedBytes)),
-    order: ({ usage }) => usage?.memoryUsedBytes ?? -1,
+    cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : formatBytes(usage.memoryUsedBytes)),
+    sortValue: ({ usage }) => usage?.memoryUsedBytes ?? -1,
     isNumber: true,
   },
   {
     title: 'For',
     cell: ({ updatedAt }) => (
       <span className="quiet">
-        <Span at={updatedAt} />
+        <TimeSpan at={updatedAt} />
       </span>
     ),
-    order: ({ updatedAt }) => -Date.parse(updatedAt),
-    from: 'w',
+    sortValue: ({ updatedAt }) => -Date.parse(updatedAt),
+    breakpoint: 'w',
   },
   {
     title: '',
@@ -109,11 +109,11 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
       title={isDown ? 'What ran here' : 'Tasks'}
       text={isDown ? 'Swarm starts it on other nodes that fit' : data?.node?.tasks ? rows.length : null}
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {loading ? (
         <Loading what="tasks" />
       ) : rows.length > 0 ? (
-        <Table label="Tasks" items={rows} columns={columns} isDense={false} hasKeys={!isDown} />
+        <Table label="Tasks" items={rows} columns={columns} isDense={false} hasKeyboardNavigation={!isDown} />
       ) : (
         errors.length === 0 && <p className="quiet">No tasks run here.</p>
       )}

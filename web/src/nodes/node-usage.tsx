@@ -2,7 +2,7 @@
 import { NodeUsageDocument, type NodeUsageQuery } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Chart } from '../ui/chart.tsx';
-import { bytes, plural } from '../ui/words.ts';
+import { formatBytes, plural } from '../ui/words.ts';
 
 type Usage = NonNullable<NonNullable<NodeUsageQuery['node']>['usage']>;
 type UsageSample = Omit<Usage, 'at'>;
@@ -24,14 +24,19 @@ const metrics: readonly {
   {
     title: 'Memory',
     value: ({ memoryUsedBytes, memoryTotalBytes }) => toPercent(memoryUsedBytes, memoryTotalBytes),
-    of: ({ memoryTotalBytes }) => `of ${bytes(memoryTotalBytes ?? 0)}`,
+    of: ({ memoryTotalBytes }) => `of ${formatBytes(memoryTotalBytes ?? 0)}`,
   },
   {
     title: 'Disk',
     value: ({ diskUsedBytes, diskTotalBytes }) => toPercent(diskUsedBytes, diskTotalBytes),
-    of: ({ diskTotalBytes }) => `of ${bytes(diskTotalBytes ?? 0)}`,
+    of: ({ diskTotalBytes }) => `of ${formatBytes(diskTotalBytes ?? 0)}`,
   },
-  { title: 'Network', value: getTotalTraffic, of: () => 'in and out', text: (value) => `${bytes(value)}/s` },
+  {
+    title: 'Network',
+    value: getTotalTraffic,
+    of: () => 'in and out',
+    text: (value) => `${formatBytes(value)}/s`,
+  },
 ];
 
 export const NodeUsage = ({ id, cpus }: { id: string; cpus: number }) => {
@@ -49,10 +54,10 @@ export const NodeUsage = ({ id, cpus }: { id: string; cpus: number }) => {
           <Chart
             key={title}
             title={title}
-            now={text ? text(value(usage) ?? 0) : `${Math.round(value(usage) ?? 0)}%`}
-            of={of(usage, cpus)}
+            currentValue={text ? text(value(usage) ?? 0) : `${Math.round(value(usage) ?? 0)}%`}
+            caption={of(usage, cpus)}
             points={history.map((point) => ({ at: point.at, value: value(point) }))}
-            {...(text ? {} : { most: 100 })}
+            {...(text ? {} : { max: 100 })}
           />
         ))}
       </div>

@@ -10,11 +10,11 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
-import { Facts, Page, Section } from '../ui/page.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
+import { DescriptionList, Page, Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
-import { Span, When } from '../ui/time.tsx';
-import { bytes, words } from '../ui/words.ts';
+import { TimeSpan, Timestamp } from '../ui/time.tsx';
+import { formatBytes, formatEnum } from '../ui/words.ts';
 import { LabelsDialog } from './labels-dialog.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
@@ -48,8 +48,12 @@ export default ({ id }: { id: string }) => {
   if (loading) return <Loading what="the node" />;
   if (!node)
     return (
-      <Page title="Node not found" path={path} text="It was removed from its swarm, or you cannot see it.">
-        <Errors errors={errors} onRetry={reload} />
+      <Page
+        title="Node not found"
+        breadcrumbs={path}
+        text="It was removed from its swarm, or you cannot see it."
+      >
+        <ErrorList errors={errors} onRetry={reload} />
         <Link className="b" href={`/activity?target=${id}`}>
           Show its history
         </Link>
@@ -66,24 +70,24 @@ export default ({ id }: { id: string }) => {
   return (
     <Page
       title={node.hostname}
-      path={path}
+      breadcrumbs={path}
       text={
         <>
           <State is={stateName}>{stateText}</State>
           {node.downSince && (
             <>
               {' '}
-              for <Span at={node.downSince} />
+              for <TimeSpan at={node.downSince} />
             </>
           )}
-          . {describeNodeRole(node)}, in the swarm for <Span at={node.joinedAt} />.
+          . {describeNodeRole(node)}, in the swarm for <TimeSpan at={node.joinedAt} />.
         </>
       }
       actions={
         <>
           <Button
             icon={toggleAction === 'pause' ? 'pause' : 'play'}
-            whyNot={checkPermission('node:availability')}
+            disabledReason={checkPermission('node:availability')}
             onClick={() =>
               openDialog((close) => <NodeActionDialog name={toggleAction} nodes={[node]} onClose={close} />)
             }
@@ -92,7 +96,7 @@ export default ({ id }: { id: string }) => {
           </Button>
           <Button
             icon="edit"
-            whyNot={checkPermission('node:label')}
+            disabledReason={checkPermission('node:label')}
             onClick={() => openDialog((close) => <LabelsDialog nodes={[node]} onClose={close} />)}
           >
             Edit labels
@@ -124,18 +128,19 @@ export default ({ id }: { id: string }) => {
             )}
           </Section>
           <Section title="Machine">
-            <Facts
+            <DescriptionList
               facts={{
                 Address: status.address,
                 Engine: node.engineVersion,
                 System: host?.engine?.operatingSystem ?? platform.os,
                 Architecture: platform.architecture,
                 Kernel: host?.engine?.kernelVersion,
-                Size: `${resources.cpus} cores, ${bytes(resources.memoryBytes)}`,
-                Agent: host ? <Link href={`/hosts/${host.id}`}>{words(host.status)}</Link> : 'none',
+                Size: `${resources.cpus} cores, ${formatBytes(resources.memoryBytes)}`,
+                Agent: host ? <Link href={`/hosts/${host.id}`}>{formatEnum(host.status)}</Link> : 'none',
                 Votes:
-                  managerStatus && (managerStatus.leader ? 'yes, leads' : words(managerStatus.reachability)),
-                Joined: <When at={node.joinedAt} />,
+                  managerStatus &&
+                  (managerStatus.leader ? 'yes, leads' : formatEnum(managerStatus.reachability)),
+                Joined: <Timestamp at={node.joinedAt} />,
                 Message: status.message || null,
                 'Engine labels': node.engineLabels.map(formatLabel).join(', ') || null,
                 Plugins: plugins.join(', ') || null,

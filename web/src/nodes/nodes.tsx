@@ -11,14 +11,14 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useDialog } from '../ui/dialog.tsx';
-import { type Group, useFilter } from '../ui/filter.tsx';
+import { type FilterGroup, useFilter } from '../ui/filter.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { SelectionBar } from '../ui/selection.tsx';
-import { State, Use, urgency } from '../ui/state.tsx';
+import { State, UsageBar, urgencyRanks } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { Span } from '../ui/time.tsx';
+import { TimeSpan } from '../ui/time.tsx';
 import { plural } from '../ui/words.ts';
 import { LabelsDialog } from './labels-dialog.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
@@ -26,7 +26,7 @@ import type { NodeActionName } from './node-actions.ts';
 import { useNodeMenu } from './node-menu.ts';
 import { describeNodeRole, formatLabel, getNodeState, type NodeWithUsage } from './state.ts';
 
-const getUrgencyRank = (node: NodeWithUsage): number => urgency[getNodeState(node)[0]];
+const getUrgencyRank = (node: NodeWithUsage): number => urgencyRanks[getNodeState(node)[0]];
 
 /** Sorts nodes that need attention first, then managers, then by name. */
 const compareNodes = (a: NodeWithUsage, b: NodeWithUsage): number =>
@@ -58,7 +58,7 @@ const columns: readonly Column<NodeWithUsage>[] = [
         {hostname}
       </Link>
     ),
-    order: ({ hostname }) => hostname,
+    sortValue: ({ hostname }) => hostname,
   },
   {
     title: 'State',
@@ -69,39 +69,39 @@ const columns: readonly Column<NodeWithUsage>[] = [
           <State is={is}>{text}</State>{' '}
           {node.downSince && (
             <span className="quiet small w">
-              for <Span at={node.downSince} />
+              for <TimeSpan at={node.downSince} />
             </span>
           )}
         </>
       );
     },
-    order: (node) => `${getUrgencyRank(node)} ${getNodeState(node)[1]}`,
+    sortValue: (node) => `${getUrgencyRank(node)} ${getNodeState(node)[1]}`,
   },
   {
     title: 'Role',
     cell: (node) => <span className="quiet">{describeNodeRole(node)}</span>,
-    order: describeNodeRole,
-    from: 'm',
+    sortValue: describeNodeRole,
+    breakpoint: 'm',
   },
   {
     title: 'CPU',
-    cell: ({ usage }) => <Use of={usage?.cpuPercent} />,
-    order: ({ usage }) => usage?.cpuPercent ?? -1,
+    cell: ({ usage }) => <UsageBar used={usage?.cpuPercent} />,
+    sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'Memory',
-    cell: ({ usage }) => <Use of={usage?.memoryUsedBytes} all={usage?.memoryTotalBytes ?? null} />,
-    order: ({ usage }) => toRatio(usage?.memoryUsedBytes, usage?.memoryTotalBytes),
+    cell: ({ usage }) => <UsageBar used={usage?.memoryUsedBytes} total={usage?.memoryTotalBytes ?? null} />,
+    sortValue: ({ usage }) => toRatio(usage?.memoryUsedBytes, usage?.memoryTotalBytes),
     isNumber: true,
   },
   {
     title: 'Disk',
-    cell: ({ usage }) => <Use of={usage?.diskUsedBytes} all={usage?.diskTotalBytes ?? null} />,
-    order: ({ usage }) => toRatio(usage?.diskUsedBytes, usage?.diskTotalBytes),
+    cell: ({ usage }) => <UsageBar used={usage?.diskUsedBytes} total={usage?.diskTotalBytes ?? null} />,
+    sortValue: ({ usage }) => toRatio(usage?.diskUsedBytes, usage?.diskTotalBytes),
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'Labels',
@@ -117,28 +117,28 @@ const columns: readonly Column<NodeWithUsage>[] = [
         )}
       </span>
     ),
-    order: ({ labels }) => labels.map(formatLabel).join(' '),
-    from: 'w',
+    sortValue: ({ labels }) => labels.map(formatLabel).join(' '),
+    breakpoint: 'w',
   },
   {
     title: 'Address',
     cell: ({ status }) => <span className="quiet">{status.address}</span>,
-    order: ({ status }) => status.address,
-    from: 'ww',
+    sortValue: ({ status }) => status.address,
+    breakpoint: 'ww',
   },
   {
     title: 'Engine',
     cell: ({ engineVersion }) => <span className="quiet">{engineVersion}</span>,
-    order: ({ engineVersion }) => engineVersion,
-    from: 'ww',
+    sortValue: ({ engineVersion }) => engineVersion,
+    breakpoint: 'ww',
   },
 ];
 
-const groups: readonly Group<NodeWithUsage>[] = [
-  { id: 'problems', title: 'Problems', has: (node) => getUrgencyRank(node) < 2 },
-  { id: 'managers', title: 'Managers', has: ({ observedRole }) => observedRole === 'MANAGER' },
-  { id: 'drained', title: 'Drained', has: ({ availability }) => availability === 'DRAIN' },
-  { id: 'paused', title: 'Paused', has: ({ availability }) => availability === 'PAUSE' },
+const groups: readonly FilterGroup<NodeWithUsage>[] = [
+  { id: 'problems', title: 'Problems', includes: (node) => getUrgencyRank(node) < 2 },
+  { id: 'managers', title: 'Managers', includes: ({ observedRole }) => observedRole === 'MANAGER' },
+  { id: 'drained', title: 'Drained', includes: ({ availability }) => availability === 'DRAIN' },
+  { id: 'paused', title: 'Paused', includes: ({ availability }) => availability === 'PAUSE' },
 ];
 
 const getSearchText = (node: NodeWithUsage): string =>
@@ -174,9 +174,9 @@ export default () => {
     { topics: ['node'], partialTopic: 'node', pollSeconds: 15, pause: !cluster },
   );
   const nodes = useMemo(() => [...(items ?? [])].sort(compareNodes), [items]);
-  const { shown, filter } = useFilter({
+  const { filteredItems, filter } = useFilter({
     items: nodes,
-    textOf: getSearchText,
+    getSearchText,
     groups,
     placeholder: 'Name, label, address or state',
   });
@@ -204,7 +204,7 @@ export default () => {
         </LinkButton>
       }
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {loading ? (
         <Loading what="nodes" />
       ) : (
@@ -212,12 +212,12 @@ export default () => {
           {filter}
           <Table
             label="Nodes"
-            items={shown}
+            items={filteredItems}
             columns={columns}
             selected={selected}
             onSelect={setSelected}
-            nameOf={({ hostname }) => hostname}
-            hasKeys
+            getRowLabel={({ hostname }) => hostname}
+            hasKeyboardNavigation
           />
         </>
       )}
@@ -228,7 +228,7 @@ export default () => {
           Edit labels
         </Button>
         <Button
-          whyNot={checkPermission('maintenance:run')}
+          disabledReason={checkPermission('maintenance:run')}
           onClick={() =>
             openDialog((close) => (
               <StartMaintenanceDialog

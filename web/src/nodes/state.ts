@@ -1,8 +1,8 @@
 // Derives a node's display state and formats its role and labels.
 import type { NodeSummaryFragment, UsagePartsFragment } from '../../generated/documents.ts';
 import type { StateName } from '../ui/state.tsx';
-import { stateOfUse } from '../ui/state.tsx';
-import { words } from '../ui/words.ts';
+import { getUsageState } from '../ui/state.tsx';
+import { formatEnum } from '../ui/words.ts';
 
 export type NodeSummary = NodeSummaryFragment;
 export type NodeResourceUsage = UsagePartsFragment;
@@ -20,14 +20,14 @@ export const getNodeState = ({
   usage?: NodeResourceUsage | null;
 }): readonly [StateName, string] => {
   if (status.state !== 'READY')
-    return ['bad', words(status.state).replace(/^./, (first) => first.toUpperCase())];
+    return ['bad', formatEnum(status.state).replace(/^./, (first) => first.toUpperCase())];
   if (managerStatus && managerStatus.reachability !== 'REACHABLE') return ['bad', 'Manager unreachable'];
   const usagePercents = [
     ['Disk', toPercent(usage?.diskUsedBytes ?? null, usage?.diskTotalBytes ?? null)],
     ['Memory', toPercent(usage?.memoryUsedBytes ?? null, usage?.memoryTotalBytes ?? null)],
   ] as const;
   for (const [resource, value] of usagePercents) {
-    const stateName = stateOfUse(value);
+    const stateName = getUsageState(value);
     if (stateName !== 'ok') return [stateName, `${resource} nearly full`];
   }
   if (availability === 'DRAIN') return ['off', 'Drained'];

@@ -19,7 +19,11 @@ const getClusterState = ({ problems, watcher }: ClusterRow): readonly [StateName
 };
 
 const columns: readonly Column<ClusterRow>[] = [
-  { title: 'Cluster', cell: ({ name, href }) => <Link href={href}>{name}</Link>, order: ({ name }) => name },
+  {
+    title: 'Cluster',
+    cell: ({ name, href }) => <Link href={href}>{name}</Link>,
+    sortValue: ({ name }) => name,
+  },
   {
     title: 'State',
     cell: (row) => {
@@ -30,15 +34,15 @@ const columns: readonly Column<ClusterRow>[] = [
   {
     title: 'Nodes up',
     cell: ({ counts: { ready, nodes }, watcher }) => (watcher.stale ? '–' : `${ready} of ${nodes}`),
-    order: ({ counts }) => counts.nodes,
+    sortValue: ({ counts }) => counts.nodes,
     isNumber: true,
   },
   {
     title: 'Managers',
     cell: ({ counts }) => counts.managers,
-    order: ({ counts }) => counts.managers,
+    sortValue: ({ counts }) => counts.managers,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
 ];
 
@@ -57,7 +61,7 @@ export const ClustersOverview = () => {
   const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
   return (
     <Page
-      name="Overview"
+      documentTitle="Overview"
       title={
         brokenCount > 0
           ? `${brokenCount} of ${plural(clusters.length, 'cluster')} ${brokenCount === 1 ? 'is' : 'are'} broken`
@@ -75,7 +79,13 @@ export const ClustersOverview = () => {
         </section>
       )}
       <Section title="All clusters" text="Worst first">
-        <Table label="Clusters, the worst first" items={rows} columns={columns} hasKeys isDense={false} />
+        <Table
+          label="Clusters, the worst first"
+          items={rows}
+          columns={columns}
+          hasKeyboardNavigation
+          isDense={false}
+        />
       </Section>
     </Page>
   );

@@ -2,7 +2,7 @@
 import type { CSSProperties, KeyboardEvent } from 'react';
 import { Link } from 'wouter';
 import type { OverviewNodesQuery } from '../../generated/documents.ts';
-import { stateOfUse } from '../ui/state.tsx';
+import { getUsageState } from '../ui/state.tsx';
 
 export type NodeCell = OverviewNodesQuery['nodes']['edges'][number]['node'];
 
@@ -22,7 +22,7 @@ const getCellAppearance = (node: NodeCell): { className: string; label: string; 
   if (status.state !== 'READY') return { className: 'bad', label: status.state.toLowerCase(), percent };
   if (availability !== 'ACTIVE')
     return { className: 'off', label: availability === 'DRAIN' ? 'drained' : 'paused', percent };
-  const fullness = stateOfUse(Math.max(percent ?? 0, disk));
+  const fullness = getUsageState(Math.max(percent ?? 0, disk));
   return {
     className: fullness,
     label: disk >= 85 ? `${Math.round(disk)}% of disk` : percent === null ? 'ready' : `${percent}% of memory`,

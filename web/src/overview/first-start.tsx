@@ -6,7 +6,7 @@ import '../style/guide.css';
 
 export const FirstStart = () => (
   <Page
-    name="Overview"
+    documentTitle="Overview"
     title="Connect your first machine"
     text="If it is in a swarm, you will see that swarm here. If it is in none, you can create one."
   >
@@ -16,7 +16,7 @@ export const FirstStart = () => (
         <p className="quiet">
           Paste one line on the machine. It installs an agent; your tasks are not touched.
         </p>
-        <LinkButton href="/hosts/add" look="main" icon="plus">
+        <LinkButton href="/hosts/add" variant="main" icon="plus">
           Add a host
         </LinkButton>
       </li>

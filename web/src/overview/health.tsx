@@ -9,12 +9,12 @@ import {
 } from '../../generated/documents.ts';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveList, useLiveQuery } from '../live/live.tsx';
-import { runningText } from '../stacks/state.ts';
+import { describeRunningTasks } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
-import { stateOfUse } from '../ui/state.tsx';
-import { bytes, plural } from '../ui/words.ts';
+import { getUsageState } from '../ui/state.tsx';
+import { formatBytes, plural } from '../ui/words.ts';
 import { getCellsPerRow, type NodeCell, NodeHoneycomb } from './comb.tsx';
 
 type Usage = NonNullable<NodeCell['usage']>;
@@ -36,9 +36,13 @@ const metrics: readonly Metric[] = [
   {
     title: 'Memory',
     getUsage: (usage) => [usage.memoryUsedBytes, usage.memoryTotalBytes],
-    formatTotal: bytes,
+    formatTotal: formatBytes,
   },
-  { title: 'Disk', getUsage: (usage) => [usage.diskUsedBytes, usage.diskTotalBytes], formatTotal: bytes },
+  {
+    title: 'Disk',
+    getUsage: (usage) => [usage.diskUsedBytes, usage.diskTotalBytes],
+    formatTotal: formatBytes,
+  },
 ];
 
 /** Aggregates a metric over the nodes whose agents report it. */
@@ -67,10 +71,10 @@ const MetricSummary = ({
       <p>
         {percent}% <small>of {formatTotal(totalSum)}</small>
       </p>
-      <div className={`bar ${stateOfUse(percent)}`} style={{ '--v': percent } as CSSProperties} />
+      <div className={`bar ${getUsageState(percent)}`} style={{ '--v': percent } as CSSProperties} />
       <small>
         Highest: <Link href={`/nodes/${highest.node.id}`}>{highest.node.hostname}</Link>,{' '}
-        <span className={stateOfUse(highest.percent)}>{highest.percent}%</span>
+        <span className={getUsageState(highest.percent)}>{highest.percent}%</span>
       </small>
     </div>
   );
@@ -107,7 +111,7 @@ const useTaskSummary = (cluster: string): string | null => {
     partialTopic: 'service',
   });
   if (items?.length === 0) return 'No services yet';
-  return items ? `${runningText(items)}, in ${plural(items.length, 'service')}` : null;
+  return items ? `${describeRunningTasks(items)}, in ${plural(items.length, 'service')}` : null;
 };
 
 const compareManagersFirst = (a: NodeCell, b: NodeCell): number =>
@@ -127,7 +131,7 @@ export const ClusterHealth = ({ cluster: { id, counts } }: { cluster: ClusterSum
   );
   const tasks = useTaskSummary(id);
   if (!items)
-    return errors.length > 0 ? <Errors errors={errors} onRetry={reload} /> : <Loading what="nodes" />;
+    return errors.length > 0 ? <ErrorList errors={errors} onRetry={reload} /> : <Loading what="nodes" />;
   const nodes = [...items].sort(compareManagersFirst);
   const inactiveCount = nodes.filter(({ availability }) => availability !== 'ACTIVE').length;
   const isWide = getCellsPerRow(nodes.length) > getCellsPerRow(0);

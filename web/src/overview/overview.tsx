@@ -6,9 +6,9 @@ import { useCluster } from '../frame/cluster.ts';
 import { type ClusterSummary, useSituation } from '../frame/situation.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Errors, Loading, Strip } from '../ui/notice.tsx';
+import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { Span } from '../ui/time.tsx';
+import { TimeSpan } from '../ui/time.tsx';
 import { ClustersOverview } from './clusters.tsx';
 import { FirstStart } from './first-start.tsx';
 import { ClusterHealth } from './health.tsx';
@@ -26,17 +26,17 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
   const problemSummary = formatProblemCounts(urgent);
   return (
     <Page
-      name={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
+      documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
       title={problemSummary || 'No problems'}
       text={`${formatCurrentTime()}. ${problemSummary ? `No other problems in ${name}` : `All is well in ${name}`}.`}
       actions={<ClusterMenu cluster={cluster} />}
     >
       {state === 'DISCOVERED' && (
-        <Strip
+        <Banner
           title="Skep only watches this cluster"
           actions={
             <Button
-              look="main"
+              variant="main"
               onClick={() => openDialog((close) => <AdoptDialog cluster={cluster} onClose={close} />)}
             >
               Adopt it
@@ -44,12 +44,13 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
           }
         >
           Adopt it to make changes through Skep.
-        </Strip>
+        </Banner>
       )}
       {watcher.stale && (
-        <Strip is="warn" title={`No manager of ${name} answers`}>
-          You see what was known {watcher.observedAt ? <Span at={watcher.observedAt} /> : 'some time'} ago.
-        </Strip>
+        <Banner is="warn" title={`No manager of ${name} answers`}>
+          You see what was known {watcher.observedAt ? <TimeSpan at={watcher.observedAt} /> : 'some time'}{' '}
+          ago.
+        </Banner>
       )}
       <ProblemsSection problems={urgent} />
       <ClusterHealth cluster={cluster} />
@@ -68,7 +69,7 @@ export default () => {
   const cluster = useCluster();
   const [search] = useSearchParams();
   if (isLoading) return <Loading what="clusters" />;
-  if (errors.length > 0 && clusters.length === 0) return <Errors errors={errors} onRetry={reload} />;
+  if (errors.length > 0 && clusters.length === 0) return <ErrorList errors={errors} onRetry={reload} />;
   if (cluster === null) return <FirstStart />;
   return clusters.length > 1 && !search.has('cluster') ? (
     <ClustersOverview />

@@ -8,9 +8,9 @@ import type { ProblemSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { Dialog, useDialog } from '../ui/dialog.tsx';
-import { Paste } from '../ui/paste.tsx';
+import { CopyField } from '../ui/paste.tsx';
 import { Mark } from '../ui/state.tsx';
-import { Span, whenText } from '../ui/time.tsx';
+import { formatTimeOrDate, TimeSpan } from '../ui/time.tsx';
 
 const severityMarks = { ERROR: 'bad', WARNING: 'warn', NOTE: 'off' } as const;
 const severityLabels = { ERROR: 'Problem', WARNING: 'Warning', NOTE: 'Advice' } as const;
@@ -26,7 +26,7 @@ export const getSubjectHref = ({ subject: { kind, id, name }, clusterId }: Probl
 /** Converts the UTC times in a server message to local time. */
 export const localizeTimes = (text: string): string =>
   text.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC/g, (_, day: string, time: string) =>
-    whenText(`${day}T${time}Z`),
+    formatTimeOrDate(`${day}T${time}Z`),
   );
 
 /** Formats a server message as a sentence. A leading object name is not capitalized. */
@@ -45,7 +45,7 @@ const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: bool
   if (action)
     return (
       <Button
-        look={look}
+        variant={look}
         onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
       >
         {text}
@@ -54,16 +54,16 @@ const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: bool
   if (command)
     return (
       <Button
-        look={look}
+        variant={look}
         onClick={() =>
           openDialog((close) => (
             <Dialog
               title={toSentence(what, problem)}
               text={toSentence(text, problem)}
               onClose={close}
-              foot={<Button onClick={close}>Close</Button>}
+              footer={<Button onClick={close}>Close</Button>}
             >
-              <Paste text={command} label="command" />
+              <CopyField text={command} label="command" />
             </Dialog>
           ))
         }
@@ -71,7 +71,7 @@ const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: bool
         See what to do
       </Button>
     );
-  return href && <LinkButton href={href} look={look}>{`Open ${problem.subject.name}`}</LinkButton>;
+  return href && <LinkButton href={href} variant={look}>{`Open ${problem.subject.name}`}</LinkButton>;
 };
 
 const ProblemTitle = ({ problem }: { problem: ProblemSummary }) => {
@@ -104,7 +104,7 @@ export const ProblemList = ({
             <h3>
               <ProblemTitle problem={problem} />{' '}
               <span className="since">
-                for <Span at={since} />
+                for <TimeSpan at={since} />
                 {getClusterName && `, in ${getClusterName(problem)}`}
               </span>
             </h3>

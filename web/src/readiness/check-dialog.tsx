@@ -7,7 +7,7 @@ import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useSituation } from '../frame/situation.tsx';
 import { DataPathPortField } from '../hosts/data-path-port-field.tsx';
 import { useLiveList, useRequest } from '../live/live.tsx';
-import { Check, Choice, Field } from '../ui/field.tsx';
+import { Checkbox, Choice, Field } from '../ui/field.tsx';
 import { Loading } from '../ui/notice.tsx';
 import { plural } from '../ui/words.ts';
 
@@ -58,7 +58,7 @@ const PreflightForm = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: ()
       <fieldset className="checks cols">
         <legend>Hosts</legend>
         {hosts.map(({ id, name }) => (
-          <Check
+          <Checkbox
             key={id}
             label={name}
             isOn={selectedIds.includes(id)}

@@ -4,7 +4,7 @@ import '../style/matrix.css';
 import { useMemo, useState } from 'react';
 import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { words } from '../ui/words.ts';
+import { formatEnum } from '../ui/words.ts';
 import {
   formatLinkPort,
   getHostKey,
@@ -19,13 +19,13 @@ type LinkRow = ReadinessLink & { id: string };
 
 const columns: readonly Column<LinkRow>[] = [
   { title: 'Port', cell: formatLinkPort },
-  { title: 'Result', cell: (link) => <State is={getLinkState(link)}>{words(link.result)}</State> },
+  { title: 'Result', cell: (link) => <State is={getLinkState(link)}>{formatEnum(link.result)}</State> },
   {
     title: 'Needed',
     cell: ({ needed }) => (needed ? 'by every swarm' : 'by encrypted networks'),
-    from: 'm',
+    breakpoint: 'm',
   },
-  { title: 'Reason', cell: ({ detail }) => <span className="quiet">{detail}</span>, from: 'm' },
+  { title: 'Reason', cell: ({ detail }) => <span className="quiet">{detail}</span>, breakpoint: 'm' },
 ];
 
 const stateLabels = { ok: 'open', bad: 'blocked', off: 'not fully tested' } as const;

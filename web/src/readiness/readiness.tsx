@@ -9,18 +9,18 @@ import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Empty, Errors, Loading } from '../ui/notice.tsx';
+import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { duration, names, words } from '../ui/words.ts';
+import { formatDuration, formatEnum, formatNames } from '../ui/words.ts';
 import { PreflightDialog } from './check-dialog.tsx';
 import { getHostKey, type Readiness } from './links.ts';
 import { ConnectivityMatrix } from './matrix.tsx';
 
 const formatClockSkew = (aheadMs: number | null): string => {
   if (aheadMs === null) return 'Not known';
-  return aheadMs === 0 ? 'Right' : `${duration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
+  return aheadMs === 0 ? 'Right' : `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
 };
 
 type HostRow = Omit<Readiness['hosts'][number], 'id'> & { id: string };
@@ -29,22 +29,22 @@ const columns: readonly Column<HostRow>[] = [
   {
     title: 'Host',
     cell: ({ host, name }) => (host ? <Link href={`/hosts/${host.id}`}>{name}</Link> : name),
-    order: ({ name }) => name,
+    sortValue: ({ name }) => name,
   },
-  { title: 'Address', cell: ({ address }) => address ?? 'None', order: ({ address }) => address ?? '' },
-  { title: 'Engine', cell: ({ engineVersion }) => engineVersion ?? 'Not known', from: 'm' },
+  { title: 'Address', cell: ({ address }) => address ?? 'None', sortValue: ({ address }) => address ?? '' },
+  { title: 'Engine', cell: ({ engineVersion }) => engineVersion ?? 'Not known', breakpoint: 'm' },
   {
     title: 'Clock',
     cell: ({ clockAheadMs }) => formatClockSkew(clockAheadMs),
-    order: ({ clockAheadMs }) => Math.abs(clockAheadMs ?? 0),
-    from: 'm',
+    sortValue: ({ clockAheadMs }) => Math.abs(clockAheadMs ?? 0),
+    breakpoint: 'm',
   },
   {
     title: 'MTU',
     cell: ({ mtu }) => mtu ?? 'Not known',
-    order: ({ mtu }) => mtu ?? 0,
+    sortValue: ({ mtu }) => mtu ?? 0,
     isNumber: true,
-    from: 'w',
+    breakpoint: 'w',
   },
 ];
 
@@ -75,11 +75,11 @@ const PreflightResult = ({ id }: { id: string }) => {
   const operation = data?.operation;
   if (!operation)
     return errors.length > 0 ? (
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
     ) : (
-      <Empty title="Check not found">
+      <EmptyState title="Check not found">
         <p>It may include hosts that you cannot see.</p>
-      </Empty>
+      </EmptyState>
     );
   const { readiness, failure, state } = operation;
   if (!readiness)
@@ -138,19 +138,19 @@ export default () => {
       text="Whether hosts can form or join a swarm: ports, clocks, versions."
       actions={
         <Button
-          whyNot={permissionError}
+          disabledReason={permissionError}
           onClick={() => openDialog((close) => <PreflightDialog onClose={close} />)}
         >
           Check hosts
         </Button>
       }
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {loading && <Loading what="checks" />}
       {!loading && selectedId === null && errors.length === 0 && (
-        <Empty title="No checks yet">
+        <EmptyState title="No checks yet">
           <p>Check hosts before you create or join a swarm.</p>
-        </Empty>
+        </EmptyState>
       )}
       {selectedId !== null && <PreflightResult key={selectedId} id={selectedId} />}
       {checks.length > 0 && (
@@ -163,12 +163,12 @@ export default () => {
                 reason={reason}
                 end={
                   <Link href={`/readiness?operation=${id}`}>
-                    {id === selectedId ? 'Shown above' : words(state)}
+                    {id === selectedId ? 'Shown above' : formatEnum(state)}
                   </Link>
                 }
               >
                 {formatActor(actor)} checked{' '}
-                {names(
+                {formatNames(
                   targets.map(({ name }) => name),
                   'host',
                 )}

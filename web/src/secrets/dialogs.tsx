@@ -2,9 +2,9 @@
 import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
-import { Check, Field, TextField } from '../ui/field.tsx';
+import { Checkbox, Field, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
-import { bytes } from '../ui/words.ts';
+import { formatBytes } from '../ui/words.ts';
 import {
   createSecretOrConfigAction,
   kindSettings,
@@ -34,8 +34,8 @@ const ValueField = ({
     <>
       <Field
         label={label}
-        hint={`Skep does not show it again. Line breaks are part of it. ${bytes(size)}`}
-        error={size > maxBytes ? `Too large: at most ${bytes(maxBytes)}` : null}
+        hint={`Skep does not show it again. Line breaks are part of it. ${formatBytes(size)}`}
+        error={size > maxBytes ? `Too large: at most ${formatBytes(maxBytes)}` : null}
       >
         <textarea
           className={isRevealed ? 'mono' : 'mono masked'}
@@ -47,7 +47,7 @@ const ValueField = ({
           required
         />
       </Field>
-      <Check label="Show what I type" isOn={isRevealed} onChange={setRevealed} />
+      <Checkbox label="Show what I type" isOn={isRevealed} onChange={setRevealed} />
     </>
   );
 };
@@ -147,7 +147,7 @@ export const RotateSecretOrConfigDialog = ({
   return (
     <ActionDialog action={action} isComplete={hasValidSize(kind, draft)} onClose={onClose}>
       <ValueField label="New value" kind={kind} draft={draft} onChange={setDraft} />
-      <Check
+      <Checkbox
         label="Remove the old version afterwards"
         text="Services can then no longer roll back to it."
         isOn={removeOld}
@@ -168,7 +168,7 @@ export const RotateSecretOrConfigDialog = ({
             <fieldset className="group">
               <legend>Only these services</legend>
               {target.services.map(({ id, name: service }) => (
-                <Check
+                <Checkbox
                   key={id}
                   label={service}
                   isOn={services.includes(id)}

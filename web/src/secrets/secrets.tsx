@@ -9,12 +9,12 @@ import { NoSwarm } from '../overview/no-swarm.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useDialog } from '../ui/dialog.tsx';
-import { type Group, useFilter } from '../ui/filter.tsx';
+import { type FilterGroup, useFilter } from '../ui/filter.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Empty, Errors, Loading } from '../ui/notice.tsx';
+import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { When } from '../ui/time.tsx';
+import { Timestamp } from '../ui/time.tsx';
 import { CreateSecretOrConfigDialog, RotateSecretOrConfigDialog } from './dialogs.tsx';
 import {
   kindSettings,
@@ -38,14 +38,14 @@ const RowMenu = ({ row }: { row: Row }) => {
         {
           title: 'Replace the value',
           text: 'And update the services that use it',
-          whyNot: permissionError ?? checkPermission('service:write'),
+          disabledReason: permissionError ?? checkPermission('service:write'),
           onChoose: () =>
             openDialog((close) => <RotateSecretOrConfigDialog kind={kind} target={row} onClose={close} />),
         },
         {
           title: 'Remove',
           isRisky: true,
-          whyNot:
+          disabledReason:
             permissionError ??
             (services.length > 0 ? `In use by ${services.map((service) => service.name).join(', ')}` : null),
           onChoose: () =>
@@ -66,9 +66,13 @@ const columns: readonly Column<Row>[] = [
         <b>{name}</b> {rotationOf && <span className="quiet small">replaces {rotationOf}</span>}
       </>
     ),
-    order: ({ name }) => name,
+    sortValue: ({ name }) => name,
   },
-  { title: 'Kind', cell: ({ kind }) => (kind === 'secret' ? 'Secret' : 'Config'), order: ({ kind }) => kind },
+  {
+    title: 'Kind',
+    cell: ({ kind }) => (kind === 'secret' ? 'Secret' : 'Config'),
+    sortValue: ({ kind }) => kind,
+  },
   {
     title: 'Used by',
     cell: ({ services, cluster }) =>
@@ -82,21 +86,21 @@ const columns: readonly Column<Row>[] = [
           </span>
         ))
       ),
-    order: ({ services }) => services.length,
+    sortValue: ({ services }) => services.length,
   },
   {
     title: 'Created',
-    cell: ({ createdAt }) => <When at={createdAt} />,
-    order: ({ createdAt }) => createdAt,
-    from: 'm',
+    cell: ({ createdAt }) => <Timestamp at={createdAt} />,
+    sortValue: ({ createdAt }) => createdAt,
+    breakpoint: 'm',
   },
   { title: '', cell: (row) => <RowMenu row={row} />, isNumber: true },
 ];
 
-const groups: readonly Group<Row>[] = [
-  { id: 'secrets', title: 'Secrets', has: ({ kind }) => kind === 'secret' },
-  { id: 'configs', title: 'Configs', has: ({ kind }) => kind === 'config' },
-  { id: 'unused', title: 'Not used', has: ({ services }) => services.length === 0 },
+const groups: readonly FilterGroup<Row>[] = [
+  { id: 'secrets', title: 'Secrets', includes: ({ kind }) => kind === 'secret' },
+  { id: 'configs', title: 'Configs', includes: ({ kind }) => kind === 'config' },
+  { id: 'unused', title: 'Not used', includes: ({ services }) => services.length === 0 },
 ];
 
 const getSearchText = ({ name, kind, services, labels }: Row): string =>
@@ -128,9 +132,9 @@ export default () => {
       ].sort((a, b) => compareNames(a.name, b.name)),
     [secrets.items, configs.items],
   );
-  const { shown, filter } = useFilter({
+  const { filteredItems, filter } = useFilter({
     items: rows,
-    textOf: getSearchText,
+    getSearchText,
     groups,
     placeholder: 'Name, service or label',
   });
@@ -152,7 +156,7 @@ export default () => {
           icon="plus"
           items={(['secret', 'config'] as const).map((kind) => ({
             title: `Create ${kind}`,
-            whyNot: checkPermission(kindSettings[kind].permission),
+            disabledReason: checkPermission(kindSettings[kind].permission),
             onChoose: () =>
               openDialog((close) => (
                 <CreateSecretOrConfigDialog kind={kind} cluster={cluster.id} onClose={close} />
@@ -163,7 +167,7 @@ export default () => {
         </Menu>
       }
     >
-      <Errors
+      <ErrorList
         errors={errors}
         onRetry={() => {
           secrets.reload();
@@ -172,14 +176,20 @@ export default () => {
       />
       {isLoading && <Loading what="secrets and configs" />}
       {!isLoading && rows.length === 0 && errors.length === 0 && (
-        <Empty title="None yet">
+        <EmptyState title="None yet">
           <p>Services can use them as files in their containers.</p>
-        </Empty>
+        </EmptyState>
       )}
       {rows.length > 0 && (
         <>
           {filter}
-          <Table label="Secrets and configs" items={shown} columns={columns} isDense={false} hasKeys />
+          <Table
+            label="Secrets and configs"
+            items={filteredItems}
+            columns={columns}
+            isDense={false}
+            hasKeyboardNavigation
+          />
         </>
       )}
     </Page>

@@ -1,21 +1,28 @@
 // The table columns for services, shared by the Services page and the page of a stack.
 import { Link } from 'wouter';
 import { capitalize } from '../activity/verbs.ts';
-import { completedText, type ListedService, stateOf, tasksText, versionOf } from '../stacks/state.ts';
-import { State, type StateName, urgency } from '../ui/state.tsx';
+import {
+  formatJobProgress,
+  formatTaskCounts,
+  getImageVersion,
+  getServiceState,
+  type ListedService,
+} from '../stacks/state.ts';
+import { State, type StateName, urgencyRanks } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
-import { Span } from '../ui/time.tsx';
-import { bytes } from '../ui/words.ts';
+import { TimeSpan } from '../ui/time.tsx';
+import { formatBytes } from '../ui/words.ts';
 
 const placeholder = <span className="quiet">–</span>;
 
 /** Other columns already show the name and the number of tasks. */
 const getDisplayedState = (service: ListedService): readonly [StateName, string] => {
-  const [is, text] = stateOf(service);
+  const [is, text] = getServiceState(service);
   return [is, capitalize(service.problem?.summary ?? text)];
 };
 
-export const getServiceUrgency = (service: ListedService): number => urgency[stateOf(service)[0]];
+export const getServiceUrgency = (service: ListedService): number =>
+  urgencyRanks[getServiceState(service)[0]];
 
 export const formatPublishedPorts = ({ ports }: Pick<ListedService, 'ports'>): string =>
   ports.flatMap(({ published }) => published ?? []).join(', ');
@@ -29,7 +36,7 @@ export const CpuCores = ({ percent }: { percent: number | null | undefined }) =>
       : `${(percent / 100).toFixed(1)} cores`;
 
 export const MemoryUsage = ({ used }: { used: number | null | undefined }) =>
-  used == null ? placeholder : bytes(used);
+  used == null ? placeholder : formatBytes(used);
 
 /** Renders a name such as `shop_web` with the stack prefix in grey. */
 export const ServiceName = ({ name, stack }: Pick<ListedService, 'name' | 'stack'>) => {
@@ -50,22 +57,22 @@ export const serviceColumns: readonly Column<ListedService>[] = [
         <ServiceName name={name} stack={stack} />
       </Link>
     ),
-    order: ({ name }) => name,
+    sortValue: ({ name }) => name,
   },
   {
     title: 'Tasks',
     cell: (service) => {
-      const completed = completedText(service);
+      const completed = formatJobProgress(service);
       if (completed !== null) return completed;
-      const text = tasksText([service]);
+      const text = formatTaskCounts([service]);
       return (
         <>
           {service.mode === 'GLOBAL' && <span className="quiet small w">every node </span>}
-          {text.includes(' ') ? <b className={stateOf(service)[0]}>{text}</b> : text}
+          {text.includes(' ') ? <b className={getServiceState(service)[0]}>{text}</b> : text}
         </>
       );
     },
-    order: ({ desiredTasks }) => desiredTasks ?? -1,
+    sortValue: ({ desiredTasks }) => desiredTasks ?? -1,
     isNumber: true,
   },
   {
@@ -78,47 +85,47 @@ export const serviceColumns: readonly Column<ListedService>[] = [
         </span>
       );
     },
-    order: (service) => `${getServiceUrgency(service)} ${getDisplayedState(service)[1]}`,
+    sortValue: (service) => `${getServiceUrgency(service)} ${getDisplayedState(service)[1]}`,
   },
   {
     title: 'CPU',
     cell: ({ usage }) => <CpuCores percent={usage?.cpuPercent} />,
-    order: ({ usage }) => usage?.cpuPercent ?? -1,
+    sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'Memory',
     cell: ({ usage }) => <MemoryUsage used={usage?.memoryUsedBytes} />,
-    order: ({ usage }) => usage?.memoryUsedBytes ?? -1,
+    sortValue: ({ usage }) => usage?.memoryUsedBytes ?? -1,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'Version',
     cell: ({ image }) => (
       <span className="quiet" title={image ?? undefined}>
-        {versionOf(image)}
+        {getImageVersion(image)}
       </span>
     ),
-    order: ({ image }) => versionOf(image),
-    from: 'm',
+    sortValue: ({ image }) => getImageVersion(image),
+    breakpoint: 'm',
   },
   {
     title: 'Port',
     cell: (service) => formatPublishedPorts(service) || placeholder,
-    order: formatPublishedPorts,
+    sortValue: formatPublishedPorts,
     isNumber: true,
-    from: 'ww',
+    breakpoint: 'ww',
   },
   {
     title: 'Changed',
     cell: ({ updatedAt }) => (
       <span className="quiet nowrap">
-        <Span at={updatedAt} /> ago
+        <TimeSpan at={updatedAt} /> ago
       </span>
     ),
-    order: ({ updatedAt }) => -Date.parse(updatedAt),
-    from: 'ww',
+    sortValue: ({ updatedAt }) => -Date.parse(updatedAt),
+    breakpoint: 'ww',
   },
 ];

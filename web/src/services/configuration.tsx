@@ -2,10 +2,10 @@
 import type { ReactNode } from 'react';
 import { ServiceOptionsDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
-import { Facts, Section } from '../ui/page.tsx';
-import { When } from '../ui/time.tsx';
-import { words } from '../ui/words.ts';
+import { ErrorList, Loading } from '../ui/notice.tsx';
+import { DescriptionList, Section } from '../ui/page.tsx';
+import { Timestamp } from '../ui/time.tsx';
+import { formatEnum } from '../ui/words.ts';
 import { toServiceDraft } from './draft.ts';
 import { splitLines } from './kinds.ts';
 import { optionGroups, type ServiceOption } from './options.ts';
@@ -24,7 +24,7 @@ const renderOptionValue = (
   kind: ServiceOption['kind'],
   choices: ServiceOption['choices'],
 ): ReactNode => {
-  if (choices) return choices[text] ?? words(text);
+  if (choices) return choices[text] ?? formatEnum(text);
   return kind === 'number' || kind === 'mebibytes' ? text : <CodeLines lines={splitLines(text)} />;
 };
 
@@ -37,18 +37,18 @@ export const ServiceConfiguration = ({ cluster, id }: { cluster: string; id: str
   const { getNetworkName } = useNetworkNames(cluster);
   if (loading) return <Loading what="its configuration" />;
   const service = data?.service;
-  if (!service) return <Errors errors={errors} onRetry={reload} />;
+  if (!service) return <ErrorList errors={errors} onRetry={reload} />;
   const { texts } = toServiceDraft(service, getNetworkName);
   const areValuesHidden = service.env.some(({ value }) => value === null);
   return (
     <>
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {optionGroups
         .map(({ title, options }) => ({ title, options: options.filter(({ path }) => texts[path]) }))
         .filter(({ options }) => options.length > 0)
         .map(({ title, options }) => (
           <Section key={title} title={title}>
-            <Facts
+            <DescriptionList
               facts={Object.fromEntries(
                 options.map(({ path, label, kind, choices }) => [
                   label,
@@ -66,11 +66,11 @@ export const ServiceConfiguration = ({ cluster, id }: { cluster: string; id: str
         </Section>
       )}
       <Section title="More">
-        <Facts
+        <DescriptionList
           facts={{
-            Mode: words(service.mode),
+            Mode: formatEnum(service.mode),
             'Access to its hosts': service.privileged.length > 0 ? service.privileged.join(', ') : 'None',
-            Created: <When at={service.createdAt} />,
+            Created: <Timestamp at={service.createdAt} />,
             'Version index': service.version,
             Id: <code>{service.id}</code>,
           }}

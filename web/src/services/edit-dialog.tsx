@@ -10,7 +10,7 @@ import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { ChangePreview } from './difference.tsx';
 import { diffDrafts, type ServiceOptions, toServiceDraft } from './draft.ts';
 import { mergeDrafts } from './on-top-of.ts';
@@ -87,8 +87,8 @@ export const EditServiceDialog = ({ service, onClose }: { service: ServiceSummar
     );
   const fallback = loading || !isLoaded ? <Loading what="the service" /> : <p>It was removed.</p>;
   return (
-    <Dialog title={`Edit ${name}`} onClose={onClose} foot={<Button onClick={onClose}>Cancel</Button>}>
-      {errors.length > 0 ? <Errors errors={errors} onRetry={reload} /> : fallback}
+    <Dialog title={`Edit ${name}`} onClose={onClose} footer={<Button onClick={onClose}>Cancel</Button>}>
+      {errors.length > 0 ? <ErrorList errors={errors} onRetry={reload} /> : fallback}
     </Dialog>
   );
 };

@@ -9,7 +9,7 @@ import {
 import { type Action, createAction } from '../actions/action.ts';
 import { combineActions } from '../actions/several.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { names, plural } from '../ui/words.ts';
+import { formatNames, plural } from '../ui/words.ts';
 
 export type ServiceSummary = ServiceSummaryFragment;
 export type ServiceActionName = 'scale' | 'restart' | 'rollBack' | 'remove';
@@ -36,7 +36,7 @@ export const findServiceActionBlocker = (
   if (services.length > maxSelectedServices) return `Select at most ${maxSelectedServices} services`;
   const nonReplicated = services.filter(({ mode }) => mode !== 'REPLICATED');
   if (name === 'scale' && nonReplicated.length > 0)
-    return `One task for each node: ${names(
+    return `One task for each node: ${formatNames(
       nonReplicated.map((service) => service.name),
       'service',
     )}`;
@@ -53,7 +53,7 @@ export const buildServiceAction = (
     replicas = new Map(),
   }: { request: RequestFn; services: readonly ServiceSummary[]; replicas?: ReadonlyMap<string, number> },
 ): Action => {
-  const subject = names(
+  const subject = formatNames(
     services.map((service) => service.name),
     'service',
   );

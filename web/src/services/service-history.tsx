@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { RunningDocument, ServiceHistoryDocument } from '../../generated/documents.ts';
 import { ActiveOperationRow, AuditRecordRow } from '../activity/history-row.tsx';
 import { useLiveQuery } from '../live/live.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 
 export const ServiceHistory = ({ cluster, id }: { cluster: string; id: string }) => {
   const { data, errors, loading, reload } = useLiveQuery(
@@ -22,7 +22,7 @@ export const ServiceHistory = ({ cluster, id }: { cluster: string; id: string })
     .filter(({ targets }) => targets.some((target) => target.id === id));
   return (
     <>
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       <div className="history">
         {activeOperations.map((operation) => (
           <ActiveOperationRow key={operation.id} running={operation} />

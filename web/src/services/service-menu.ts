@@ -21,7 +21,7 @@ export const useServiceMenu = (services: readonly ServiceSummary[]): (MenuItem |
   const permissionError = usePermission()('service:write');
   const createItem = (name: ServiceActionName): MenuItem => ({
     ...serviceActions[name],
-    whyNot:
+    disabledReason:
       permissionError ??
       findServiceActionBlocker(name, services) ??
       (name === 'scale' ? null : () => findActionRefusal(buildServiceAction(name, { request, services }))),
@@ -31,7 +31,7 @@ export const useServiceMenu = (services: readonly ServiceSummary[]): (MenuItem |
   const editSpecItem: MenuItem = {
     title: 'Edit the specification',
     text: 'Every option that Docker has, as JSON',
-    whyNot: permissionError,
+    disabledReason: permissionError,
     onChoose: () => service && openDialog((onClose) => createElement(SpecDialog, { service, onClose })),
   };
   return [

@@ -5,10 +5,10 @@ import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx
 import { capitalize, describeAction } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
-import { versionOf } from '../stacks/state.ts';
+import { getImageVersion } from '../stacks/state.ts';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Strip } from '../ui/notice.tsx';
+import { Banner } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceSummary } from './service-actions.ts';
@@ -59,10 +59,10 @@ export const ServiceProgress = ({
   if ((!title && !operation) || (isStopped && hasProblems)) return null;
   const displayedProgress = title ? progress : (operation?.progress ?? null);
   const summary = title
-    ? `${title} ${versionOf(service.image)}`
+    ? `${title} ${getImageVersion(service.image)}`
     : capitalize(describeAction(operation?.action ?? '', operation?.targets ?? [], 'doing'));
   return (
-    <Strip
+    <Banner
       is={isStopped ? 'bad' : 'busy'}
       title={
         displayedProgress
@@ -75,7 +75,7 @@ export const ServiceProgress = ({
           {title && !state.startsWith('ROLLBACK') && (
             <Button
               icon="undo"
-              whyNot={rollbackDisabledReason}
+              disabledReason={rollbackDisabledReason}
               onClick={() =>
                 openDialog((close) => (
                   <ServiceActionDialog name="rollBack" services={[service]} onClose={close} />
@@ -87,9 +87,9 @@ export const ServiceProgress = ({
           )}
         </>
       }
-      below={<Progress progress={displayedProgress} isOpen={!isStopped} />}
+      below={<Progress progress={displayedProgress} isRunning={!isStopped} />}
     >
       {isStopped ? message : operation && formatStartedBy(operation)}
-    </Strip>
+    </Banner>
   );
 };

@@ -6,13 +6,13 @@ import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { localizeTimes } from '../overview/problems.tsx';
 import { ShellLink } from '../shell/link.tsx';
-import { versionOf } from '../stacks/state.ts';
+import { getImageVersion } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { Span, When } from '../ui/time.tsx';
-import { bytes, plural, words } from '../ui/words.ts';
+import { TimeSpan, Timestamp } from '../ui/time.tsx';
+import { formatBytes, formatEnum, plural } from '../ui/words.ts';
 import { getTaskMark, isCurrentTask } from './task-state.ts';
 
 type Task = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
@@ -70,9 +70,9 @@ const PreviousTasks = ({ past, displayedCause }: { past: readonly Task[]; displa
       <ul>
         {past.map((task) => (
           <li key={task.id} data-task={task.id}>
-            <When at={task.updatedAt} />
+            <Timestamp at={task.updatedAt} />
             <span>
-              {`${words(task.state)} on ${task.hostname ?? 'no node'}, ${versionOf(task.image)}`}
+              {`${formatEnum(task.state)} on ${task.hostname ?? 'no node'}, ${getImageVersion(task.image)}`}
               {hasFailed(task) && `: ${describeTaskCause(task)}`}
             </span>
           </li>
@@ -98,18 +98,18 @@ const columns: readonly Column<TaskRow>[] = [
         )}
       </b>
     ),
-    order: ({ name }) => name,
+    sortValue: ({ name }) => name,
   },
   {
     title: 'State',
     cell: (task) => (
       <State is={getTaskMark(task)}>
         <span className="nowrap">
-          {capitalize(words(task.state))} <span className="m quiet">{versionOf(task.image)}</span>
+          {capitalize(formatEnum(task.state))} <span className="m quiet">{getImageVersion(task.image)}</span>
         </span>
       </State>
     ),
-    order: ({ state }) => state,
+    sortValue: ({ state }) => state,
   },
   {
     title: 'On',
@@ -119,21 +119,21 @@ const columns: readonly Column<TaskRow>[] = [
       ) : (
         <span className="quiet">–</span>
       ),
-    order: ({ hostname }) => hostname ?? '',
+    sortValue: ({ hostname }) => hostname ?? '',
   },
   {
     title: 'CPU',
     cell: ({ usage }) => (usage?.cpuPercent == null ? '–' : `${Math.round(usage.cpuPercent)}%`),
-    order: ({ usage }) => usage?.cpuPercent ?? -1,
+    sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'Memory',
-    cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : bytes(usage.memoryUsedBytes)),
-    order: ({ usage }) => usage?.memoryUsedBytes ?? -1,
+    cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : formatBytes(usage.memoryUsedBytes)),
+    sortValue: ({ usage }) => usage?.memoryUsedBytes ?? -1,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'What happened',
@@ -141,7 +141,7 @@ const columns: readonly Column<TaskRow>[] = [
       <span className="why">
         {task.state === 'RUNNING' ? (
           <>
-            Started <Span at={task.createdAt} /> ago{task.past.length === 0 && ', no failures'}
+            Started <TimeSpan at={task.createdAt} /> ago{task.past.length === 0 && ', no failures'}
           </>
         ) : (
           describeTaskCause(task)
@@ -180,11 +180,17 @@ export const ServiceTasks = ({
   if (loading) return <Loading what="tasks" />;
   return (
     <>
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {rows.length === 0 ? (
         <p className="quiet">It has no tasks.</p>
       ) : (
-        <Table label={`Tasks of ${name}`} items={rows} columns={columns} isDense={false} hasKeys />
+        <Table
+          label={`Tasks of ${name}`}
+          items={rows}
+          columns={columns}
+          isDense={false}
+          hasKeyboardNavigation
+        />
       )}
     </>
   );

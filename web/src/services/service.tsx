@@ -9,14 +9,14 @@ import { useLiveQuery } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
 import { usePermission } from '../session/viewer.tsx';
-import { completedText, runningText, versionOf } from '../stacks/state.ts';
+import { describeRunningTasks, formatJobProgress, getImageVersion } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { Tabs } from '../ui/tabs.tsx';
-import { list } from '../ui/words.ts';
+import { formatList } from '../ui/words.ts';
 import { ServiceConfiguration } from './configuration.tsx';
 import { EditServiceDialog } from './edit-dialog.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
@@ -30,9 +30,9 @@ import { ServicesUnavailable } from './unreadable.tsx';
 /** Returns text such as `6 tasks are running, version 2.42.0, on port 443.` */
 const describeService = (service: ServiceSummary): string => {
   const ports = service.ports.flatMap(({ published }) => published ?? []).map(String);
-  const portsText = ports.length > 0 ? `, on port ${list(ports)}` : '';
+  const portsText = ports.length > 0 ? `, on port ${formatList(ports)}` : '';
   const modeText = service.mode === 'GLOBAL' ? ' One for each node.' : '';
-  return `${completedText(service) ?? runningText([service])}, version ${versionOf(service.image)}${portsText}.${modeText}`;
+  return `${formatJobProgress(service) ?? describeRunningTasks([service])}, version ${getImageVersion(service.image)}${portsText}.${modeText}`;
 };
 
 const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
@@ -56,12 +56,12 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
   return (
     <Page
       title={name}
-      path={path}
+      breadcrumbs={path}
       text={describeService(service)}
       actions={
         <>
           <Button
-            whyNot={permissionError ?? findServiceActionBlocker('scale', [service])}
+            disabledReason={permissionError ?? findServiceActionBlocker('scale', [service])}
             onClick={() =>
               openDialog((close) => <ServiceActionDialog name="scale" services={[service]} onClose={close} />)
             }
@@ -70,7 +70,7 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
           </Button>
           <Button
             icon="edit"
-            whyNot={permissionError}
+            disabledReason={permissionError}
             onClick={() => openDialog((close) => <EditServiceDialog service={service} onClose={close} />)}
           >
             Edit
@@ -111,14 +111,14 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   if (data?.service)
     return (
       <>
-        <Errors errors={errors} onRetry={reload} />
+        <ErrorList errors={errors} onRetry={reload} />
         <ServiceDetails service={data.service} />
       </>
     );
   return (
     <Page
       title={errors.length > 0 ? id : 'Service not found'}
-      path={[{ title: 'Services', href: '/services' }]}
+      breadcrumbs={[{ title: 'Services', href: '/services' }]}
       text={errors.length > 0 ? undefined : 'It was removed, or you cannot see its cluster.'}
     >
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}

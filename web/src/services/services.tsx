@@ -4,12 +4,12 @@ import { useState } from 'react';
 import { useCluster } from '../frame/cluster.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { usePermission } from '../session/viewer.tsx';
-import { type ListedService, runningText, stateOf } from '../stacks/state.ts';
+import { describeRunningTasks, getServiceState, type ListedService } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { type Group, useFilter } from '../ui/filter.tsx';
+import { type FilterGroup, useFilter } from '../ui/filter.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Empty, Loading } from '../ui/notice.tsx';
+import { EmptyState, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { SelectionBar } from '../ui/selection.tsx';
 import { Table } from '../ui/table.tsx';
@@ -24,9 +24,9 @@ import { TasksByNode } from './tasks-by-node.tsx';
 import { ServicesUnavailable } from './unreadable.tsx';
 import { useServices } from './use-services.ts';
 
-const groups: readonly Group<ListedService>[] = [
-  { id: 'problems', title: 'Problems', has: (service) => getServiceUrgency(service) < 2 },
-  { id: 'busy', title: 'Changing', has: (service) => stateOf(service)[0] === 'busy' },
+const groups: readonly FilterGroup<ListedService>[] = [
+  { id: 'problems', title: 'Problems', includes: (service) => getServiceUrgency(service) < 2 },
+  { id: 'busy', title: 'Changing', includes: (service) => getServiceState(service)[0] === 'busy' },
 ];
 
 const getSearchText = (service: ListedService): string =>
@@ -36,16 +36,16 @@ const getSearchText = (service: ListedService): string =>
       service.stack,
       service.image,
       service.id,
-      stateOf(service)[1],
+      getServiceState(service)[1],
       formatPublishedPorts(service),
     ],
     ...[service.mode, service.problem?.cause],
   ].join(' ');
 
 const ServiceList = ({ rows }: { rows: readonly ListedService[] }) => {
-  const { shown, filter } = useFilter({
+  const { filteredItems, filter } = useFilter({
     items: rows,
-    textOf: getSearchText,
+    getSearchText,
     groups,
     placeholder: 'Name, stack, image or state',
   });
@@ -56,7 +56,7 @@ const ServiceList = ({ rows }: { rows: readonly ListedService[] }) => {
   const permissionError = usePermission()('service:write');
   const renderActionButton = (name: ServiceActionName, title: string) => (
     <Button
-      whyNot={permissionError ?? findServiceActionBlocker(name, selectedServices)}
+      disabledReason={permissionError ?? findServiceActionBlocker(name, selectedServices)}
       onClick={() =>
         openDialog((close) => <ServiceActionDialog name={name} services={selectedServices} onClose={close} />)
       }
@@ -69,12 +69,12 @@ const ServiceList = ({ rows }: { rows: readonly ListedService[] }) => {
       {filter}
       <Table
         label="Services"
-        items={shown}
+        items={filteredItems}
         columns={serviceColumns}
         selected={selected}
         onSelect={setSelected}
-        nameOf={({ name }) => name}
-        hasKeys
+        getRowLabel={({ name }) => name}
+        hasKeyboardNavigation
       />
       <SelectionBar count={selectedServices.length} onClear={() => setSelected(new Set())}>
         {renderActionButton('scale', 'Scale')}
@@ -87,7 +87,7 @@ const ServiceList = ({ rows }: { rows: readonly ListedService[] }) => {
 
 /** Returns text such as `14 services, 209 of 212 tasks are running.` */
 const summarizeServices = (rows: readonly ListedService[]): string | undefined =>
-  rows.length === 0 ? undefined : `${plural(rows.length, 'service')}, ${runningText(rows)}.`;
+  rows.length === 0 ? undefined : `${plural(rows.length, 'service')}, ${describeRunningTasks(rows)}.`;
 
 export default () => {
   const cluster = useCluster();
@@ -107,7 +107,7 @@ export default () => {
       actions={
         <Button
           icon="plus"
-          whyNot={permissionError}
+          disabledReason={permissionError}
           onClick={() => openDialog((close) => <CreateServiceDialog cluster={cluster.id} onClose={close} />)}
         >
           Create service
@@ -117,9 +117,9 @@ export default () => {
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
       {loading && <Loading what="services" />}
       {!loading && rows.length === 0 && errors.length === 0 && (
-        <Empty title="No services yet">
+        <EmptyState title="No services yet">
           <p>Create one here or with Docker. It appears in this list by itself.</p>
-        </Empty>
+        </EmptyState>
       )}
       {rows.length > 0 && (
         <Tabs

@@ -8,7 +8,7 @@ import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Field } from '../ui/field.tsx';
-import { Errors } from '../ui/notice.tsx';
+import { ErrorList } from '../ui/notice.tsx';
 import { ChangePreview, type OptionChange } from './difference.tsx';
 import type { ServiceSummary } from './service-actions.ts';
 
@@ -78,7 +78,7 @@ export const SpecDialog = ({ service, onClose }: { service: ServiceSummary; onCl
       isComplete={changes.length > 0}
       onClose={onClose}
     >
-      <Errors errors={errors} />
+      <ErrorList errors={errors} />
       <Field
         label="Specification"
         hint="As docker service inspect prints it"

@@ -6,10 +6,10 @@ import { useLiveList } from '../live/live.tsx';
 import { getNodeState } from '../nodes/state.ts';
 import { compareNames } from '../ui/columns.ts';
 import { useFilter } from '../ui/filter.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Mark, State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { words } from '../ui/words.ts';
+import { formatEnum } from '../ui/words.ts';
 import { getTaskMark, isCurrentTask } from './task-state.ts';
 
 type Service = NonNullable<TasksByNodeQuery['services']>['edges'][number]['node'];
@@ -37,7 +37,7 @@ const groupTasksByNode = (services: readonly Service[], cluster: string): Map<st
         name: task.slot === null ? service : `${service}.${task.slot}`,
         href: `/services/${cluster}/${encodeURIComponent(service)}`,
         mark: getTaskMark(task),
-        state: words(task.state),
+        state: formatEnum(task.state),
       });
       tasks.set(nodeKey, nodeTasks);
     }
@@ -50,16 +50,16 @@ const columns: readonly Column<NodeRow>[] = [
   {
     title: 'Node',
     cell: ({ name, href }) => (href ? <Link href={href}>{name}</Link> : name),
-    order: ({ name }) => name,
+    sortValue: ({ name }) => name,
   },
-  { title: 'State', cell: ({ state }) => state && <State is={state[0]}>{state[1]}</State>, from: 'm' },
+  { title: 'State', cell: ({ state }) => state && <State is={state[0]}>{state[1]}</State>, breakpoint: 'm' },
   {
     title: 'Running',
     cell: (row) =>
       countRunning(row) === row.tasks.length
         ? countRunning(row)
         : `${countRunning(row)} of ${row.tasks.length}`,
-    order: countRunning,
+    sortValue: countRunning,
     isNumber: true,
   },
   {
@@ -111,17 +111,23 @@ export const TasksByNode = ({ cluster }: { cluster: string }) => {
     };
     return unassigned ? [unassignedRow, ...nodeRows] : nodeRows;
   }, [services.items, nodes.items, cluster]);
-  const { shown, filter } = useFilter({
+  const { filteredItems, filter } = useFilter({
     items: rows,
-    textOf: getSearchText,
+    getSearchText,
     placeholder: 'Name of a node or service',
   });
   if (services.loading || nodes.loading) return <Loading what="tasks" />;
   return (
     <>
-      <Errors errors={[...services.errors, ...nodes.errors]} onRetry={services.reload} />
+      <ErrorList errors={[...services.errors, ...nodes.errors]} onRetry={services.reload} />
       {filter}
-      <Table label="Tasks by node" items={shown} columns={columns} isDense={false} hasKeys />
+      <Table
+        label="Tasks by node"
+        items={filteredItems}
+        columns={columns}
+        isDense={false}
+        hasKeyboardNavigation
+      />
     </>
   );
 };

@@ -1,8 +1,8 @@
 // Explains why services cannot be loaded and how to fix it. An agent runs service commands only if it is
 // configured to allow them.
 import type { ApiError } from '../live/transport.ts';
-import { Empty, Errors } from '../ui/notice.tsx';
-import { Paste } from '../ui/paste.tsx';
+import { EmptyState, ErrorList } from '../ui/notice.tsx';
+import { CopyField } from '../ui/paste.tsx';
 
 export const ServicesUnavailable = ({
   errors,
@@ -11,19 +11,20 @@ export const ServicesUnavailable = ({
   errors: readonly ApiError[];
   onRetry: () => void;
 }) => {
-  if (!errors.some(({ code }) => code === 'NOT_ALLOWED')) return <Errors errors={errors} onRetry={onRetry} />;
+  if (!errors.some(({ code }) => code === 'NOT_ALLOWED'))
+    return <ErrorList errors={errors} onRetry={onRetry} />;
   return (
-    <Empty title="No agent on a manager allows services">
+    <EmptyState title="No agent on a manager allows services">
       <p>
         Set this in <code>/etc/skep/agent.env</code> on a manager, or better on every manager, and restart the
         agent:
       </p>
-      <Paste label="setting" text="SKEP_AGENT_ALLOW=default,services" />
+      <CopyField label="setting" text="SKEP_AGENT_ALLOW=default,services" />
       {errors.map(({ message }) => (
         <p key={message} className="small quiet">
           {message}
         </p>
       ))}
-    </Empty>
+    </EmptyState>
   );
 };

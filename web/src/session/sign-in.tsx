@@ -3,8 +3,8 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { toggleTheme } from '../frame/theme.ts';
 import { Button } from '../ui/button.tsx';
 import { TextField } from '../ui/field.tsx';
-import { Hive } from '../ui/icon.tsx';
-import { Paste } from '../ui/paste.tsx';
+import { Logo } from '../ui/icon.tsx';
+import { CopyField } from '../ui/paste.tsx';
 import '../style/door.css';
 import { fetchSignInMethods, getProviderSignInUrl, type SignInMethods } from './provider.ts';
 import { type SignInError, signIn } from './session.ts';
@@ -65,7 +65,7 @@ const KeyForm = ({
         onChange={setKey}
         required
       />
-      <Button type="submit" look={isOnlyMethod ? 'main' : undefined} isBusy={isBusy}>
+      <Button type="submit" variant={isOnlyMethod ? 'main' : undefined} isBusy={isBusy}>
         {isOnlyMethod ? 'Sign in' : 'Sign in with the key'}
       </Button>
     </Form>
@@ -98,8 +98,8 @@ export default ({ refusal: initialError, onDone }: { refusal: SignInError | null
   return (
     <main className="door">
       <header>
-        <Hive />
-        <Button look="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />
+        <Logo />
+        <Button variant="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />
       </header>
       <div>
         <h1>Sign in to Skep</h1>
@@ -122,7 +122,7 @@ export default ({ refusal: initialError, onDone }: { refusal: SignInError | null
         <KeyForm onSignIn={submitCredentials} isBusy={isBusy} isOnlyMethod={isOnlyMethod} />
         <details className="past">
           <summary>Sign in from a terminal instead</summary>
-          <Paste text="skep-server sign-in-link" label="command" />
+          <CopyField text="skep-server sign-in-link" label="command" />
           <p className="note">Run it on the server. It prints a link that works once, for 5 minutes.</p>
         </details>
       </div>

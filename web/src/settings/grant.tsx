@@ -5,7 +5,7 @@ import { PermissionsDocument, type Role } from '../../generated/documents.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { useViewer } from '../session/viewer.tsx';
-import { Check } from '../ui/field.tsx';
+import { Checkbox } from '../ui/field.tsx';
 
 export type Grant = { role: Role; permissions: readonly string[]; clusters: readonly string[] };
 
@@ -71,7 +71,7 @@ export const GrantFields = ({ grant, onChange }: { grant: Grant; onChange: (gran
           <legend>Clusters</legend>
           <div className="checks cols">
             {clusters.map(({ id, name }) => (
-              <Check
+              <Checkbox
                 key={id}
                 label={name}
                 isOn={grant.clusters.includes(id)}
@@ -88,7 +88,7 @@ export const GrantFields = ({ grant, onChange }: { grant: Grant; onChange: (gran
         </summary>
         <div className="group">
           {extraPermissions.map(({ name, description }) => (
-            <Check
+            <Checkbox
               key={name}
               label={<code>{name}</code>}
               text={`${description}${viewer.permissions.includes(name) ? '' : ' You do not have it, so you cannot give it.'}`}

@@ -14,11 +14,11 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Field, TextField } from '../ui/field.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
-import { Paste } from '../ui/paste.tsx';
+import { CopyField } from '../ui/paste.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { Span, When } from '../ui/time.tsx';
+import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
 import { defaultGrant, type Grant, GrantFields, roleNames, toGrantInput, useClusterNames } from './grant.tsx';
 
@@ -58,7 +58,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
             <b>Copy the key now</b>
             <p>This is the only time that you see it.</p>
           </div>
-          <Paste text={key} label="API key" />
+          <CopyField text={key} label="API key" />
         </>
       )}
       onClose={onClose}
@@ -104,13 +104,14 @@ const RevokeButton = ({ apiKey: { id, name, lastUsedAt } }: { apiKey: ApiKey }) 
     <ActionDialog action={action} onClose={close}>
       {lastUsedAt && (
         <p>
-          It was last used <Span at={lastUsedAt} /> ago. Create a new key first if a program still needs it.
+          It was last used <TimeSpan at={lastUsedAt} /> ago. Create a new key first if a program still needs
+          it.
         </p>
       )}
     </ActionDialog>
   );
   return (
-    <Button look="bare" label={`Revoke ${name}`} onClick={() => openDialog(renderDialog)}>
+    <Button variant="bare" label={`Revoke ${name}`} onClick={() => openDialog(renderDialog)}>
       Revoke
     </Button>
   );
@@ -121,7 +122,7 @@ const Expiry = ({ at }: { at: string | null }) => {
   const remainingMs = Date.parse(at) - Date.now();
   return (
     <span className={remainingMs < expiryWarningMs ? 'warn' : undefined}>
-      {remainingMs < 0 ? 'Ended' : 'In'} {remainingMs >= 0 && <Span at={at} />}
+      {remainingMs < 0 ? 'Ended' : 'In'} {remainingMs >= 0 && <TimeSpan at={at} />}
     </span>
   );
 };
@@ -139,19 +140,19 @@ export default () => {
     revokedAt !== null || (expiresAt !== null && Date.parse(expiresAt) < Date.now());
   const keys = data?.apiKeys ?? [];
   const columns: readonly Column<ApiKey>[] = [
-    { title: 'Name', cell: ({ name }) => <b>{name}</b>, order: ({ name }) => name },
-    { title: 'May', cell: ({ role }) => roleNames[role], order: ({ role }) => role, from: 'm' },
-    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), from: 'm' },
+    { title: 'Name', cell: ({ name }) => <b>{name}</b>, sortValue: ({ name }) => name },
+    { title: 'May', cell: ({ role }) => roleNames[role], sortValue: ({ role }) => role, breakpoint: 'm' },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'm' },
     {
       title: 'Ends',
       cell: ({ expiresAt }) => <Expiry at={expiresAt} />,
-      order: ({ expiresAt }) => expiresAt ?? '9',
+      sortValue: ({ expiresAt }) => expiresAt ?? '9',
     },
     {
       title: 'Last used',
-      cell: ({ lastUsedAt }) => (lastUsedAt ? <When at={lastUsedAt} /> : 'Never'),
-      order: ({ lastUsedAt }) => lastUsedAt ?? '',
-      from: 'm',
+      cell: ({ lastUsedAt }) => (lastUsedAt ? <Timestamp at={lastUsedAt} /> : 'Never'),
+      sortValue: ({ lastUsedAt }) => lastUsedAt ?? '',
+      breakpoint: 'm',
     },
     { title: '', cell: (key) => <RevokeButton apiKey={key} />, isNumber: true },
   ];
@@ -163,15 +164,15 @@ export default () => {
         text="For scripts and pipelines"
         end={
           <Button
-            look="bare"
-            whyNot={permissionError}
+            variant="bare"
+            disabledReason={permissionError}
             onClick={() => openDialog((close) => <CreateKeyDialog onClose={close} />)}
           >
             Create a key
           </Button>
         }
       >
-        <Errors errors={errors} onRetry={reload} />
+        <ErrorList errors={errors} onRetry={reload} />
         {permissionError ? (
           <p className="quiet">{permissionError}, so you cannot see the keys.</p>
         ) : loading ? (
@@ -190,7 +191,7 @@ export default () => {
             <ul>
               {inactiveKeys.map(({ id, name, revokedAt, expiresAt }) => (
                 <li key={id}>
-                  <When at={revokedAt ?? expiresAt ?? 0} />
+                  <Timestamp at={revokedAt ?? expiresAt ?? 0} />
                   <span>
                     <b>{name}</b> {revokedAt ? 'was revoked' : 'ended by itself'}
                   </span>

@@ -19,10 +19,10 @@ import { Button } from '../ui/button.tsx';
 import { type OpenDialog, useDialog } from '../ui/dialog.tsx';
 import { TextField } from '../ui/field.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Errors } from '../ui/notice.tsx';
+import { ErrorList } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { When } from '../ui/time.tsx';
+import { Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
 import { defaultGrant, type Grant, GrantFields, roleNames, toGrantInput, useClusterNames } from './grant.tsx';
 import { NewPasswordField, PasswordDialog } from './password.tsx';
@@ -116,7 +116,7 @@ const AccountMenu = ({ account }: { account: Account }) => {
       items={[
         {
           title: 'Change what they may do',
-          whyNot: isOwn ? 'Not your own' : null,
+          disabledReason: isOwn ? 'Not your own' : null,
           onChoose: () => openDialog((close) => <GrantDialog account={account} onClose={close} />),
         },
         {
@@ -152,16 +152,16 @@ const Accounts = () => {
           <b>{name}</b> {disabledAt && <span className="tag">blocked</span>}
         </>
       ),
-      order: ({ name }) => name,
+      sortValue: ({ name }) => name,
     },
     {
       title: 'May',
       cell: ({ role, permissions }) =>
         `${roleNames[role]}${permissions.length > 0 ? ` and ${permissions.length} more` : ''}`,
-      order: ({ role }) => role,
+      sortValue: ({ role }) => role,
     },
-    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), from: 'm' },
-    { title: 'Password set', cell: ({ passwordSetAt }) => <When at={passwordSetAt} />, from: 'm' },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'm' },
+    { title: 'Password set', cell: ({ passwordSetAt }) => <Timestamp at={passwordSetAt} />, breakpoint: 'm' },
     { title: '', cell: (account) => <AccountMenu account={account} />, isNumber: true },
   ];
   return (
@@ -169,12 +169,12 @@ const Accounts = () => {
       title="Accounts"
       text="For people who sign in with a name and a password"
       end={
-        <Button look="bare" onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
+        <Button variant="bare" onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
           Add an account
         </Button>
       }
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {accounts.length > 0 ? (
         <Table label="Accounts" items={accounts} columns={columns} isDense={false} />
       ) : (
@@ -206,7 +206,7 @@ const SignOutButton = ({ session, openDialog }: { session: Session; openDialog: 
   );
   return (
     <Button
-      look="bare"
+      variant="bare"
       label={`Sign out ${getActorName(session)}`}
       onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
     >
@@ -233,8 +233,8 @@ const Sessions = () => {
       ),
     },
     { title: 'From', cell: ({ sourceAddress }) => sourceAddress ?? 'not known' },
-    { title: 'Since', cell: ({ createdAt }) => <When at={createdAt} />, from: 'm' },
-    { title: 'Ends', cell: ({ expiresAt }) => <When at={expiresAt} />, from: 'm' },
+    { title: 'Since', cell: ({ createdAt }) => <Timestamp at={createdAt} />, breakpoint: 'm' },
+    { title: 'Ends', cell: ({ expiresAt }) => <Timestamp at={expiresAt} />, breakpoint: 'm' },
     {
       title: '',
       cell: (session) => <SignOutButton session={session} openDialog={openDialog} />,
@@ -243,7 +243,7 @@ const Sessions = () => {
   ];
   return (
     <Section title="Signed in now" text={data?.sessions.length}>
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {data && (
         <Table
           label="Signed in now"

@@ -6,10 +6,10 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { When } from '../ui/time.tsx';
+import { Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
 import { useClusterNames } from './grant.tsx';
 import { type Registry, RemoveRegistryDialog, SaveRegistryDialog } from './registry-dialogs.tsx';
@@ -36,14 +36,14 @@ const RegistryMenu = ({ registry }: { registry: Registry }) => {
         {
           title: 'Save a new password',
           text: 'Or use it in other clusters',
-          whyNot: permissionError,
+          disabledReason: permissionError,
           onChoose: () => openDialog((close) => <SaveRegistryDialog saved={registry} onClose={close} />),
         },
         null,
         {
           title: 'Remove',
           isRisky: true,
-          whyNot: permissionError,
+          disabledReason: permissionError,
           onChoose: () => openDialog((close) => <RemoveRegistryDialog saved={registry} onClose={close} />),
         },
       ]}
@@ -58,14 +58,14 @@ export default () => {
   const { data, errors, loading, reload } = useLiveQuery(RegistriesDocument, {}, { topics: ['operation'] });
   const registries = useMemo(() => groupByRegistry(data?.registryCredentials ?? []), [data]);
   const columns: readonly Column<Registry>[] = [
-    { title: 'Registry', cell: ({ id }) => <b>{id}</b>, order: ({ id }) => id },
+    { title: 'Registry', cell: ({ id }) => <b>{id}</b>, sortValue: ({ id }) => id },
     { title: 'User name', cell: ({ usernames }) => usernames.join(', ') },
-    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), from: 'm' },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'm' },
     {
       title: 'Saved',
-      cell: ({ savedAt }) => <When at={savedAt} />,
-      order: ({ savedAt }) => savedAt,
-      from: 'm',
+      cell: ({ savedAt }) => <Timestamp at={savedAt} />,
+      sortValue: ({ savedAt }) => savedAt,
+      breakpoint: 'm',
     },
     { title: '', cell: (registry) => <RegistryMenu registry={registry} />, isNumber: true },
   ];
@@ -76,15 +76,15 @@ export default () => {
         text="Credentials that nodes get images with"
         end={
           <Button
-            look="bare"
-            whyNot={permissionError}
+            variant="bare"
+            disabledReason={permissionError}
             onClick={() => openDialog((close) => <SaveRegistryDialog saved={null} onClose={close} />)}
           >
             Add a registry
           </Button>
         }
       >
-        <Errors errors={errors} onRetry={reload} />
+        <ErrorList errors={errors} onRetry={reload} />
         {loading && <Loading what="registries" />}
         {data && registries.length === 0 && (
           <p className="quiet">None yet. Public images need no credentials.</p>

@@ -9,7 +9,7 @@ import { combineActions } from '../actions/several.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { RequestError, type RequestFn } from '../live/transport.ts';
-import { Check, TextField } from '../ui/field.tsx';
+import { Checkbox, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 
 /** The saved credentials of one registry, across clusters. */
@@ -66,7 +66,7 @@ const ClusterFields = ({
         {clusters
           .filter(({ id }) => clusterIds.includes(id))
           .map(({ id, name }) => (
-            <Check
+            <Checkbox
               key={id}
               label={name}
               isOn={selectedIds.includes(id)}
@@ -145,7 +145,7 @@ export const SaveRegistryDialog = ({ saved, onClose }: { saved: Registry | null;
         selectedIds={clusters}
         onChange={setClusters}
       />
-      <Check
+      <Checkbox
         label="Also give them to services that run"
         text="Their tasks do not restart."
         isOn={updateServices}

@@ -18,15 +18,15 @@ import { RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Check, TextField } from '../ui/field.tsx';
+import { Checkbox, TextField } from '../ui/field.tsx';
 import { Menu } from '../ui/menu.tsx';
 import { showMessage } from '../ui/message.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
-import { Paste } from '../ui/paste.tsx';
+import { CopyField } from '../ui/paste.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { Span, When } from '../ui/time.tsx';
+import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
 import { useClusterNames } from './grant.tsx';
 
@@ -56,7 +56,7 @@ const AlarmFields = ({
     <legend>Send when</legend>
     <div className="checks">
       {allAlarms.map((alarm) => (
-        <Check
+        <Checkbox
           key={alarm}
           label={alarmLabels[alarm]}
           isOn={selected.includes(alarm)}
@@ -72,7 +72,7 @@ const AlarmFields = ({
 const WebhookSecret = ({ secret }: { secret: string }) => (
   <>
     <p>The receiver verifies messages with this secret. You cannot see it again.</p>
-    <Paste text={secret} label="secret" />
+    <CopyField text={secret} label="secret" />
   </>
 );
 
@@ -198,27 +198,31 @@ const WebhookMenu = ({ webhook }: { webhook: Webhook }) => {
     <Menu
       label={`Actions for ${name}`}
       items={[
-        { title: 'Send a test message', whyNot: permissionError, onChoose: () => void sendTestMessage() },
+        {
+          title: 'Send a test message',
+          disabledReason: permissionError,
+          onChoose: () => void sendTestMessage(),
+        },
         {
           title: 'Edit',
-          whyNot: permissionError,
+          disabledReason: permissionError,
           onChoose: () => openDialog((close) => <EditWebhookDialog webhook={webhook} onClose={close} />),
         },
         {
           title: 'Replace the secret',
-          whyNot: permissionError,
+          disabledReason: permissionError,
           onChoose: () => openDialog((close) => <RotateSecretDialog webhook={webhook} onClose={close} />),
         },
         null,
         {
           title: toggleAction.title,
-          whyNot: permissionError,
+          disabledReason: permissionError,
           onChoose: () => openDialog((close) => <ActionDialog action={toggleAction} onClose={close} />),
         },
         {
           title: 'Delete',
           isRisky: true,
-          whyNot: permissionError,
+          disabledReason: permissionError,
           onChoose: () => openDialog((close) => <ActionDialog action={deleteAction} onClose={close} />),
         },
       ]}
@@ -240,7 +244,7 @@ const WebhookState = ({
   if (failingSince)
     return (
       <State is="bad">
-        Nothing arrives for <Span at={failingSince} />
+        Nothing arrives for <TimeSpan at={failingSince} />
       </State>
     );
   return <State is="ok">{deliveries.edges.length > 0 ? 'Messages arrive' : 'No message yet'}</State>;
@@ -256,23 +260,23 @@ export default () => {
     { topics: ['operation'], pollSeconds: 20 },
   );
   const columns: readonly Column<Webhook>[] = [
-    { title: 'Name', cell: ({ name }) => <b>{name}</b>, order: ({ name }) => name },
+    { title: 'Name', cell: ({ name }) => <b>{name}</b>, sortValue: ({ name }) => name },
     { title: 'State', cell: (webhook) => <WebhookState webhook={webhook} /> },
-    { title: 'Sends to', cell: ({ host }) => host, from: 'm' },
+    { title: 'Sends to', cell: ({ host }) => host, breakpoint: 'm' },
     {
       title: 'When',
       cell: ({ alarms: selected }) =>
         selected.length === allAlarms.length ? 'Always' : `${selected.length} of ${allAlarms.length} alarms`,
-      from: 'w',
+      breakpoint: 'w',
     },
-    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), from: 'w' },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'w' },
     {
       title: 'Last message',
       cell: ({ deliveries }) => {
         const last = deliveries.edges[0]?.node;
-        return last ? <When at={last.createdAt} /> : '–';
+        return last ? <Timestamp at={last.createdAt} /> : '–';
       },
-      from: 'm',
+      breakpoint: 'm',
     },
     { title: '', cell: (webhook) => <WebhookMenu webhook={webhook} />, isNumber: true },
   ];
@@ -283,15 +287,15 @@ export default () => {
         text="Messages when something goes wrong"
         end={
           <Button
-            look="bare"
-            whyNot={checkPermission('webhook:write')}
+            variant="bare"
+            disabledReason={checkPermission('webhook:write')}
             onClick={() => openDialog((close) => <CreateWebhookDialog onClose={close} />)}
           >
             Add a webhook
           </Button>
         }
       >
-        <Errors errors={errors} onRetry={reload} />
+        <ErrorList errors={errors} onRetry={reload} />
         {loading && <Loading what="webhooks" />}
         {data?.webhooks.length === 0 && <p className="quiet">None yet.</p>}
         {data && data.webhooks.length > 0 && (

@@ -6,11 +6,11 @@ import { useRequest } from '../live/live.tsx';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Check } from '../ui/field.tsx';
-import { Facts, Section } from '../ui/page.tsx';
-import { hasLetterKeys, setLetterKeys } from '../ui/page-keys.ts';
-import { Paste } from '../ui/paste.tsx';
-import { When } from '../ui/time.tsx';
+import { Checkbox } from '../ui/field.tsx';
+import { DescriptionList, Section } from '../ui/page.tsx';
+import { areLetterShortcutsEnabled, setLetterShortcutsEnabled } from '../ui/page-keys.ts';
+import { CopyField } from '../ui/paste.tsx';
+import { Timestamp } from '../ui/time.tsx';
 import { roleNames, useClusterNames } from './grant.tsx';
 import { PasswordDialog } from './password.tsx';
 
@@ -30,9 +30,9 @@ const SignInLinkDialog = ({ onClose }: { onClose: () => void }) => {
       }}
       renderResult={({ link, expiresAt }) => (
         <>
-          <Paste text={link} label="sign-in link" />
+          <CopyField text={link} label="sign-in link" />
           <p className="small quiet">
-            Until <When at={expiresAt} />. You cannot see it again.
+            Until <Timestamp at={expiresAt} />. You cannot see it again.
           </p>
         </>
       )}
@@ -46,10 +46,10 @@ export const ViewerProfile = () => {
   const openDialog = useDialog();
   const permissionError = usePermission()('session:create');
   const formatClusters = useClusterNames();
-  const [areShortcutsEnabled, setShortcutsEnabled] = useState(hasLetterKeys);
+  const [areShortcutsEnabled, setShortcutsEnabled] = useState(areLetterShortcutsEnabled);
   return (
     <Section title="You" text={kind === 'PERSON' ? null : 'Signed in with an API key'}>
-      <Facts
+      <DescriptionList
         facts={{
           Name: name,
           May: `${roleNames[role]}`,
@@ -67,12 +67,12 @@ export const ViewerProfile = () => {
             </details>
           ),
           Keyboard: (
-            <Check
+            <Checkbox
               label="Single letters are shortcuts"
               text="For example j and k in a list, or g and then n for Nodes."
               isOn={areShortcutsEnabled}
               onChange={(isOn) => {
-                setLetterKeys(isOn);
+                setLetterShortcutsEnabled(isOn);
                 setShortcutsEnabled(isOn);
               }}
             />
@@ -86,7 +86,7 @@ export const ViewerProfile = () => {
           </Button>
         )}
         <Button
-          whyNot={permissionError}
+          disabledReason={permissionError}
           onClick={() => openDialog((close) => <SignInLinkDialog onClose={close} />)}
         >
           Sign in on another device

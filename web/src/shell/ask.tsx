@@ -3,7 +3,7 @@ import '../style/form.css';
 import { useEffect, useRef } from 'react';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
-import { Check, Choice, Field, ReasonField, TextField } from '../ui/field.tsx';
+import { Checkbox, Choice, Field, ReasonField, TextField } from '../ui/field.tsx';
 
 export type ShellOptions = {
   /** The task's id. */
@@ -35,7 +35,7 @@ export const ShellForm = ({
   tasks: readonly { id: string; name: string; hostname: string | null }[];
   /** The service's user, or null if the image's default applies. */
   serviceUser: string | null;
-  onChange: (asked: ShellOptions) => void;
+  onChange: (options: ShellOptions) => void;
   onOpen: () => void;
 }) => {
   const formRef = useRef<HTMLFormElement>(null);
@@ -107,13 +107,13 @@ export const ShellForm = ({
         value={options.user}
         onChange={(user) => update({ user })}
       />
-      <Check
+      <Checkbox
         label="I use a screen reader"
         isOn={options.screenReaderMode}
         onChange={(screenReaderMode) => update({ screenReaderMode })}
       />
       <div className="acts">
-        <Button type="submit" look="main" whyNot={disabledReason}>
+        <Button type="submit" variant="main" disabledReason={disabledReason}>
           Open the shell
         </Button>
       </div>

@@ -1,9 +1,9 @@
 // The sidebar of a shell: its task, user and reason, and the keys that behave differently in the browser.
 import { Link } from 'wouter';
 import type { ShellTasksQuery } from '../../generated/documents.ts';
-import { versionOf } from '../stacks/state.ts';
-import { Facts } from '../ui/page.tsx';
-import { Span } from '../ui/time.tsx';
+import { getImageVersion } from '../stacks/state.ts';
+import { DescriptionList } from '../ui/page.tsx';
+import { TimeSpan } from '../ui/time.tsx';
 import { getShellCommand, type ShellOptions } from './ask.tsx';
 
 type Tasks = NonNullable<NonNullable<ShellTasksQuery['service']>['tasks']>;
@@ -19,15 +19,15 @@ export const ShellSidebar = ({
   opened: (Omit<ShellOptions, 'user'> & { user: string | null }) | null;
 }) => (
   <aside>
-    <Facts
+    <DescriptionList
       facts={{
         Task: task && (
           <>
             {task.name}, on <Link href={`/nodes/${task.nodeId}`}>{task.hostname}</Link>
           </>
         ),
-        Version: task && versionOf(task.image),
-        'Running for': task && <Span at={task.createdAt} />,
+        Version: task && getImageVersion(task.image),
+        'Running for': task && <TimeSpan at={task.createdAt} />,
         Command: opened && getShellCommand(opened).join(' '),
         'You are': opened?.user,
         Why: opened && `“${opened.reason}”`,

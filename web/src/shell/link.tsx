@@ -4,7 +4,7 @@ import { LinkButton } from '../ui/button.tsx';
 /** @param service the URL of the service's page. */
 export const ShellLink = ({ service, task, name }: { service: string; task: string; name: string }) => (
   <LinkButton
-    look="bare"
+    variant="bare"
     icon="shell"
     label={`Open a shell in ${name}`}
     href={`${service}/shell?${new URLSearchParams({ task })}`}

@@ -34,10 +34,10 @@ export const PasteDialog = ({
       onPaste();
     }}
     onClose={onClose}
-    foot={
+    footer={
       <>
         <Button onClick={onClose}>Cancel</Button>
-        <Button type="submit" look="main" data-focus>
+        <Button type="submit" variant="main" data-focus>
           Paste
         </Button>
       </>

@@ -5,7 +5,7 @@ import { ShellTasksDocument, type ShellTasksQuery } from '../../generated/docume
 import { useLiveQuery } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
-import { Errors, Loading, Strip } from '../ui/notice.tsx';
+import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { getShellCommand, ShellForm, type ShellOptions } from './ask.tsx';
 import type { ShellOutcome } from './connection.ts';
@@ -81,7 +81,7 @@ const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) 
     <Page
       title={`Shell in ${task?.name ?? name}`}
       text="What you change in a container is gone when its task is replaced."
-      path={[
+      breadcrumbs={[
         stack
           ? { title: stack, href: `/stacks/${cluster}/${encodeURIComponent(stack)}` }
           : { title: 'Services', href: '/services' },
@@ -92,7 +92,7 @@ const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) 
       <div className="split">
         <section aria-label="Shell">
           {outcomeMessage && (!isFormVisible || outcomeMessage.isRefused) && (
-            <Strip
+            <Banner
               is={outcomeMessage.is}
               title={outcomeMessage.title}
               actions={
@@ -100,7 +100,7 @@ const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) 
               }
             >
               {outcomeMessage.text}
-            </Strip>
+            </Banner>
           )}
           {visibleSession ? (
             <ShellTerminal
@@ -155,8 +155,8 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   if (loading) return <Loading what="the service" />;
   if (data?.service) return <ShellPage cluster={cluster} service={data.service} />;
   return (
-    <Page title="Service not found" path={[{ title: 'Services', href: '/services' }]}>
-      <Errors errors={errors} onRetry={reload} />
+    <Page title="Service not found" breadcrumbs={[{ title: 'Services', href: '/services' }]}>
+      <ErrorList errors={errors} onRetry={reload} />
     </Page>
   );
 };

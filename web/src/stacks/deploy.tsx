@@ -13,8 +13,8 @@ import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { Check, TextField } from '../ui/field.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { Checkbox, TextField } from '../ui/field.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import type { LineDiagnostic } from './compose-editor.tsx';
 import { StackPlanView } from './plan.tsx';
@@ -25,7 +25,7 @@ import {
   toStackInput,
   useStackSource,
 } from './source.ts';
-import { usePlan } from './use-plan.ts';
+import { useStackPlan } from './use-plan.ts';
 
 const ComposeEditor = lazy(() => import('./compose-editor.tsx'));
 
@@ -46,7 +46,7 @@ export default ({ cluster }: { cluster: string }) => {
   const [source, updateSource] = useStackSource(existingName);
   const [prune, setPrune] = useState(false);
   const [rollbackOnFailure, setRollback] = useState(true);
-  const { plan, errors, isPlanning } = usePlan(cluster, source, prune);
+  const { plan, errors, isPlanning } = useStackPlan(cluster, source, prune);
   const { name, text, variables, attachments } = source;
   const remarks = useMemo(
     () => [
@@ -87,7 +87,7 @@ export default ({ cluster }: { cluster: string }) => {
   return (
     <Page
       title={existingName ? `Deploy ${existingName}` : 'Deploy a stack'}
-      path={[{ title: 'Stacks', href: '/stacks' }]}
+      breadcrumbs={[{ title: 'Stacks', href: '/stacks' }]}
       text="Change the file or a variable: the plan follows. Nothing happens until you deploy."
     >
       <div className="split deploy">
@@ -181,7 +181,7 @@ export default ({ cluster }: { cluster: string }) => {
         </div>
         <aside className="fixed">
           <Section title="Plan" text={isPlanning ? 'Reading …' : undefined}>
-            <Errors errors={errors} />
+            <ErrorList errors={errors} />
             {plan && <StackPlanView plan={plan} />}
             {!plan && errors.length === 0 && (
               <p className="quiet">
@@ -190,16 +190,18 @@ export default ({ cluster }: { cluster: string }) => {
                   : 'It appears as soon as there is a file.'}
               </p>
             )}
-            <Check label="Remove services that the file no longer has" isOn={prune} onChange={setPrune} />
-            <Check
+            <Checkbox label="Remove services that the file no longer has" isOn={prune} onChange={setPrune} />
+            <Checkbox
               label="Restore the previous state if a service does not start"
               isOn={rollbackOnFailure}
               onChange={setRollback}
             />
             <div className="acts">
               <Button
-                look="main"
-                whyNot={usePermission()('service:write') ?? (isPlanned ? null : 'There must be a plan first')}
+                variant="main"
+                disabledReason={
+                  usePermission()('service:write') ?? (isPlanned ? null : 'There must be a plan first')
+                }
                 onClick={deploy}
               >
                 Deploy

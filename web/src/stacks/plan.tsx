@@ -1,7 +1,7 @@
 // Shows a deployment's plan: the changes to each service, network, secret and config, and what would fail to
 // start.
 import type { PlanStackQuery } from '../../generated/documents.ts';
-import { plural, shown, words } from '../ui/words.ts';
+import { formatEnum, formatJsonValue, plural } from '../ui/words.ts';
 
 export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
 type Step = StackPlan['steps'][number];
@@ -16,8 +16,8 @@ const actionLabels = {
 const StepDiff = ({ changes }: { changes: Step['changes'] }) => (
   <pre className="diff">
     {changes.flatMap(({ path, old, new: next }) => [
-      old !== null && <span key={`- ${path}`} className="old">{`- ${path}: ${shown(old)}`}</span>,
-      next !== null && <span key={`+ ${path}`} className="new">{`+ ${path}: ${shown(next)}`}</span>,
+      old !== null && <span key={`- ${path}`} className="old">{`- ${path}: ${formatJsonValue(old)}`}</span>,
+      next !== null && <span key={`+ ${path}`} className="new">{`+ ${path}: ${formatJsonValue(next)}`}</span>,
     ])}
   </pre>
 );
@@ -29,7 +29,7 @@ const StepView = ({ step }: { step: Step }) => {
     <details className="open" data-step={name} data-action={action}>
       <summary>
         <span>
-          <b>{name}</b> {kind !== 'SERVICE' && <span className="quiet">{words(kind)}</span>}
+          <b>{name}</b> {kind !== 'SERVICE' && <span className="quiet">{formatEnum(kind)}</span>}
         </span>
         <span className={className}>{text}</span>
       </summary>

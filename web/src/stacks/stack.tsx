@@ -12,11 +12,11 @@ import { useServices } from '../services/use-services.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
-import { Errors, Loading } from '../ui/notice.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Table } from '../ui/table.tsx';
 import { Tabs } from '../ui/tabs.tsx';
-import { runningText } from './state.ts';
+import { describeRunningTasks } from './state.ts';
 
 const path = [{ title: 'Stacks', href: '/stacks' }];
 
@@ -32,14 +32,14 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
   if (loading || (isMissing && running === undefined)) return <Loading what="the stack" />;
   if (isMissing && running)
     return (
-      <Page title={name} path={path}>
+      <Page title={name} breadcrumbs={path}>
         <ActiveOperationBanner operation={running} />
       </Page>
     );
   if (isMissing)
     return (
-      <Page title="Stack not found" path={path} text="It was removed, or you cannot see it.">
-        <Errors errors={errors} onRetry={reload} />
+      <Page title="Stack not found" breadcrumbs={path} text="It was removed, or you cannot see it.">
+        <ErrorList errors={errors} onRetry={reload} />
       </Page>
     );
   const problems = services.flatMap(({ problem }) => problem ?? []);
@@ -62,11 +62,11 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
   return (
     <Page
       title={name}
-      path={path}
-      text={`${runningText(services)}.`}
+      breadcrumbs={path}
+      text={`${describeRunningTasks(services)}.`}
       actions={
         <>
-          <LinkButton href={`/deploy/${cluster}?${new URLSearchParams({ name })}`} look="main" icon="edit">
+          <LinkButton href={`/deploy/${cluster}?${new URLSearchParams({ name })}`} variant="main" icon="edit">
             Deploy again
           </LinkButton>
           <Menu
@@ -75,7 +75,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
               {
                 title: 'Roll back…',
                 text: 'To before the last deployment',
-                whyNot: running
+                disabledReason: running
                   ? 'Wait until the change in progress ends, or stop it'
                   : () => findActionRefusal(rollbackAction),
                 onChoose: createClickHandler(rollbackAction),
@@ -87,7 +87,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
         </>
       }
     >
-      <Errors errors={errors} onRetry={reload} />
+      <ErrorList errors={errors} onRetry={reload} />
       {running && <ActiveOperationBanner operation={running} />}
       {problems.length > 0 && (
         <Section title="Problems">
@@ -106,7 +106,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
                 items={services}
                 columns={serviceColumns}
                 isDense={false}
-                hasKeys
+                hasKeyboardNavigation
               />
             ),
           },

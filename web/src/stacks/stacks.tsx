@@ -9,12 +9,12 @@ import { useServices } from '../services/use-services.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useFilter } from '../ui/filter.tsx';
-import { Empty, Loading } from '../ui/notice.tsx';
+import { EmptyState, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
-import { State, type StateName, urgency } from '../ui/state.tsx';
+import { State, type StateName, urgencyRanks } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { Span } from '../ui/time.tsx';
-import { type ListedService, stateOf, tasksText } from './state.ts';
+import { TimeSpan } from '../ui/time.tsx';
+import { formatTaskCounts, getServiceState, type ListedService } from './state.ts';
 
 type StackRow = {
   id: string;
@@ -38,7 +38,7 @@ const sum = (values: readonly (number | null | undefined)[]): number | null =>
  * other services.
  */
 const getStackState = (services: readonly ListedService[]): readonly [StateName, string] => {
-  const states = services.map(stateOf);
+  const states = services.map(getServiceState);
   return states.find(([, text]) => text !== 'Completed') ?? states[0] ?? ['ok', ''];
 };
 
@@ -52,7 +52,7 @@ const toStackRow = (name: string, services: readonly ListedService[]): StackRow 
   memoryBytes: sum(services.map(({ usage }) => usage?.memoryUsedBytes)),
 });
 
-const getUrgencyRank = ({ state: [is] }: StackRow): number => urgency[is];
+const getUrgencyRank = ({ state: [is] }: StackRow): number => urgencyRanks[is];
 
 /** Sorts the stacks by urgency, then by name. */
 const groupIntoStacks = (services: readonly ListedService[]): StackRow[] => {
@@ -69,51 +69,51 @@ const groupIntoStacks = (services: readonly ListedService[]): StackRow[] => {
 };
 
 const columns: readonly Column<StackRow>[] = [
-  { title: 'Name', cell: ({ id, href }) => <Link href={href}>{id}</Link>, order: ({ id }) => id },
+  { title: 'Name', cell: ({ id, href }) => <Link href={href}>{id}</Link>, sortValue: ({ id }) => id },
   {
     title: 'Tasks',
     cell: ({ services, state: [is] }) => {
-      const text = tasksText(services);
+      const text = formatTaskCounts(services);
       return text.includes(' ') ? <b className={is}>{text}</b> : text;
     },
-    order: ({ services }) => services.reduce((total, { desiredTasks }) => total + (desiredTasks ?? 0), 0),
+    sortValue: ({ services }) => services.reduce((total, { desiredTasks }) => total + (desiredTasks ?? 0), 0),
     isNumber: true,
   },
   {
     title: 'State',
     cell: ({ state: [is, text] }) => <State is={is}>{text}</State>,
-    order: getUrgencyRank,
+    sortValue: getUrgencyRank,
   },
   {
     title: 'Services',
     cell: ({ services }) => services.length,
-    order: ({ services }) => services.length,
+    sortValue: ({ services }) => services.length,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'CPU',
     cell: ({ cpuPercent }) => <CpuCores percent={cpuPercent} />,
-    order: ({ cpuPercent }) => cpuPercent ?? -1,
+    sortValue: ({ cpuPercent }) => cpuPercent ?? -1,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'Memory',
     cell: ({ memoryBytes }) => <MemoryUsage used={memoryBytes} />,
-    order: ({ memoryBytes }) => memoryBytes ?? -1,
+    sortValue: ({ memoryBytes }) => memoryBytes ?? -1,
     isNumber: true,
-    from: 'm',
+    breakpoint: 'm',
   },
   {
     title: 'Changed',
     cell: ({ changedAt }) => (
       <span className="quiet nowrap">
-        <Span at={changedAt} /> ago
+        <TimeSpan at={changedAt} /> ago
       </span>
     ),
-    order: ({ changedAt }) => -Date.parse(changedAt),
-    from: 'm',
+    sortValue: ({ changedAt }) => -Date.parse(changedAt),
+    breakpoint: 'm',
   },
 ];
 
@@ -124,9 +124,9 @@ export default () => {
   const cluster = useCluster();
   const { services, errors, loading, reload } = useServices(cluster?.id);
   const rows = useMemo(() => groupIntoStacks(services ?? []), [services]);
-  const { shown, filter } = useFilter({
+  const { filteredItems, filter } = useFilter({
     items: rows,
-    textOf: getSearchText,
+    getSearchText,
     placeholder: 'Name of a stack or service',
   });
   if (!cluster)
@@ -140,7 +140,7 @@ export default () => {
       title="Stacks"
       text="Services that were deployed together from a file."
       actions={
-        <LinkButton href={`/deploy/${cluster.id}`} look="main" icon="plus">
+        <LinkButton href={`/deploy/${cluster.id}`} variant="main" icon="plus">
           Deploy a stack
         </LinkButton>
       }
@@ -148,14 +148,20 @@ export default () => {
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
       {loading && <Loading what="stacks" />}
       {services && rows.length === 0 && errors.length === 0 && (
-        <Empty title="No stacks yet">
+        <EmptyState title="No stacks yet">
           <p>Deploy one here, or with “skep stack deploy”. Stacks that docker deploys appear as well.</p>
-        </Empty>
+        </EmptyState>
       )}
       {rows.length > 0 && (
         <>
           {filter}
-          <Table label="Stacks" items={shown} columns={columns} isDense={false} hasKeys />
+          <Table
+            label="Stacks"
+            items={filteredItems}
+            columns={columns}
+            isDense={false}
+            hasKeyboardNavigation
+          />
         </>
       )}
     </Page>

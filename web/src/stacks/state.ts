@@ -1,4 +1,4 @@
-// How services and stacks stand, in one word or in what is wrong.
+// Derives the display state and task counts of services and stacks.
 import type { ServiceListQuery } from '../../generated/documents.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
 import type { StateName } from '../ui/state.tsx';
@@ -7,22 +7,22 @@ type Service = NonNullable<ServiceListQuery['services']>['edges'][number]['node'
 export type ListedService = Service & { problem: ProblemSummary | undefined };
 type Counts = Pick<Service, 'runningTasks' | 'desiredTasks'>;
 
-/** Each with the worst that is wrong with it. */
+/** Attaches to each service its most severe problem. */
 export const withProblems = <Service extends { id: string }>(
   services: readonly Service[],
   problems: readonly ProblemSummary[],
 ): (Service & { problem: ProblemSummary | undefined })[] => {
-  // The worst come first, and the last entry of a key counts.
-  const problemOf = new Map(
+  // Problems are sorted worst first and a Map keeps the last entry per key, so the list is reversed.
+  const problemsById = new Map(
     problems
       .filter(({ severity }) => severity !== 'NOTE')
       .toReversed()
       .map((problem) => [problem.subject.id, problem]),
   );
-  return services.map((service) => ({ ...service, problem: problemOf.get(service.id) }));
+  return services.map((service) => ({ ...service, problem: problemsById.get(service.id) }));
 };
 
-export const stateOf = ({
+export const getServiceState = ({
   problem,
   updateStatus,
   runningTasks,
@@ -42,10 +42,11 @@ export const stateOf = ({
 };
 
 /**
- * `209 of 212`, or `212` if none is missing. Docker also counts a task on a node that is down as running, and both while one
- * replaces the other: so there can be more than wanted, and they do not make up for those that another service lacks.
+ * Returns `209 of 212`, or `212` if none is missing. Docker counts a task on a node that is down as running,
+ * and counts both tasks during a replacement. A service can therefore exceed its desired count, so it is
+ * capped to avoid hiding tasks that another service lacks.
  */
-export const tasksText = (services: readonly Counts[]): string => {
+export const formatTaskCounts = (services: readonly Counts[]): string => {
   let [running, desired] = [0, 0];
   for (const { runningTasks, desiredTasks } of services) {
     running += Math.min(runningTasks ?? 0, desiredTasks ?? 0);
@@ -54,16 +55,19 @@ export const tasksText = (services: readonly Counts[]): string => {
   return running === desired ? String(running) : `${running} of ${desired}`;
 };
 
-/** Of a job: `2 of 3 completed`. Null: it is none. */
-export const completedText = ({ completedTasks, replicas }: Pick<Service, 'completedTasks' | 'replicas'>) =>
+/** Returns a job's progress, such as `2 of 3 completed`, or null if the service is not a job. */
+export const formatJobProgress = ({
+  completedTasks,
+  replicas,
+}: Pick<Service, 'completedTasks' | 'replicas'>) =>
   completedTasks === null ? null : `${completedTasks}${replicas === null ? '' : ` of ${replicas}`} completed`;
 
-/** `209 of 212 tasks are running`. */
-export const runningText = (services: readonly Counts[]): string => {
-  const text = tasksText(services);
+/** Returns text such as `209 of 212 tasks are running`. */
+export const describeRunningTasks = (services: readonly Counts[]): string => {
+  const text = formatTaskCounts(services);
   return text === '1' ? '1 task is running' : `${text} tasks are running`;
 };
 
-/** `registry/web:2.42.0@sha256:…` → `2.42.0`. */
-export const versionOf = (image: string | null): string =>
+/** Extracts the tag: `registry/web:2.42.0@sha256:…` gives `2.42.0`. */
+export const getImageVersion = (image: string | null): string =>
   image === null ? '–' : (/:([^:/@]+)(?:@.*)?$/.exec(image)?.[1] ?? 'latest');

@@ -1,43 +1,43 @@
-// The plan of a stack, which follows each edit.
+// Fetches a stack's plan and refreshes it after each edit.
 import { useEffect, useState } from 'react';
 import { PlanStackDocument } from '../../generated/documents.ts';
 import { type ApiError, tryRequest } from '../live/transport.ts';
 import type { StackPlan } from './plan.tsx';
 import { checkAttachments, type StackSource, toStackInput } from './source.ts';
 
-/** Milliseconds after the last letter until the server is asked. */
-const restMs = 400;
+/** The delay between the last keystroke and the request to the server. */
+const debounceMs = 400;
 
-type Planned = { plan: StackPlan | null; errors: readonly ApiError[]; isPlanning: boolean };
+type PlanState = { plan: StackPlan | null; errors: readonly ApiError[]; isPlanning: boolean };
 
-export const usePlan = (cluster: string, source: StackSource, prune: boolean): Planned => {
-  const [planned, setPlanned] = useState<Planned>({ plan: null, errors: [], isPlanning: false });
+export const useStackPlan = (cluster: string, source: StackSource, prune: boolean): PlanState => {
+  const [state, setState] = useState<PlanState>({ plan: null, errors: [], isPlanning: false });
   const isComplete = source.name.trim() !== '' && source.text.trim() !== '';
-  // The id of an attachment stands for its content, which can have megabytes and never changes.
+  // The key uses an attachment's id instead of its content, which can be megabytes and never changes.
   const attachments = source.attachments.map(({ id, path }) => ({ id, path, content: id }));
   const key = JSON.stringify([toStackInput(cluster, { ...source, attachments }), prune]);
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the key has all that is sent
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the key covers everything that is sent
   useEffect(() => {
-    if (!isComplete) return setPlanned({ plan: null, errors: [], isPlanning: false });
+    if (!isComplete) return setState({ plan: null, errors: [], isPlanning: false });
     const message = checkAttachments(source.attachments);
     if (message !== null)
-      return setPlanned({
+      return setState({
         plan: null,
         errors: [{ code: 'BAD_USER_INPUT', message, hint: null }],
         isPlanning: false,
       });
-    let isOld = false;
-    setPlanned((before) => ({ ...before, isPlanning: true }));
+    let isStale = false;
+    setState((previous) => ({ ...previous, isPlanning: true }));
     const timer = setTimeout(async () => {
       const { data, errors } = await tryRequest(PlanStackDocument, {
         input: { ...toStackInput(cluster, source), prune },
       });
-      if (!isOld) setPlanned({ plan: data?.planStack ?? null, errors, isPlanning: false });
-    }, restMs);
+      if (!isStale) setState({ plan: data?.planStack ?? null, errors, isPlanning: false });
+    }, debounceMs);
     return () => {
-      isOld = true;
+      isStale = true;
       clearTimeout(timer);
     };
   }, [key, isComplete]);
-  return planned;
+  return state;
 };

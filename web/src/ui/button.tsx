@@ -1,51 +1,54 @@
-// Buttons, and links that look like one.
+// Buttons, and links that are styled as buttons.
 import type { ButtonHTMLAttributes, ReactNode } from 'react';
 import { Link } from 'wouter';
 import { Icon, type IconName } from './icon.tsx';
 import { showMessage } from './message.tsx';
 
-type Look = {
-  /** `main`: the next step, at most one on a page. `bare`: without an edge. */
-  look?: 'main' | 'bare' | undefined;
-  /** It destroys or interrupts something. */
+type ButtonAppearance = {
+  /** `main` marks the primary action, at most one per page. `bare` has no border. */
+  variant?: 'main' | 'bare' | undefined;
+  /** Marks an action that destroys or interrupts something. */
   isRisky?: boolean | undefined;
   icon?: IconName | undefined;
-  /** Nothing: only the icon is shown, and `label` is its name. */
+  /** If omitted, only the icon is shown and `label` is the accessible name. */
   children?: ReactNode;
   label?: string | undefined;
 };
 
-const classOf = ({ look, isRisky, children }: Look): string =>
-  ['b', look, isRisky && 'risky', !children && 'icon'].filter(Boolean).join(' ');
+const getClassName = ({ variant, isRisky, children }: ButtonAppearance): string =>
+  ['b', variant, isRisky && 'risky', !children && 'icon'].filter(Boolean).join(' ');
 
-/** @param whyNot it stays visible and can be reached by keyboard, but only says this. */
+/**
+ * @param disabledReason disables the button. It stays visible and focusable, and a click only shows this
+ * message.
+ */
 export const Button = ({
-  look,
+  variant,
   isRisky,
   icon,
   label,
-  whyNot = null,
+  disabledReason = null,
   isBusy = false,
   children,
   onClick,
   ...rest
-}: Look & {
-  whyNot?: string | null | undefined;
-  /** Waits for an answer. */
+}: ButtonAppearance & {
+  disabledReason?: string | null | undefined;
+  /** Whether a request is in progress. */
   isBusy?: boolean;
 } & Omit<ButtonHTMLAttributes<HTMLButtonElement>, 'className'>) => (
   <button
     type="button"
     {...rest}
-    className={classOf({ look, isRisky, children })}
+    className={getClassName({ variant, isRisky, children })}
     aria-label={label}
-    title={whyNot ?? (children ? undefined : label)}
-    aria-disabled={whyNot !== null || isBusy || undefined}
-    aria-description={whyNot ?? undefined}
+    title={disabledReason ?? (children ? undefined : label)}
+    aria-disabled={disabledReason !== null || isBusy || undefined}
+    aria-description={disabledReason ?? undefined}
     onClick={(event) => {
-      if (whyNot === null && !isBusy) return onClick?.(event);
+      if (disabledReason === null && !isBusy) return onClick?.(event);
       event.preventDefault();
-      if (whyNot !== null) showMessage(whyNot);
+      if (disabledReason !== null) showMessage(disabledReason);
     }}
   >
     {icon && <Icon name={icon} />}
@@ -53,8 +56,15 @@ export const Button = ({
   </button>
 );
 
-export const LinkButton = ({ href, look, isRisky, icon, label, children }: Look & { href: string }) => (
-  <Link href={href} className={classOf({ look, isRisky, children })} aria-label={label}>
+export const LinkButton = ({
+  href,
+  variant,
+  isRisky,
+  icon,
+  label,
+  children,
+}: ButtonAppearance & { href: string }) => (
+  <Link href={href} className={getClassName({ variant, isRisky, children })} aria-label={label}>
     {icon && <Icon name={icon} />}
     {children}
   </Link>

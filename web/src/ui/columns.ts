@@ -1,35 +1,35 @@
-// The columns of a table, and the order of its rows.
+// Column definitions and row sorting for tables.
 import type { ReactNode } from 'react';
 
 export type Column<Item> = {
   title: string;
   cell: (item: Item) => ReactNode;
-  /** What it is sorted by; without it, the column cannot be sorted. */
-  order?: (item: Item) => string | number;
+  /** Returns the value to sort by. A column without it is not sortable. */
+  sortValue?: (item: Item) => string | number;
   isNumber?: boolean;
-  /** Hidden in windows narrower than 720 (`m`), 1024 (`w`) or 1200 pixels (`ww`). */
-  from?: 'm' | 'w' | 'ww';
+  /** Hides the column in windows narrower than 720 (`m`), 1024 (`w`) or 1200 pixels (`ww`). */
+  breakpoint?: 'm' | 'w' | 'ww';
 };
 
-export const columnClass = <Item>({ isNumber, from }: Column<Item>): string | undefined =>
-  [isNumber && 'n', from].filter(Boolean).join(' ') || undefined;
+export const getColumnClass = <Item>({ isNumber, breakpoint }: Column<Item>): string | undefined =>
+  [isNumber && 'n', breakpoint].filter(Boolean).join(' ') || undefined;
 
 const collator = new Intl.Collator('en', { numeric: true });
 
-/** `w-2` before `w-10`. */
+/** Compares names in natural order, so `w-2` comes before `w-10`. */
 export const compareNames = collator.compare;
 
-/** Equals keep the order that they came in. */
+/** Sorts by the selected column. The sort is stable. */
 export const sortItems = <Item>(
   items: readonly Item[],
   columns: readonly Column<Item>[],
   order: { title: string; isDown: boolean } | null,
 ): readonly Item[] => {
-  const by = columns.find(({ title }) => title === order?.title)?.order;
-  if (!order || !by) return items;
+  const getSortValue = columns.find(({ title }) => title === order?.title)?.sortValue;
+  if (!order || !getSortValue) return items;
   const sign = order.isDown ? -1 : 1;
   return items
-    .map((item) => [by(item), item] as const)
+    .map((item) => [getSortValue(item), item] as const)
     .sort(([a], [b]) =>
       typeof a === 'number' && typeof b === 'number'
         ? sign * (a - b)

@@ -1,4 +1,4 @@
-// Dialogs: any page opens one, and it outlives the menu that it was opened from.
+// Modal dialogs. Any page can open one, and it outlives the menu that opened it.
 import {
   createContext,
   type FormEvent,
@@ -13,55 +13,55 @@ import {
 } from 'react';
 import { useLocation } from 'wouter';
 
-/** Opens a dialog. `close` closes it. */
+/** Opens a dialog. The render function receives a callback that closes it. */
 export type OpenDialog = (dialog: (close: () => void) => ReactNode) => void;
 
-const Context = createContext<OpenDialog | null>(null);
+const DialogContext = createContext<OpenDialog | null>(null);
 
-type Shown = { path: string; dialog: ReactNode };
+type ActiveDialog = { path: string; dialog: ReactNode };
 
 export const DialogProvider = ({ children }: { children: ReactNode }) => {
   const [path] = useLocation();
-  const [shown, setShown] = useState<Shown | null>(null);
-  const latest = useRef(path);
-  latest.current = path;
-  // The browser’s back button leaves the page, and with it the dialog.
-  const isHere = shown?.path === path;
+  const [active, setActive] = useState<ActiveDialog | null>(null);
+  const latestPath = useRef(path);
+  latestPath.current = path;
+  // Navigating away, such as with the browser’s back button, closes the dialog.
+  const isOnCurrentPage = active?.path === path;
   useEffect(() => {
-    if (!isHere) setShown(null);
-  }, [isHere]);
+    if (!isOnCurrentPage) setActive(null);
+  }, [isOnCurrentPage]);
   const open: OpenDialog = (render) => {
-    const own: Shown = { path: latest.current, dialog: null };
-    // A late answer to an earlier dialog does not close this one.
-    own.dialog = render(() => setShown((now) => (now === own ? null : now)));
-    setShown(own);
+    const entry: ActiveDialog = { path: latestPath.current, dialog: null };
+    // A late `close` call from an earlier dialog must not close the current one.
+    entry.dialog = render(() => setActive((current) => (current === entry ? null : current)));
+    setActive(entry);
   };
   return (
-    <Context.Provider value={open}>
+    <DialogContext.Provider value={open}>
       {children}
-      <Suspense>{isHere && shown.dialog}</Suspense>
-    </Context.Provider>
+      <Suspense>{isOnCurrentPage && active.dialog}</Suspense>
+    </DialogContext.Provider>
   );
 };
 
 export const useDialog = (): OpenDialog => {
-  const open = useContext(Context);
+  const open = useContext(DialogContext);
   if (!open) throw new Error('useDialog outside of a DialogProvider');
   return open;
 };
 
 /**
- * It closes by its buttons and by Esc, not by a click beside it, so that nothing typed is lost.
- * @param foot buttons; the last one is the main one
- * @param aside beside the rest, for long forms
- * @param onSubmit by Enter and by a button of type submit
+ * A dialog closes through its buttons or Esc, but not by a click outside it, so that input is not lost.
+ * @param footer the buttons, with the primary one last.
+ * @param aside a side panel for long forms.
+ * @param onSubmit called on Enter and by a submit button.
  */
 export const Dialog = ({
   title,
   text,
   children,
   aside,
-  foot,
+  footer,
   onSubmit,
   onClose,
 }: {
@@ -69,18 +69,18 @@ export const Dialog = ({
   text?: ReactNode;
   children?: ReactNode;
   aside?: ReactNode;
-  foot: ReactNode;
+  footer: ReactNode;
   onSubmit?: () => void;
   onClose: () => void;
 }) => {
-  const box = useRef<HTMLDialogElement>(null);
+  const dialogRef = useRef<HTMLDialogElement>(null);
   const id = useId();
   useLayoutEffect(() => {
-    const dialog = box.current;
+    const dialog = dialogRef.current;
     dialog?.showModal();
-    // A long form begins at its first field; the reason is at its end.
-    const first = dialog?.querySelector<HTMLElement>('.fields :is(input, select, textarea)');
-    (first ?? dialog?.querySelector<HTMLElement>('[data-focus]'))?.focus();
+    // A long form focuses its first field, because the reason field is at its end.
+    const firstField = dialog?.querySelector<HTMLElement>('.fields :is(input, select, textarea)');
+    (firstField ?? dialog?.querySelector<HTMLElement>('[data-focus]'))?.focus();
     return () => dialog?.close();
   }, []);
   const submit = (event: FormEvent): void => {
@@ -89,7 +89,7 @@ export const Dialog = ({
   };
   return (
     <dialog
-      ref={box}
+      ref={dialogRef}
       aria-labelledby={id}
       className={aside ? 'wide' : undefined}
       onCancel={(event) => {
@@ -110,7 +110,7 @@ export const Dialog = ({
         ) : (
           children
         )}
-        <div className="foot">{foot}</div>
+        <div className="foot">{footer}</div>
       </form>
     </dialog>
   );

@@ -1,7 +1,7 @@
-// Fields of a form: a name, the field, a hint or what is wrong.
+// Form fields, each with a label, an input, and a hint or error.
 import type { InputHTMLAttributes, ReactNode } from 'react';
 
-/** @param children the input; it gets its name from here. */
+/** @param children the input, which gets its accessible name from `label`. */
 export const Field = ({
   label,
   hint,
@@ -44,28 +44,28 @@ export const TextField = ({
   </Field>
 );
 
-/** Why something is done. The history keeps it. */
+/** The field for an action's reason, which is stored in the audit log. */
 export const ReasonField = ({
   value,
   onChange,
-  isNeeded = true,
+  isRequired = true,
 }: {
   value: string;
   onChange: (reason: string) => void;
-  isNeeded?: boolean;
+  isRequired?: boolean;
 }) => (
   <TextField
     label="Reason"
     hint="Saved in the history with your name."
     value={value}
     onChange={onChange}
-    required={isNeeded}
+    required={isRequired}
     maxLength={500}
     data-focus
   />
 );
 
-export const Check = ({
+export const Checkbox = ({
   label,
   text,
   isOn,
@@ -83,23 +83,23 @@ export const Check = ({
   </label>
 );
 
-/** One of a few. */
+/** A segmented control that selects one of a few options. */
 export const Choice = <Value extends string>({
   label,
   value,
   choices,
   onChange,
 }: {
-  /** For screen readers. */
+  /** The accessible name for screen readers. */
   label: string;
   value: Value;
   choices: readonly (readonly [value: Value, label: ReactNode])[];
   onChange: (value: Value) => void;
 }) => (
-  // biome-ignore lint/a11y/useSemanticElements: a fieldset cannot scroll sideways
+  // biome-ignore lint/a11y/useSemanticElements: a fieldset cannot scroll horizontally
   <div className="seg" role="group" aria-label={label}>
-    {choices.map(([each, text]) => (
-      <button key={each} type="button" aria-pressed={each === value} onClick={() => onChange(each)}>
+    {choices.map(([option, text]) => (
+      <button key={option} type="button" aria-pressed={option === value} onClick={() => onChange(option)}>
         {text}
       </button>
     ))}

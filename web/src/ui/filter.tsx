@@ -1,14 +1,14 @@
-// Above a table: a field that filters by name, and groups such as `Problems 2`. The address keeps both.
+// The filter above a table: a search field, and groups such as `Problems 2`. Both are stored in the URL.
 import { type ReactNode, useMemo } from 'react';
 import { Choice } from './field.tsx';
-import { useAddressPart, useAddressText } from './use-address-part.ts';
+import { useDebouncedQueryParam, useQueryParam } from './use-address-part.ts';
 
-export type Group<Item> = { id: string; title: string; has: (item: Item) => boolean };
+export type FilterGroup<Item> = { id: string; title: string; includes: (item: Item) => boolean };
 
 const noGroups: readonly never[] = [];
 
-/** Each word must be in the text. */
-export const matches = (text: string, query: string): boolean => {
+/** Whether the text contains every word of the query, ignoring case. */
+export const matchesQuery = (text: string, query: string): boolean => {
   const lower = text.toLowerCase();
   return query
     .toLowerCase()
@@ -17,34 +17,36 @@ export const matches = (text: string, query: string): boolean => {
 };
 
 /**
- * @param textOf everything that a row can be found by; a constant outside of the component, as are the groups
- * @returns the rows that fit, and what chooses them
+ * @param getSearchText returns the text by which a row can be found. Like `groups`, it must be a constant
+ * outside the component.
+ * @returns the matching rows and the filter controls.
  */
 export const useFilter = <Item,>({
   items,
-  textOf,
+  getSearchText,
   groups = noGroups,
   placeholder,
   end,
 }: {
   items: readonly Item[];
-  textOf: (item: Item) => string;
-  groups?: readonly Group<Item>[];
+  getSearchText: (item: Item) => string;
+  groups?: readonly FilterGroup<Item>[];
   placeholder: string;
   end?: ReactNode;
-}): { shown: readonly Item[]; filter: ReactNode } => {
-  const [text, setText] = useAddressText('text');
-  const [chosen, choose] = useAddressPart('show');
-  const group = groups.find(({ id }) => id === chosen);
-  // Both cost something with a thousand rows, and do not change with a letter.
-  const texts = useMemo(() => items.map((item) => textOf(item).toLowerCase()), [items, textOf]);
-  const counts = useMemo(() => groups.map(({ has }) => items.filter(has).length), [items, groups]);
+}): { filteredItems: readonly Item[]; filter: ReactNode } => {
+  const [text, setText] = useDebouncedQueryParam('text');
+  const [groupId, setGroupId] = useQueryParam('show');
+  const group = groups.find(({ id }) => id === groupId);
+  // Both are memoized because they are expensive with a thousand rows and do not change with each keystroke.
+  const texts = useMemo(() => items.map((item) => getSearchText(item).toLowerCase()), [items, getSearchText]);
+  const counts = useMemo(() => groups.map(({ includes }) => items.filter(includes).length), [items, groups]);
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  const shown =
+  const filteredItems =
     words.length === 0 && !group
       ? items
       : items.filter(
-          (item, index) => (!group || group.has(item)) && words.every((word) => texts[index]?.includes(word)),
+          (item, index) =>
+            (!group || group.includes(item)) && words.every((word) => texts[index]?.includes(word)),
         );
   const filter = (
     <search className="tools">
@@ -60,24 +62,24 @@ export const useFilter = <Item,>({
         <Choice
           label="Show"
           value={group?.id ?? ''}
-          onChange={(id) => choose(id || null)}
+          onChange={(id) => setGroupId(id || null)}
           choices={[
             ['', `All ${items.length}`],
             ...groups
               .map(({ id, title }, index) => [id, title, counts[index] ?? 0] as const)
-              .filter(([id, , count]) => count > 0 || id === chosen)
+              .filter(([id, , count]) => count > 0 || id === groupId)
               .map(([id, title, count]) => [id, `${title} ${count}`] as const),
           ]}
         />
       )}
       <span className="end small" role="status">
-        {shown.length === items.length
+        {filteredItems.length === items.length
           ? end
-          : shown.length > 0
-            ? `${shown.length} of ${items.length}`
+          : filteredItems.length > 0
+            ? `${filteredItems.length} of ${items.length}`
             : 'Nothing matches'}
       </span>
     </search>
   );
-  return { shown, filter };
+  return { filteredItems, filter };
 };

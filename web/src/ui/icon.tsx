@@ -1,4 +1,4 @@
-// Icons and marks of state: shapes of the stylesheet, which take the colour of their text.
+// Icons. Their shapes are defined in the stylesheet and inherit the text colour.
 export type IconName =
   | 'overview'
   | 'stacks'
@@ -31,8 +31,8 @@ export type IconName =
 
 export const Icon = ({ name }: { name: IconName }) => <i className={`i i-${name}`} aria-hidden="true" />;
 
-/** Skep's hive. */
-export const Hive = () => (
+/** Skep's logo, a beehive. */
+export const Logo = () => (
   <svg viewBox="0 0 24 24" aria-hidden="true" fill="currentColor">
     <rect x="7.5" y="2.5" width="9" height="4" rx="2" />
     <rect x="4.3" y="7.3" width="15.4" height="4" rx="2" />

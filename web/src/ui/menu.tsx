@@ -1,77 +1,86 @@
-// A menu of actions. What is not possible stays in it, with the reason below.
+// A dropdown menu of actions. Disabled items stay visible and show the reason.
 import { type KeyboardEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { Icon, type IconName } from './icon.tsx';
 
 export type MenuItem = {
   title: string;
-  /** A word more, below the title. */
+  /** A short description below the title. */
   text?: string | undefined;
   isRisky?: boolean | undefined;
-  /** Why it is not possible. A function is asked when the menu opens. */
-  whyNot?: string | null | (() => Promise<string | null>) | undefined;
+  /** Why the item is disabled. A function is called when the menu opens. */
+  disabledReason?: string | null | (() => Promise<string | null>) | undefined;
   onChoose: (() => void) | string;
 };
 
-/** @param items null: a line between two groups. */
+/** @param items the menu items. Null renders a separator. */
 export const Menu = ({
   label,
   icon,
   items,
   children,
 }: {
-  /** Its name, if `children` are missing or do not say it. */
+  /** The accessible name, for when `children` are missing or do not name the menu. */
   label: string;
   icon?: IconName;
   items: readonly (MenuItem | null)[];
   children?: ReactNode;
 }) => {
   const [isOpen, setOpen] = useState(false);
-  const [answers, setAnswers] = useState<Readonly<Record<string, string | null>>>({});
-  const box = useRef<HTMLDivElement>(null);
-  const [, go] = useLocation();
-  const itemsOf = () => [...(box.current?.querySelectorAll<HTMLElement>('[role=menuitem]') ?? [])];
+  const [asyncReasons, setAsyncReasons] = useState<Readonly<Record<string, string | null>>>({});
+  const containerRef = useRef<HTMLDivElement>(null);
+  const [, navigate] = useLocation();
+  const getItemElements = () => [
+    ...(containerRef.current?.querySelectorAll<HTMLElement>('[role=menuitem]') ?? []),
+  ];
   useEffect(() => {
     if (!isOpen) return;
-    box.current?.querySelector<HTMLElement>('[role=menuitem]')?.focus();
+    containerRef.current?.querySelector<HTMLElement>('[role=menuitem]')?.focus();
     const onClick = (event: MouseEvent) => {
-      if (!box.current?.contains(event.target as Node)) setOpen(false);
+      if (!containerRef.current?.contains(event.target as Node)) setOpen(false);
     };
     document.addEventListener('click', onClick);
     return () => document.removeEventListener('click', onClick);
   }, [isOpen]);
   const close = (): void => {
     setOpen(false);
-    box.current?.querySelector('button')?.focus();
+    containerRef.current?.querySelector('button')?.focus();
   };
   const open = (): void => {
     setOpen(true);
-    setAnswers({});
+    setAsyncReasons({});
     for (const item of items)
-      if (typeof item?.whyNot === 'function')
-        void item.whyNot().then((whyNot) => setAnswers((known) => ({ ...known, [item.title]: whyNot })));
+      if (typeof item?.disabledReason === 'function')
+        void item
+          .disabledReason()
+          .then((disabledReason) =>
+            setAsyncReasons((previous) => ({ ...previous, [item.title]: disabledReason })),
+          );
   };
   const choose = ({ onChoose }: MenuItem): void => {
     close();
-    if (typeof onChoose === 'string') go(onChoose);
+    if (typeof onChoose === 'string') navigate(onChoose);
     else onChoose();
   };
   const onKey = (event: KeyboardEvent): void => {
     if (!isOpen) return;
-    const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const all = itemsOf();
+    const offset = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    const elements = getItemElements();
     if (event.key === 'Escape') close();
     else if (event.key === 'Tab') {
       setOpen(false);
       return;
-    } else if (by) all.at((all.indexOf(document.activeElement as HTMLElement) + by) % all.length)?.focus();
+    } else if (offset)
+      elements
+        .at((elements.indexOf(document.activeElement as HTMLElement) + offset) % elements.length)
+        ?.focus();
     else return;
     event.preventDefault();
     event.stopPropagation();
   };
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: its buttons have the focus
-    <div ref={box} className="menu" onKeyDown={onKey}>
+    // biome-ignore lint/a11y/noStaticElementInteractions: key events bubble up from the focused buttons
+    <div ref={containerRef} className="menu" onKeyDown={onKey}>
       <button
         type="button"
         className={children ? 'b' : 'b icon'}
@@ -87,9 +96,10 @@ export const Menu = ({
       {isOpen && (
         <div role="menu" aria-label={label}>
           {items.map((item, index) => {
-            // biome-ignore lint/suspicious/noArrayIndexKey: lines do not move
+            // biome-ignore lint/suspicious/noArrayIndexKey: separators never change position
             if (item === null) return <hr key={index} />;
-            const whyNot = typeof item.whyNot === 'function' ? answers[item.title] : item.whyNot;
+            const disabledReason =
+              typeof item.disabledReason === 'function' ? asyncReasons[item.title] : item.disabledReason;
             return (
               <button
                 key={item.title}
@@ -97,11 +107,11 @@ export const Menu = ({
                 role="menuitem"
                 tabIndex={-1}
                 className={item.isRisky ? 'bad' : undefined}
-                aria-disabled={whyNot ? true : undefined}
-                onClick={() => !whyNot && choose(item)}
+                aria-disabled={disabledReason ? true : undefined}
+                onClick={() => !disabledReason && choose(item)}
               >
                 {item.title}
-                {(whyNot ?? item.text) && <small>{whyNot ?? item.text}</small>}
+                {(disabledReason ?? item.text) && <small>{disabledReason ?? item.text}</small>}
               </button>
             );
           })}

@@ -1,22 +1,22 @@
-// Short messages at the bottom of the window: what was done, or why something is not possible.
+// Toast messages at the bottom of the window, which report a result or why an action is not possible.
 import { type ReactNode, useEffect, useSyncExternalStore } from 'react';
 
-let shown: { text: ReactNode; lastsMs: number | null } | null = null;
+let currentMessage: { text: ReactNode; lastsMs: number | null } | null = null;
 const listeners = new Set<() => void>();
 
-/** @param lastsMs null: until it is closed or replaced. */
-export const showMessage = (text: ReactNode | null, lastsMs: number | null = 6_000): void => {
-  shown = text === null ? null : { text, lastsMs };
+/** @param durationMs null shows the message until it is closed or replaced. */
+export const showMessage = (text: ReactNode | null, durationMs: number | null = 6_000): void => {
+  currentMessage = text === null ? null : { text, lastsMs: durationMs };
   for (const listener of listeners) listener();
 };
 
-const listen = (listener: () => void): (() => void) => {
+const subscribe = (listener: () => void): (() => void) => {
   listeners.add(listener);
   return () => listeners.delete(listener);
 };
 
-export const Message = () => {
-  const message = useSyncExternalStore(listen, () => shown);
+export const MessageToast = () => {
+  const message = useSyncExternalStore(subscribe, () => currentMessage);
   useEffect(() => {
     if (!message?.lastsMs) return;
     const timer = setTimeout(() => showMessage(null), message.lastsMs);

@@ -1,10 +1,13 @@
-// What a page shows while there is nothing to show, and the one thing to know on it.
+// Page-level notices: a banner, and the loading, empty and error states.
 import type { ReactNode } from 'react';
 import type { ApiError } from '../live/transport.ts';
 import { Button } from './button.tsx';
 
-/** At most one on a page. `busy`: something is in progress. `off`: it has ended. */
-export const Strip = ({
+/**
+ * A page should have at most one banner. `busy` means that something is in progress, and `off` that it has
+ * ended.
+ */
+export const Banner = ({
   is = 'busy',
   title,
   actions,
@@ -14,7 +17,7 @@ export const Strip = ({
   is?: 'busy' | 'warn' | 'bad' | 'off';
   title: ReactNode;
   actions?: ReactNode;
-  /** Over the whole width, such as a bar of progress. */
+  /** Full-width content below the text, such as a progress bar. */
   below?: ReactNode;
   children?: ReactNode;
 }) => (
@@ -34,16 +37,16 @@ export const Loading = ({ what }: { what: string }) => (
   </p>
 );
 
-/** Nothing is there yet, or nothing fits. */
-export const Empty = ({ title, children }: { title: string; children?: ReactNode }) => (
+/** Shown when a list has no items or none match. */
+export const EmptyState = ({ title, children }: { title: string; children?: ReactNode }) => (
   <div className="empty">
     <h2>{title}</h2>
     {children}
   </div>
 );
 
-/** Why something could not be read or done. */
-export const Errors = ({ errors, onRetry }: { errors: readonly ApiError[]; onRetry?: () => void }) =>
+/** Shows why a query or an action failed. */
+export const ErrorList = ({ errors, onRetry }: { errors: readonly ApiError[]; onRetry?: () => void }) =>
   errors.length === 0 ? null : (
     <div className="warning bad" role="alert">
       {errors.map(({ code, message, hint }) => (

@@ -1,11 +1,13 @@
-// Whether a key is for the page: nothing is being typed, no dialog is open, and single letters are not switched off.
-const setting = 'skep-letters';
+// Decides whether a key press is a page shortcut: no input has focus, no dialog is open, and letter shortcuts
+// are not disabled.
+const storageKey = 'skep-letters';
 
-export const hasLetterKeys = (): boolean => localStorage.getItem(setting) !== 'off';
+export const areLetterShortcutsEnabled = (): boolean => localStorage.getItem(storageKey) !== 'off';
 
-export const setLetterKeys = (isOn: boolean): void => localStorage.setItem(setting, isOn ? 'on' : 'off');
+export const setLetterShortcutsEnabled = (isOn: boolean): void =>
+  localStorage.setItem(storageKey, isOn ? 'on' : 'off');
 
-export const isForPage = ({
+export const isPageShortcut = ({
   ctrlKey,
   metaKey,
   altKey,
@@ -17,7 +19,7 @@ export const isForPage = ({
   !ctrlKey &&
   !metaKey &&
   !altKey &&
-  (key.length > 1 || hasLetterKeys()) &&
+  (key.length > 1 || areLetterShortcutsEnabled()) &&
   !(
     target instanceof Element &&
     target.matches('input:not([type=checkbox]), textarea, select, [contenteditable]')

@@ -1,37 +1,37 @@
-// A page: where it is, its title, one sentence, what can be done on it, and its sections.
+// The page layout: breadcrumbs, title, description, actions and sections.
 import { Fragment, type ReactNode, useEffect } from 'react';
 import { Link } from 'wouter';
 
 export const Page = ({
   title,
-  name,
+  documentTitle,
   text,
-  path = [],
+  breadcrumbs = [],
   actions,
   children,
 }: {
   title: string;
-  /** For the browser's tab, if it should differ from the title. */
-  name?: string;
-  /** What one has to know, in one or two sentences. */
+  /** The title of the browser tab, if it differs from `title`. */
+  documentTitle?: string;
+  /** A description in one or two sentences. */
   text?: ReactNode;
-  /** Pages above this one. */
-  path?: readonly { title: string; href: string }[];
+  /** The parent pages. */
+  breadcrumbs?: readonly { title: string; href: string }[];
   actions?: ReactNode;
   children?: ReactNode;
 }) => {
   useEffect(() => {
-    document.title = `${name ?? title} · Skep`;
-  }, [name, title]);
+    document.title = `${documentTitle ?? title} · Skep`;
+  }, [documentTitle, title]);
   return (
     <>
       <header className="head">
         <div>
-          {path.length > 0 && (
+          {breadcrumbs.length > 0 && (
             <nav className="crumb" aria-label="Above this page">
-              {path.map(({ title: above, href }) => (
+              {breadcrumbs.map(({ title: parentTitle, href }) => (
                 <Link key={href} href={href}>
-                  {above}
+                  {parentTitle}
                 </Link>
               ))}
             </nav>
@@ -54,7 +54,7 @@ export const Section = ({
 }: {
   title: string;
   text?: ReactNode;
-  /** At the right: a link or a button. */
+  /** A link or button at the right end of the heading. */
   end?: ReactNode;
   children: ReactNode;
 }) => (
@@ -68,8 +68,8 @@ export const Section = ({
   </section>
 );
 
-/** Names and values. Those without a value are left out. */
-export const Facts = ({ facts }: { facts: Readonly<Record<string, ReactNode>> }) => (
+/** Lists names and values. Entries without a value are omitted. */
+export const DescriptionList = ({ facts }: { facts: Readonly<Record<string, ReactNode>> }) => (
   <dl className="facts">
     {Object.entries(facts)
       .filter(([, value]) => value !== null && value !== undefined && value !== false)

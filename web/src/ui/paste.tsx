@@ -1,14 +1,14 @@
-// Text to copy: a command, a key.
+// A read-only field with a copy button, for commands and keys.
 import '../style/guide.css';
 import { useRef, useState } from 'react';
 import { Button } from './button.tsx';
 
-export const Paste = ({ text, label }: { text: string; label: string }) => {
+export const CopyField = ({ text, label }: { text: string; label: string }) => {
   const [isCopied, setCopied] = useState(false);
-  const field = useRef<HTMLInputElement>(null);
+  const inputRef = useRef<HTMLInputElement>(null);
   const copy = async (): Promise<void> => {
-    field.current?.select();
-    // Over plain http, browsers have no clipboard, but still copy what is selected.
+    inputRef.current?.select();
+    // The Clipboard API is unavailable over plain HTTP, but browsers can still copy the selection.
     if (navigator.clipboard) await navigator.clipboard.writeText(text);
     else if (!document.execCommand('copy')) return;
     setCopied(true);
@@ -16,7 +16,7 @@ export const Paste = ({ text, label }: { text: string; label: string }) => {
   return (
     <div className="paste">
       <input
-        ref={field}
+        ref={inputRef}
         readOnly
         value={text}
         aria-label={label}

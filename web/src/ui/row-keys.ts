@@ -1,42 +1,43 @@
-// Keys in the main table of a page: `j`, `k` and arrows move through its rows, Enter opens, `x` and Space select.
+// Keyboard navigation for a page's main table: `j`, `k` and the arrow keys move between rows, Enter opens
+// one, and `x` or Space selects it.
 import { type RefObject, useEffect, useRef } from 'react';
-import { isForPage } from './page-keys.ts';
+import { isPageShortcut } from './page-keys.ts';
 
 export const useRowKeys = (options: {
   body: RefObject<HTMLTableSectionElement | null>;
   count: number;
-  isOn: boolean;
-  /** Brings the row into sight if it is not drawn yet. */
-  show: (index: number) => void;
+  isEnabled: boolean;
+  /** Scrolls to a row that is not rendered yet. */
+  scrollToRow: (index: number) => void;
 }): void => {
   const latest = useRef(options);
   latest.current = options;
-  const { isOn } = options;
+  const { isEnabled } = options;
   useEffect(() => {
-    if (!isOn) return;
-    const rowAt = (index: number) =>
+    if (!isEnabled) return;
+    const getRow = (index: number) =>
       latest.current.body.current?.querySelector<HTMLElement>(`tr[data-index="${index}"]`);
     const focus = (index: number): void => {
-      const row = rowAt(index);
+      const row = getRow(index);
       if (row) {
         row.focus({ preventScroll: true });
         row.scrollIntoView({ block: 'nearest' });
         return;
       }
-      latest.current.show(index);
-      requestAnimationFrame(() => requestAnimationFrame(() => rowAt(index)?.focus({ preventScroll: true })));
+      latest.current.scrollToRow(index);
+      requestAnimationFrame(() => requestAnimationFrame(() => getRow(index)?.focus({ preventScroll: true })));
     };
     const onKey = (event: KeyboardEvent): void => {
-      if (!isForPage(event)) return;
+      if (!isPageShortcut(event)) return;
       const { body, count } = latest.current;
       const active = document.activeElement;
       const row = active?.closest<HTMLElement>('tr[data-index]');
-      const isMine = row !== null && row !== undefined && body.current?.contains(row);
-      const by = { j: 1, ArrowDown: 1, k: -1, ArrowUp: -1 }[event.key];
-      if (by && count > 0 && (isMine || event.key.length === 1)) {
-        const from = isMine ? Number(row.dataset.index) : by > 0 ? -1 : 1;
-        focus(Math.max(0, Math.min(count - 1, from + by)));
-      } else if (!isMine || active !== row) return;
+      const isInTable = row !== null && row !== undefined && body.current?.contains(row);
+      const offset = { j: 1, ArrowDown: 1, k: -1, ArrowUp: -1 }[event.key];
+      if (offset && count > 0 && (isInTable || event.key.length === 1)) {
+        const from = isInTable ? Number(row.dataset.index) : offset > 0 ? -1 : 1;
+        focus(Math.max(0, Math.min(count - 1, from + offset)));
+      } else if (!isInTable || active !== row) return;
       else if (event.key === 'Enter') row.querySelector<HTMLElement>('a')?.click();
       else if (event.key === 'x' || event.key === ' ')
         row.querySelector<HTMLElement>('[type=checkbox]')?.click();
@@ -45,5 +46,5 @@ export const useRowKeys = (options: {
     };
     window.addEventListener('keydown', onKey);
     return () => window.removeEventListener('keydown', onKey);
-  }, [isOn]);
+  }, [isEnabled]);
 };

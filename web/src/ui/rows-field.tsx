@@ -1,9 +1,9 @@
-// A list of small groups of fields. Rows can be added and removed.
+// A repeatable group of fields, whose rows can be added and removed.
 import '../style/form.css';
 import type { ReactNode } from 'react';
 import { Button } from './button.tsx';
 
-/** @param blank what a new row begins as; its `id` is set here */
+/** @param blank the initial values of a new row. Its `id` is assigned automatically. */
 export const RowsField = <Row extends { id: number }>({
   label,
   singular,
@@ -13,22 +13,22 @@ export const RowsField = <Row extends { id: number }>({
   children,
 }: {
   label: string;
-  /** Of one row: `subnet`. */
+  /** The noun for one row, such as `subnet`. */
   singular: string;
   rows: readonly Row[];
   blank: Omit<Row, 'id'>;
   onChange: (rows: Row[]) => void;
-  children: (row: Row, change: (part: Partial<Row>) => void) => ReactNode;
+  children: (row: Row, change: (patch: Partial<Row>) => void) => ReactNode;
 }) => (
   <fieldset className="group">
     <legend>{label}</legend>
     {rows.map((row, index) => (
       <div key={row.id} className="row">
-        {children(row, (part) =>
-          onChange(rows.map((each) => (each.id === row.id ? { ...each, ...part } : each))),
+        {children(row, (patch) =>
+          onChange(rows.map((other) => (other.id === row.id ? { ...other, ...patch } : other))),
         )}
         <Button
-          look="bare"
+          variant="bare"
           icon="close"
           label={`Remove ${singular} ${index + 1}`}
           onClick={() => onChange(rows.filter(({ id }) => id !== row.id))}
@@ -37,7 +37,7 @@ export const RowsField = <Row extends { id: number }>({
     ))}
     <div>
       <Button
-        look="bare"
+        variant="bare"
         icon="plus"
         onClick={() =>
           onChange([...rows, { ...blank, id: Math.max(-1, ...rows.map(({ id }) => id)) + 1 } as Row])

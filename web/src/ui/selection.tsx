@@ -1,4 +1,4 @@
-// The bar below a table: what can be done with the selected rows.
+// The bar below a table with actions for the selected rows.
 import type { ReactNode } from 'react';
 import { Button } from './button.tsx';
 
@@ -17,6 +17,6 @@ export const SelectionBar = ({
         <b>{count}</b> selected
       </span>
       {children}
-      <Button look="bare" icon="close" label="Clear the selection" onClick={onClear} />
+      <Button variant="bare" icon="close" label="Clear the selection" onClick={onClear} />
     </section>
   );

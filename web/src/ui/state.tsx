@@ -1,17 +1,23 @@
-// States: a shape, a colour and a word. And how much of something is in use.
+// Status indicators, which combine a shape, a colour and a label, and a usage bar.
 import type { ReactNode } from 'react';
 
-/** `ok` has no colour. `bad`: broken. `warn`: works, but not for long. `busy`: is changing. `off`: switched off on purpose. */
+/**
+ * `ok` has no colour. `bad` is broken, `warn` works but is at risk, `busy` is changing, and `off` is disabled
+ * on purpose.
+ */
 export type StateName = 'ok' | 'off' | 'bad' | 'warn' | 'busy';
 
-/** For sorting: what needs attention first. */
-export const urgency = { bad: 0, warn: 1, busy: 2, off: 3, ok: 4 } as const;
+/** The sort order of states, with the most urgent first. */
+export const urgencyRanks = { bad: 0, warn: 1, busy: 2, off: 3, ok: 4 } as const;
 
 export const State = ({ is, children }: { is: StateName; children: ReactNode }) => (
   <span className={`state ${is}`}>{children}</span>
 );
 
-/** The shape alone. @param label for screen readers; leave it out if a word beside it says the same. */
+/**
+ * Renders only the state's shape.
+ * @param label the text for screen readers. Omit it if adjacent text has the same meaning.
+ */
 export const Mark = ({ is, label }: { is: StateName | 'done'; label?: string }) =>
   label === undefined ? (
     <i className={`mark ${is}`} aria-hidden="true" />
@@ -19,18 +25,19 @@ export const Mark = ({ is, label }: { is: StateName | 'done'; label?: string }) 
     <i className={`mark ${is}`} role="img" aria-label={label} />
   );
 
-const nearlyFull = 85;
-const full = 95;
+const warningPercent = 85;
+const criticalPercent = 95;
 
-export const stateOfUse = (percent: number): StateName =>
-  percent >= full ? 'bad' : percent >= nearlyFull ? 'warn' : 'ok';
+export const getUsageState = (percent: number): StateName =>
+  percent >= criticalPercent ? 'bad' : percent >= warningPercent ? 'warn' : 'ok';
 
-/** A number with a small bar. Null: not known. */
-export const Use = ({ of, all }: { of: number | null | undefined; all?: number | null }) => {
-  if (of === null || of === undefined || all === null || all === 0) return <span className="quiet">–</span>;
-  const percent = Math.min(100, Math.round(all === undefined ? of : (of / all) * 100));
+/** A percentage with a small bar, or a dash if unknown. Without `total`, `used` is already a percentage. */
+export const UsageBar = ({ used, total }: { used: number | null | undefined; total?: number | null }) => {
+  if (used === null || used === undefined || total === null || total === 0)
+    return <span className="quiet">–</span>;
+  const percent = Math.min(100, Math.round(total === undefined ? used : (used / total) * 100));
   return (
-    <span className={`use ${stateOfUse(percent)}`} style={{ '--v': percent } as React.CSSProperties}>
+    <span className={`use ${getUsageState(percent)}`} style={{ '--v': percent } as React.CSSProperties}>
       {percent}%
     </span>
   );

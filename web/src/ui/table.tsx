@@ -1,94 +1,98 @@
-// The one table: sorted by its columns, moved through by keys, with rows to select. Of many rows only those in sight are drawn.
+// The console's table, with sorting, keyboard navigation and row selection. Long tables render only the
+// visible rows.
 import { useWindowVirtualizer } from '@tanstack/react-virtual';
 import { memo, type ReactNode, type RefObject, useLayoutEffect, useMemo, useRef, useState } from 'react';
-import { type Column, columnClass, sortItems } from './columns.ts';
+import { type Column, getColumnClass, sortItems } from './columns.ts';
 import { useRowKeys } from './row-keys.ts';
 
 export type { Column } from './columns.ts';
 
-/** Up to so many rows all are drawn. */
-const fewRows = 100;
+/** Tables with at most this many rows are rendered in full. */
+const virtualizeThreshold = 100;
 
-/** One of the longest cells of a column. */
-const longest = <Item,>(items: readonly Item[], { order }: Column<Item>): Item | undefined => {
-  if (!order) return items[0];
+/** Returns an item with the longest value in a column. */
+const findWidestItem = <Item,>(items: readonly Item[], { sortValue }: Column<Item>): Item | undefined => {
+  if (!sortValue) return items[0];
   let found = items[0];
   let length = -1;
   for (const item of items) {
-    const now = String(order(item)).length;
-    if (now > length) [found, length] = [item, now];
+    const itemLength = String(sortValue(item)).length;
+    if (itemLength > length) [found, length] = [item, itemLength];
   }
   return found;
 };
 
-/** The longest cells of the longest list so far, so that columns keep their width while rows come and go. */
-const useWidest = <Item,>(
+/**
+ * Returns each column's widest item from the longest list so far, so that column widths stay stable as rows
+ * are added and removed.
+ */
+const useWidestItems = <Item,>(
   rows: readonly Item[],
   columns: readonly Column<Item>[],
 ): readonly (Item | undefined)[] | null => {
-  const seen = useRef<{ count: number; cells: readonly (Item | undefined)[] } | null>(null);
-  if (rows.length > fewRows && rows.length > (seen.current?.count ?? 0))
-    seen.current = { count: rows.length, cells: columns.map((column) => longest(rows, column)) };
-  return seen.current?.cells ?? null;
+  const widestRef = useRef<{ count: number; cells: readonly (Item | undefined)[] } | null>(null);
+  if (rows.length > virtualizeThreshold && rows.length > (widestRef.current?.count ?? 0))
+    widestRef.current = { count: rows.length, cells: columns.map((column) => findWidestItem(rows, column)) };
+  return widestRef.current?.cells ?? null;
 };
 
-/** Where the rows begin on the page, and how high one is: read once, not for each row that is drawn. */
-const usePlace = (
+/** Measures the table body's page offset and the row height once, instead of for each rendered row. */
+const useRowLayout = (
   body: RefObject<HTMLTableSectionElement | null>,
   { isLong, rowHeight }: { isLong: boolean; rowHeight: number },
 ): { top: number; rowHeight: number } => {
-  const [place, setPlace] = useState({ top: 0, rowHeight });
+  const [layout, setLayout] = useState({ top: 0, rowHeight });
   useLayoutEffect(() => {
     if (!isLong) return;
-    const read = (): void => {
+    const measure = (): void => {
       const top = (body.current?.getBoundingClientRect().top ?? 0) + window.scrollY;
-      // None is drawn before the first read.
+      // No row is rendered before the first measurement.
       const row = body.current?.querySelector<HTMLElement>('tr[data-index]');
-      setPlace((known) => {
-        const next = { top, rowHeight: row?.offsetHeight || known.rowHeight };
-        return next.top === known.top && next.rowHeight === known.rowHeight ? known : next;
+      setLayout((previous) => {
+        const next = { top, rowHeight: row?.offsetHeight || previous.rowHeight };
+        return next.top === previous.top && next.rowHeight === previous.rowHeight ? previous : next;
       });
     };
-    read();
-    const frame = requestAnimationFrame(read);
-    window.addEventListener('resize', read);
+    measure();
+    const frame = requestAnimationFrame(measure);
+    window.addEventListener('resize', measure);
     return () => {
       cancelAnimationFrame(frame);
-      window.removeEventListener('resize', read);
+      window.removeEventListener('resize', measure);
     };
   }, [body, isLong]);
-  return place;
+  return layout;
 };
 
 type CellsProps<Item> = { item: Item; columns: readonly Column<Item>[] };
 
-/** Drawn again only for another item: a letter in a filter must not cost a table. */
+/** Memoized per item, so that a keystroke in the filter does not re-render every cell. */
 const Cells = memo(<Item,>({ item, columns }: CellsProps<Item>) =>
   columns.map((column) => (
-    <td key={column.title} className={columnClass(column)}>
+    <td key={column.title} className={getColumnClass(column)}>
       {column.cell(item)}
     </td>
   )),
 ) as <Item>(props: CellsProps<Item>) => ReactNode;
 
-/** Takes no room, but keeps the columns as wide as their longest cells. */
-const Widest = memo(
+/** A collapsed row that takes no space but keeps the columns as wide as their widest cells. */
+const SizingRow = memo(
   <Item,>({
     cells,
     columns,
-    hasPick,
+    hasCheckbox,
   }: {
     cells: readonly (Item | undefined)[];
     columns: readonly Column<Item>[];
-    hasPick: boolean;
+    hasCheckbox: boolean;
   }) => (
-    // biome-ignore lint/a11y/noAriaHiddenOnFocusable: inert
+    // biome-ignore lint/a11y/noAriaHiddenOnFocusable: the row is inert
     <tr aria-hidden="true" inert style={{ visibility: 'collapse' }}>
-      {hasPick && <td className="pick" />}
+      {hasCheckbox && <td className="pick" />}
       {columns.map((column, index) => {
         const item = cells[index];
         return (
-          <td key={column.title} className={columnClass(column)}>
+          <td key={column.title} className={getColumnClass(column)}>
             {item && column.cell(item)}
           </td>
         );
@@ -98,7 +102,7 @@ const Widest = memo(
 ) as <Item>(props: {
   cells: readonly (Item | undefined)[];
   columns: readonly Column<Item>[];
-  hasPick: boolean;
+  hasCheckbox: boolean;
 }) => ReactNode;
 
 export const Table = <Item extends { id: string }>({
@@ -108,39 +112,39 @@ export const Table = <Item extends { id: string }>({
   selected,
   onSelect,
   isDense = true,
-  hasKeys = false,
-  nameOf,
+  hasKeyboardNavigation = false,
+  getRowLabel,
 }: {
   label: string;
-  /** In their usual order. */
+  /** The rows in their default order. */
   items: readonly Item[];
   columns: readonly Column<Item>[];
   selected?: ReadonlySet<string>;
   onSelect?: (ids: ReadonlySet<string>) => void;
   isDense?: boolean;
-  /** The main table of its page: `j`, `k` and arrows move, Enter opens, `x` selects. */
-  hasKeys?: boolean;
-  /** Names a row’s checkbox. */
-  nameOf?: (item: Item) => string;
+  /** Set this on a page's main table: `j`, `k` and the arrow keys move, Enter opens, and `x` selects. */
+  hasKeyboardNavigation?: boolean;
+  /** Returns the name used in the label of a row’s checkbox. */
+  getRowLabel?: (item: Item) => string;
 }) => {
   const [order, setOrder] = useState<{ title: string; isDown: boolean } | null>(null);
   const rows = useMemo(() => sortItems(items, columns, order), [items, columns, order]);
   const body = useRef<HTMLTableSectionElement>(null);
-  const isLong = rows.length > fewRows;
-  const { top, rowHeight } = usePlace(body, { isLong, rowHeight: isDense ? 28 : 34 });
-  const sight = useWindowVirtualizer({
+  const isLong = rows.length > virtualizeThreshold;
+  const { top, rowHeight } = useRowLayout(body, { isLong, rowHeight: isDense ? 28 : 34 });
+  const virtualizer = useWindowVirtualizer({
     count: rows.length,
     estimateSize: () => rowHeight,
     overscan: 4,
     scrollMargin: top,
     enabled: isLong,
   });
-  // biome-ignore lint/correctness/useExhaustiveDependencies: it keeps the heights of before
-  useLayoutEffect(() => sight.measure(), [rowHeight]);
-  const widest = useWidest(rows, columns);
-  const drawn = isLong ? sight.getVirtualItems() : null;
-  const first = drawn?.[0];
-  const last = drawn?.at(-1);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the virtualizer caches heights, so it must remeasure when the row height changes
+  useLayoutEffect(() => virtualizer.measure(), [rowHeight]);
+  const widest = useWidestItems(rows, columns);
+  const virtualRows = isLong ? virtualizer.getVirtualItems() : null;
+  const first = virtualRows?.[0];
+  const last = virtualRows?.at(-1);
   const select = (ids: readonly string[], isOn: boolean): void => {
     const next = new Set(selected);
     for (const id of ids) isOn ? next.add(id) : next.delete(id);
@@ -149,25 +153,25 @@ export const Table = <Item extends { id: string }>({
   useRowKeys({
     body,
     count: rows.length,
-    isOn: hasKeys,
-    show: (index) => isLong && sight.scrollToIndex(index),
+    isEnabled: hasKeyboardNavigation,
+    scrollToRow: (index) => isLong && virtualizer.scrollToIndex(index),
   });
 
-  const rowOf = (item: Item, index: number): ReactNode => (
+  const renderRow = (item: Item, index: number): ReactNode => (
     <tr
       key={item.id}
       data-index={index}
       data-id={item.id}
       className={selected?.has(item.id) ? 'chosen' : undefined}
       tabIndex={-1}
-      // Dense rows have one line, so one height.
-      ref={isLong && !isDense ? sight.measureElement : null}
+      // Dense rows have a single line and a fixed height, so they need no measuring.
+      ref={isLong && !isDense ? virtualizer.measureElement : null}
     >
       {onSelect && (
         <td className="pick">
           <input
             type="checkbox"
-            aria-label={`Select ${nameOf?.(item) ?? item.id}`}
+            aria-label={`Select ${getRowLabel?.(item) ?? item.id}`}
             checked={selected?.has(item.id) ?? false}
             onChange={({ currentTarget: { checked } }) => select([item.id], checked)}
           />
@@ -176,8 +180,9 @@ export const Table = <Item extends { id: string }>({
       <Cells item={item} columns={columns} />
     </tr>
   );
-  // biome-ignore lint/a11y/noAriaHiddenOnFocusable: a row cannot have the focus
-  const gap = (height: number): ReactNode => height > 0 && <tr aria-hidden="true" style={{ height }} />;
+  // biome-ignore lint/a11y/noAriaHiddenOnFocusable: a spacer row cannot receive focus
+  const renderSpacer = (height: number): ReactNode =>
+    height > 0 && <tr aria-hidden="true" style={{ height }} />;
   const selectedCount = onSelect ? rows.filter(({ id }) => selected?.has(id)).length : 0;
   return (
     <table className={`t stick${isDense ? ' dense' : ''}`} aria-label={label} aria-rowcount={rows.length + 1}>
@@ -189,8 +194,8 @@ export const Table = <Item extends { id: string }>({
                 type="checkbox"
                 aria-label="Select all shown"
                 checked={rows.length > 0 && selectedCount === rows.length}
-                ref={(box) => {
-                  if (box) box.indeterminate = selectedCount > 0 && selectedCount < rows.length;
+                ref={(checkbox) => {
+                  if (checkbox) checkbox.indeterminate = selectedCount > 0 && selectedCount < rows.length;
                 }}
                 onChange={({ currentTarget: { checked } }) =>
                   select(
@@ -202,15 +207,15 @@ export const Table = <Item extends { id: string }>({
             </th>
           )}
           {columns.map((column) => {
-            const { title, order: by } = column;
+            const { title, sortValue } = column;
             const isSorted = order?.title === title;
             return (
               <th
                 key={title}
-                className={columnClass(column)}
+                className={getColumnClass(column)}
                 aria-sort={isSorted ? (order.isDown ? 'descending' : 'ascending') : undefined}
               >
-                {by ? (
+                {sortValue ? (
                   <button
                     type="button"
                     onClick={() =>
@@ -230,18 +235,18 @@ export const Table = <Item extends { id: string }>({
         </tr>
       </thead>
       <tbody ref={body}>
-        {widest && <Widest cells={widest} columns={columns} hasPick={onSelect !== undefined} />}
-        {drawn ? (
+        {widest && <SizingRow cells={widest} columns={columns} hasCheckbox={onSelect !== undefined} />}
+        {virtualRows ? (
           <>
-            {gap((first?.start ?? top) - top)}
-            {drawn.map(({ index }) => {
+            {renderSpacer((first?.start ?? top) - top)}
+            {virtualRows.map(({ index }) => {
               const item = rows[index];
-              return item && rowOf(item, index);
+              return item && renderRow(item, index);
             })}
-            {gap(sight.getTotalSize() - ((last?.end ?? top) - top))}
+            {renderSpacer(virtualizer.getTotalSize() - ((last?.end ?? top) - top))}
           </>
         ) : (
-          rows.map(rowOf)
+          rows.map(renderRow)
         )}
       </tbody>
     </table>

@@ -1,9 +1,9 @@
-// Tabs: pages that belong together, or parts of one page.
+// Tabs that switch between related pages or between the panels of one page.
 import { type KeyboardEvent, type ReactNode, useId } from 'react';
 import { Link, useLocation } from 'wouter';
-import { useAddressPart } from './use-address-part.ts';
+import { useQueryParam } from './use-address-part.ts';
 
-/** Each is a page. */
+/** Tabs that link to separate pages. */
 export const PageTabs = ({
   label,
   pages,
@@ -23,7 +23,7 @@ export const PageTabs = ({
   );
 };
 
-/** The address keeps which one is open. Only that one is drawn, and reads what it shows. */
+/** The active tab is stored in the URL. Only its panel is rendered, so the others run no queries. */
 export const Tabs = ({
   label,
   tabs,
@@ -32,13 +32,13 @@ export const Tabs = ({
   tabs: readonly { id: string; title: string; content: () => ReactNode }[];
 }) => {
   const prefix = useId();
-  const [chosen, choose] = useAddressPart('tab');
-  const open = tabs.find(({ id }) => id === chosen) ?? tabs[0];
+  const [tabId, setTabId] = useQueryParam('tab');
+  const activeTab = tabs.find(({ id }) => id === tabId) ?? tabs[0];
   const onKey = (event: KeyboardEvent): void => {
-    const by = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
-    const next = by && open && tabs.at((tabs.indexOf(open) + by) % tabs.length);
+    const offset = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
+    const next = offset && activeTab && tabs.at((tabs.indexOf(activeTab) + offset) % tabs.length);
     if (!next) return;
-    choose(next === tabs[0] ? null : next.id);
+    setTabId(next === tabs[0] ? null : next.id);
     document.getElementById(`${prefix}${next.id}`)?.focus();
   };
   return (
@@ -50,17 +50,17 @@ export const Tabs = ({
             id={`${prefix}${id}`}
             type="button"
             role="tab"
-            aria-selected={id === open?.id}
+            aria-selected={id === activeTab?.id}
             aria-controls={`${prefix}panel`}
-            tabIndex={id === open?.id ? 0 : -1}
-            onClick={() => choose(index === 0 ? null : id)}
+            tabIndex={id === activeTab?.id ? 0 : -1}
+            onClick={() => setTabId(index === 0 ? null : id)}
           >
             {title}
           </button>
         ))}
       </div>
-      <div id={`${prefix}panel`} role="tabpanel" aria-labelledby={`${prefix}${open?.id}`}>
-        {open?.content()}
+      <div id={`${prefix}panel`} role="tabpanel" aria-labelledby={`${prefix}${activeTab?.id}`}>
+        {activeTab?.content()}
       </div>
     </>
   );

@@ -1,19 +1,19 @@
-// Times: how long ago, or at what time of day. The exact moment is on hover.
+// Components that show a time span or a time of day. The exact time appears on hover.
 import { useSyncExternalStore } from 'react';
-import { moment, span } from './words.ts';
+import { formatDateTime, formatTimeSpan } from './words.ts';
 
-/** Milliseconds after which all spans are written anew. */
-const everyMs = 10_000;
+/** How often all time spans are re-rendered. */
+const refreshMs = 10_000;
 const listeners = new Set<() => void>();
 let now = Date.now();
 let timer: ReturnType<typeof setInterval> | undefined;
 
-/** One timer for all rows of a table. */
-const listen = (listener: () => void): (() => void) => {
+/** All subscribers share one timer, instead of one per table row. */
+const subscribe = (listener: () => void): (() => void) => {
   timer ??= setInterval(() => {
     now = Date.now();
-    for (const each of listeners) each();
-  }, everyMs);
+    for (const notify of listeners) notify();
+  }, refreshMs);
   listeners.add(listener);
   return () => {
     listeners.delete(listener);
@@ -23,34 +23,34 @@ const listen = (listener: () => void): (() => void) => {
   };
 };
 
-/** The present, up to ten seconds old. */
+/** Returns the current time, up to ten seconds stale. */
 const useNow = (): number =>
-  useSyncExternalStore(listen, () => {
-    if (Date.now() - now > everyMs) now = Date.now();
+  useSyncExternalStore(subscribe, () => {
+    if (Date.now() - now > refreshMs) now = Date.now();
     return now;
   });
 
-/** `14 min`, since `at` or until then. */
-export const Span = ({ at }: { at: string | number }) => {
+/** Renders the time since or until `at`, such as `14 min`. */
+export const TimeSpan = ({ at }: { at: string | number }) => {
   const now = useNow();
   return (
-    <time dateTime={new Date(at).toISOString()} title={moment(at)}>
-      {span(Math.abs(now - new Date(at).getTime()))}
+    <time dateTime={new Date(at).toISOString()} title={formatDateTime(at)}>
+      {formatTimeSpan(Math.abs(now - new Date(at).getTime()))}
     </time>
   );
 };
 
-const timeOfDay = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit' });
-const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
+const timeFormat = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit' });
+const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 
-/** `03:10` of today, `18 Dec` of another day. */
-export const whenText = (at: string | number): string => {
+/** Returns `03:10` for today, or `18 Dec` for another day. */
+export const formatTimeOrDate = (at: string | number): string => {
   const date = new Date(at);
-  return (date.toDateString() === new Date().toDateString() ? timeOfDay : day).format(date);
+  return (date.toDateString() === new Date().toDateString() ? timeFormat : dayFormat).format(date);
 };
 
-export const When = ({ at }: { at: string | number }) => (
-  <time dateTime={new Date(at).toISOString()} title={moment(at)}>
-    {whenText(at)}
+export const Timestamp = ({ at }: { at: string | number }) => (
+  <time dateTime={new Date(at).toISOString()} title={formatDateTime(at)}>
+    {formatTimeOrDate(at)}
   </time>
 );

@@ -1,16 +1,17 @@
-// One part of the address, such as the text of a filter: kept there, so that it can be sent and gone back to.
+// Stores state, such as a filter's text, in a URL query parameter, so that it can be shared and survives back
+// navigation.
 import { useEffect, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 
-/** Empty: it is not in the address. */
-export const useAddressPart = (name: string): [string, (value: string | null) => void] => {
+/** The value is an empty string if the parameter is absent. */
+export const useQueryParam = (name: string): [string, (value: string | null) => void] => {
   const [search, setSearch] = useSearchParams();
   return [
     search.get(name) ?? '',
     (value) =>
       setSearch(
-        (before) => {
-          const next = new URLSearchParams(before);
+        (previous) => {
+          const next = new URLSearchParams(previous);
           if (value) next.set(name, value);
           else next.delete(name);
           return next;
@@ -20,27 +21,30 @@ export const useAddressPart = (name: string): [string, (value: string | null) =>
   ];
 };
 
-/** Milliseconds after the last letter until it is in the address. */
-const restMs = 250;
+/** The delay between the last keystroke and the URL update. */
+const debounceMs = 250;
 
-/** The same for text that is typed: a letter draws only the component that asks, not all that look at the address. */
-export const useAddressText = (name: string): [string, (value: string) => void] => {
-  const [kept, keep] = useAddressPart(name);
-  const [text, setText] = useState(kept);
-  const latest = useRef({ kept, keep });
-  latest.current = { kept, keep };
-  const written = useRef(kept);
+/**
+ * A variant for typed text: a keystroke re-renders only the calling component, not every component that reads
+ * the URL.
+ */
+export const useDebouncedQueryParam = (name: string): [string, (value: string) => void] => {
+  const [param, setParam] = useQueryParam(name);
+  const [text, setText] = useState(param);
+  const latest = useRef({ param, setParam });
+  latest.current = { param, setParam };
+  const lastWritten = useRef(param);
   useEffect(() => {
-    // Not what was written here, but a link or the way back.
-    if (kept !== written.current) setText(kept);
-    written.current = kept;
-  }, [kept]);
+    // The parameter was changed externally, by a link or the back button.
+    if (param !== lastWritten.current) setText(param);
+    lastWritten.current = param;
+  }, [param]);
   useEffect(() => {
-    if (text === latest.current.kept) return;
+    if (text === latest.current.param) return;
     const timer = setTimeout(() => {
-      written.current = text;
-      latest.current.keep(text);
-    }, restMs);
+      lastWritten.current = text;
+      latest.current.setParam(text);
+    }, debounceMs);
     return () => clearTimeout(timer);
   }, [text]);
   return [text, setText];

@@ -1,20 +1,20 @@
-// Numbers, times and enum values in words.
+// Formats numbers, times and enum values for display.
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
 
-export const bytes = (count: number): string => {
+export const formatBytes = (count: number): string => {
   const power = Math.min(units.length - 1, count < 1 ? 0 : Math.floor(Math.log2(count) / 10));
   const value = count / 1024 ** power;
   return `${value >= 100 || power === 0 ? Math.round(value) : value.toFixed(1)} ${units[power]}`;
 };
 
-export const plural = (count: number, one: string, many = `${one}s`): string =>
-  `${count} ${count === 1 ? one : many}`;
+export const plural = (count: number, singular: string, pluralForm = `${singular}s`): string =>
+  `${count} ${count === 1 ? singular : pluralForm}`;
 
-/** `RUNNING` → `running`, `NO_LEADER` → `no leader`. */
-export const words = (value: string): string => value.toLowerCase().replaceAll('_', ' ');
+/** Formats `RUNNING` as `running` and `NO_LEADER` as `no leader`. */
+export const formatEnum = (value: string): string => value.toLowerCase().replaceAll('_', ' ');
 
-/** `setNodeAvailability` → `Set node availability`. */
-export const actionWords = (action: string): string => {
+/** Formats `setNodeAvailability` as `Set node availability`. */
+export const formatActionName = (action: string): string => {
   const text = action.replace(
     /([a-z])([A-Z])/g,
     (_, before: string, after: string) => `${before} ${after.toLowerCase()}`,
@@ -23,23 +23,28 @@ export const actionWords = (action: string): string => {
 };
 
 /**
- * What a target of an operation is called. Those of a fleet document's application begin with what is done:
- * `updateNodeLabels web-2`.
- * @returns `act`: null: there is only the name.
+ * Splits the name of an operation's target. In `applyFleet`, it starts with the mutation: `updateNodeLabels
+ * web-2`.
+ * @returns the name, and the formatted action or null if there is none.
  */
-export const targetWords = (action: string, name: string): { act: string | null; name: string } => {
+export const parseTargetName = (action: string, name: string): { action: string | null; name: string } => {
   const [mutation = '', ...rest] = action === 'applyFleet' ? name.split(' ') : [];
-  return rest.length === 0 ? { act: null, name } : { act: actionWords(mutation), name: rest.join(' ') };
+  return rest.length === 0
+    ? { action: null, name }
+    : { action: formatActionName(mutation), name: rest.join(' ') };
 };
 
-/** `await turn`, or of a fleet's step `labels: Web_2`: what stands behind the colon is a name. */
-export const stepWords = (step: string): string => {
-  const [what = '', ...name] = step.split(':');
-  return [what === 'observe' ? 'check the result' : words(what), ...name].join(': ');
+/**
+ * Formats a step such as `await turn`, or a fleet step such as `labels: Web_2`. The part after the colon is a
+ * name and stays unchanged.
+ */
+export const formatStepName = (step: string): string => {
+  const [stepType = '', ...name] = step.split(':');
+  return [stepType === 'observe' ? 'check the result' : formatEnum(stepType), ...name].join(': ');
 };
 
-const relative = new Intl.RelativeTimeFormat('en', { numeric: 'auto', style: 'short' });
-const steps = [
+const relativeFormat = new Intl.RelativeTimeFormat('en', { numeric: 'auto', style: 'short' });
+const timeUnits = [
   ['second', 60],
   ['minute', 60],
   ['hour', 24],
@@ -47,35 +52,35 @@ const steps = [
   ['year', Number.POSITIVE_INFINITY],
 ] as const;
 
-/** `5 min. ago`. */
-export const ago = (at: string | number, now = Date.now()): string => {
+/** Returns text such as `5 min. ago`. */
+export const formatRelativeTime = (at: string | number, now = Date.now()): string => {
   let value = (new Date(at).getTime() - now) / 1_000;
-  for (const [unit, next] of steps) {
-    if (Math.abs(value) < next) return relative.format(Math.round(value), unit);
+  for (const [unit, next] of timeUnits) {
+    if (Math.abs(value) < next) return relativeFormat.format(Math.round(value), unit);
     value /= next;
   }
   return '';
 };
 
-// Made once: making one takes longer than a hundred uses.
-const toTheSecond = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
+// The formatter is created once, because creating one costs more than a hundred uses.
+const dateTimeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
 
-/** In the viewer's own time zone, to the second. */
-export const moment = (at: string | number): string => toTheSecond.format(new Date(at));
+/** Formats a time to the second, in the viewer's time zone. */
+export const formatDateTime = (at: string | number): string => dateTimeFormat.format(new Date(at));
 
-export const duration = (ms: number): string =>
+export const formatDuration = (ms: number): string =>
   ms < 1_000
     ? `${Math.round(ms)} ms`
     : ms < 120_000
       ? `${(ms / 1_000).toFixed(1)} s`
       : `${Math.round(ms / 60_000)} min`;
 
-/** A JSON value on one line. */
-export const shown = (value: unknown): string =>
+/** Formats a JSON value on one line. */
+export const formatJsonValue = (value: unknown): string =>
   value === null || value === undefined ? '—' : typeof value === 'string' ? value : JSON.stringify(value);
 
-/** `40 s`, `14 min`, `3 h`, `2 days`. */
-export const span = (ms: number): string => {
+/** Returns text such as `40 s`, `14 min`, `3 h` or `2 days`. */
+export const formatTimeSpan = (ms: number): string => {
   const minutes = ms / 60_000;
   if (minutes < 1) return `${Math.round(ms / 1_000)} s`;
   if (minutes < 90) return `${Math.round(minutes)} min`;
@@ -83,9 +88,9 @@ export const span = (ms: number): string => {
   return hours < 36 ? `${Math.round(hours)} h` : plural(Math.round(hours / 24), 'day');
 };
 
-/** `w-1, w-2 and w-3`. */
-export const list = (all: readonly string[]): string => new Intl.ListFormat('en-GB').format(all);
+/** Returns text such as `w-1, w-2 and w-3`. */
+export const formatList = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items);
 
-/** `w-1, w-2 and w-3`, or `12 nodes` where there are more than `most`. */
-export const names = (all: readonly string[], thing: string, most = 3): string =>
-  all.length > most ? plural(all.length, thing) : list(all);
+/** Returns `w-1, w-2 and w-3`, or a count such as `12 nodes` if there are more than `max`. */
+export const formatNames = (items: readonly string[], noun: string, max = 3): string =>
+  items.length > max ? plural(items.length, noun) : formatList(items);
