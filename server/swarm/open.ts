@@ -27,7 +27,7 @@ import { createFindLabelLoss } from './nodes/label-history.ts';
 import { createSortedNodes } from './nodes/list.ts';
 import { createExplainKills, createKillCache } from './nodes/out-of-memory.ts';
 import { createFindNodes } from './nodes/reference.ts';
-import { createSettle } from './nodes/settle.ts';
+import { createRoleSettler } from './nodes/settle.ts';
 import { createReadWorkload } from './nodes/workload.ts';
 import { createPublishObjects } from './objects/publish.ts';
 import { createDigest, createReadObjects } from './objects/read.ts';
@@ -130,7 +130,7 @@ export const openSwarm = async ({
     findNodes: createFindNodes({ clusters, hosts, scopeOf }),
     sortedNodes: createSortedNodes(),
     change: createNodeUpdater({ clusters, managers, commands, read, readConfirmed, unlessLeaderless, clock }),
-    settle: createSettle({ db, clock, hosts, links }),
+    settle: createRoleSettler({ db, clock, hosts, links }),
     joinAddresses: createReadJoinAddresses({ db }),
     guards: createDrainGuards({
       open: openOperations,

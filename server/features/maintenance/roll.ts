@@ -7,7 +7,7 @@ import { skipPendingTargets } from '../../operations/skip-rest.ts';
 import { mergeGuards } from '../../operations/verdict.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
-import { impactOf } from '../../swarm/nodes/role-rules.ts';
+import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
 import { maintainNode } from './maintain.ts';
 import type { MaintenanceDeps } from './parts.ts';
 import { type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
@@ -94,7 +94,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       const before = getCurrentQuorum(nodes);
       const { managers: managerCount, reachable } = before;
       return {
-        impact: impactOf(
+        impact: toQuorumImpact(
           before,
           computeQuorum(managerCount, managers.length > 0 ? reachable - 1 : reachable),
         ),

@@ -24,7 +24,7 @@ import {
   toNamedNodeTargets,
 } from '../nodes/plan.ts';
 import { previewDrain } from '../nodes/preview.ts';
-import { demotionOrder } from '../nodes/role-rules.ts';
+import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
 import { hasLeft } from './cleanup.ts';
@@ -245,7 +245,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     // the next.
     execute: async (run, plan) => {
       const first = await change.readForChange(plan.clusterId);
-      const order = demotionOrder(inRequestOrder(first.nodes, plan.nodeIds)).map(({ id }) => id);
+      const order = sortForDemotion(inRequestOrder(first.nodes, plan.nodeIds)).map(({ id }) => id);
       run.operation.targets.sort((a, b) => order.indexOf(a.id ?? '') - order.indexOf(b.id ?? ''));
       const progress = createTaskProgress(run);
       await run.forEachTarget(async (target) => {

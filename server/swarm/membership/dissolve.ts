@@ -9,7 +9,7 @@ import { toNodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
-import { impactOf } from '../nodes/role-rules.ts';
+import { toQuorumImpact } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './join.ts';
 import { leaveHost } from './leave.ts';
 
@@ -92,7 +92,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
       target,
     }));
     const before = getCurrentQuorum([...cluster.nodes.values()]);
-    return { guards, warnings, impact: impactOf(before, computeQuorum(0, 0)) };
+    return { guards, warnings, impact: toQuorumImpact(before, computeQuorum(0, 0)) };
   };
 
   /** Also removes the cluster's nodes. They remain in the audit log. */

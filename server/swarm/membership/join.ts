@@ -36,7 +36,7 @@ import type { Availability } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { setAvailability, toEngineAvailability } from '../nodes/availability.ts';
 import { dedupeLabels, hasLabels, labelsInputSchema } from '../nodes/labels.ts';
-import { evenOrMany, impactOf } from '../nodes/role-rules.ts';
+import { toQuorumImpact, warnAboutManagerCount } from '../nodes/role-rules.ts';
 import type { RoleDeps } from '../nodes/roles.ts';
 import { type JoiningHost, toWarning, validateJoinPorts } from './join-ports.ts';
 import { findPreviousNode, warnAboutLostSettings } from './previous-node.ts';
@@ -158,11 +158,11 @@ const validateJoin = async (
     role === 'MANAGER'
       ? computeQuorum(before.managers + joining.length, before.reachable + joining.length)
       : before;
-  if (role === 'MANAGER') warnings.push(...evenOrMany(after));
+  if (role === 'MANAGER') warnings.push(...warnAboutManagerCount(after));
   return {
     guards,
     warnings,
-    impact: impactOf(before, after),
+    impact: toQuorumImpact(before, after),
   };
 };
 

@@ -18,7 +18,7 @@ import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { parseSwarmSettings } from '../clusters/settings.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
-import { demotionOrder } from '../nodes/role-rules.ts';
+import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
 import type { MembershipDeps } from './join.ts';
@@ -203,7 +203,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
       }
       const knownClusterId = clusterId !== null && clusters.find(clusterId) ? clusterId : null;
       if (knownClusterId !== null) {
-        const order = demotionOrder((await read.fresh(knownClusterId)).nodes).map(({ id }) => id);
+        const order = sortForDemotion((await read.fresh(knownClusterId)).nodes).map(({ id }) => id);
         const rank = (hostId: string | null): number =>
           order.indexOf(members.find((member) => member.hostId === hostId)?.nodeId ?? '');
         run.operation.targets.sort((a, b) => rank(a.id) - rank(b.id));

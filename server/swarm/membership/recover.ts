@@ -16,7 +16,7 @@ import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../c
 import { isRecoverable, listManagers } from '../clusters/health/manager-states.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { isAutolocked } from '../clusters/settings.ts';
-import { impactOf } from '../nodes/role-rules.ts';
+import { toQuorumImpact } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './join.ts';
 
 const inputSchema = z.object({
@@ -158,7 +158,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
     return {
       guards: [...checkMajorityRecoverable(cluster), ...checkAddressIsLocal(host, plan.advertiseAddr)],
       warnings: getWarnings(cluster, plan.nodeId),
-      impact: impactOf(computeQuorum(managers.length, up), computeQuorum(1, 1)),
+      impact: toQuorumImpact(computeQuorum(managers.length, up), computeQuorum(1, 1)),
     };
   };
 

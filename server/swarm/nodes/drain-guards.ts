@@ -107,7 +107,7 @@ export const createDrainGuards = ({
       targets: readonly NodeObservation[],
     ): Guard[] => {
       const concurrent = listEarlierOperations(operation).find(isDraining);
-      const own = targets.find(({ id }) => {
+      const ownHostNode = targets.find(({ id }) => {
         const host = hosts.findByMember(id);
         return host !== null && isOwnHost(host.id);
       });
@@ -121,11 +121,11 @@ export const createDrainGuards = ({
               },
             ]
           : []),
-        ...(own
+        ...(ownHostNode
           ? [
               {
                 guard: 'HOSTS_SKEP' as const,
-                message: `the Skep server runs on the host of node ${own.hostname}`,
+                message: `the Skep server runs on the host of node ${ownHostNode.hostname}`,
               },
             ]
           : []),

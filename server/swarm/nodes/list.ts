@@ -71,7 +71,7 @@ export const createSortedNodes = (): SortedNodes => {
     max: maxCachedLists,
   });
   return (clusters, { field, descending }) => {
-    const order = { keyOf: nodeOrderFields[field], descending };
+    const order = { getKey: nodeOrderFields[field], descending };
     const sources = clusters.map(({ nodes }) => nodes);
     const key = [field, descending, ...clusters.map(({ id }) => id)].join();
     const cached = lists.get(key);

@@ -1,4 +1,4 @@
-// What a drain will do to what runs: counted on state read afresh, before anything is done.
+// Previews the effect of a drain on running tasks, based on a new read, before anything is changed.
 
 import type { Impact, Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
@@ -8,17 +8,17 @@ import { noImpact } from './role-rules.ts';
 import { hasNotEnded } from './tasks.ts';
 import type { ReadWorkload, Service, Standalone, Workload } from './workload.ts';
 
-/** Named in a warning; the impact has them all. */
-const namedInWarning = 10;
+/** A warning lists at most this many names. The impact lists all of them. */
+const maxNamesInWarning = 10;
 
-const listed = (names: readonly string[], count = names.length): string => {
-  const named = names.slice(0, namedInWarning);
+const formatNames = (names: readonly string[], count = names.length): string => {
+  const named = names.slice(0, maxNamesInWarning);
   return `${named.join(', ')}${count > named.length ? ` and ${count - named.length} more` : ''}`;
 };
 
-export type Moves = {
+export type TaskMoves = {
   tasksMoving: number;
-  /** Names, sorted. */
+  /** Sorted service names. */
   servicesWithGap: string[];
   unplaceable: string[];
   /** Global services that will run nowhere. */
@@ -26,46 +26,47 @@ export type Moves = {
 };
 
 /**
- * @param nodes all of the cluster. @param leaving ids of those that are drained.
- * A service is `unplaceable` when the nodes left take fewer tasks of it than have to move; each service is looked at by
- * itself, so that two that fit one by one may still not fit together.
+ * @param nodes all nodes of the cluster.
+ * @param leaving ids of the nodes to drain. A service is `unplaceable` if the remaining nodes fit fewer of
+ * its tasks than have to move. Each service is evaluated on its own, so two services that fit individually
+ * may not fit together.
  */
-export const movesOf = (
+export const computeTaskMoves = (
   { services, tasks }: Workload,
   nodes: readonly NodeObservation[],
   leaving: ReadonlySet<string>,
-): Moves => {
+): TaskMoves => {
   const running = tasks.filter((task) => task.nodeId !== null && hasNotEnded(task));
-  const left = computeCapacities(
+  const capacities = computeCapacities(
     nodes.filter(({ id }) => !leaving.has(id)),
     services,
     running,
   );
-  const roomLeft = (service: Service): number =>
-    left.reduce((sum, room) => sum + countFreeSlots(service, service.id, room), 0);
-  const moves: Moves = { tasksMoving: 0, servicesWithGap: [], unplaceable: [], stopping: [] };
+  const countRemainingSlots = (service: Service): number =>
+    capacities.reduce((sum, capacity) => sum + countFreeSlots(service, service.id, capacity), 0);
+  const moves: TaskMoves = { tasksMoving: 0, servicesWithGap: [], unplaceable: [], stopping: [] };
   for (const service of [...services].sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    const own = running.filter(({ serviceId }) => serviceId === service.id);
-    const moving = own.filter(({ nodeId }) => nodeId !== null && leaving.has(nodeId));
+    const serviceTasks = running.filter(({ serviceId }) => serviceId === service.id);
+    const moving = serviceTasks.filter(({ nodeId }) => nodeId !== null && leaving.has(nodeId));
     if (moving.length === 0) continue;
-    const nothingElse = moving.length === own.length;
+    const areAllMoving = moving.length === serviceTasks.length;
     if (isGlobal(service)) {
-      if (nothingElse) moves.stopping.push(service.name);
+      if (areAllMoving) moves.stopping.push(service.name);
       continue;
     }
     moves.tasksMoving += moving.length;
-    if (nothingElse) moves.servicesWithGap.push(service.name);
-    if (roomLeft(service) < moving.length) moves.unplaceable.push(service.name);
+    if (areAllMoving) moves.servicesWithGap.push(service.name);
+    if (countRemainingSlots(service) < moving.length) moves.unplaceable.push(service.name);
   }
   return moves;
 };
 
-const warningsOf = ({ servicesWithGap, unplaceable, stopping }: Moves): Warning[] => [
+const toMoveWarnings = ({ servicesWithGap, unplaceable, stopping }: TaskMoves): Warning[] => [
   ...(servicesWithGap.length > 0
     ? [
         {
           code: 'SERVICE_GAP',
-          message: `all running tasks of ${listed(servicesWithGap)} are on these nodes; the services pause, because a new task starts only after the old one has stopped`,
+          message: `all running tasks of ${formatNames(servicesWithGap)} are on these nodes; the services pause, because a new task starts only after the old one has stopped`,
           target: null,
         },
       ]
@@ -74,7 +75,7 @@ const warningsOf = ({ servicesWithGap, unplaceable, stopping }: Moves): Warning[
     ? [
         {
           code: 'UNPLACEABLE',
-          message: `no other active node has room for all tasks of ${listed(unplaceable)}, so they will wait`,
+          message: `no other active node has room for all tasks of ${formatNames(unplaceable)}, so they will wait`,
           target: null,
         },
       ]
@@ -83,14 +84,17 @@ const warningsOf = ({ servicesWithGap, unplaceable, stopping }: Moves): Warning[
     ? [
         {
           code: 'GLOBAL_STOPS',
-          message: `${listed(stopping)} runs one task per node and will not run elsewhere`,
+          message: `${formatNames(stopping)} runs one task per node and will not run elsewhere`,
           target: null,
         },
       ]
     : []),
 ];
 
-const containersStay = ({ id, hostname }: NodeObservation, found: Standalone | null): Warning[] =>
+const warnAboutStandaloneContainers = (
+  { id, hostname }: NodeObservation,
+  found: Standalone | null,
+): Warning[] =>
   found === null
     ? [
         {
@@ -104,26 +108,31 @@ const containersStay = ({ id, hostname }: NodeObservation, found: Standalone | n
       : [
           {
             code: 'CONTAINERS_STAY',
-            message: `${found.standalone} running containers without a service stay on ${hostname}: ${listed(found.names, found.standalone)}`,
+            message: `${found.standalone} running containers without a service stay on ${hostname}: ${formatNames(found.names, found.standalone)}`,
             target: id,
           },
         ];
 
-/** Impact and warnings of draining these nodes. What cannot be read is null there, and a warning, never in the way. */
+/**
+ * Returns the impact and warnings of draining these nodes. A failed read never blocks the drain; it yields a
+ * null value and a warning.
+ */
 export const previewDrain = async (
   workload: ReadWorkload,
   clusterId: string,
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Promise<{ impact: Impact; warnings: Warning[] }> => {
-  const [read, stays] = await Promise.all([
+  const [read, standaloneByNode] = await Promise.all([
     workload.ofCluster(clusterId).catch(catchFailure),
     Promise.all(targets.map(async (node) => ({ node, found: await workload.standalone(node.id) }))),
   ]);
-  const known = stays.flatMap(({ found }) => (found === null ? [] : [found.standalone]));
+  const counts = standaloneByNode.flatMap(({ found }) => (found === null ? [] : [found.standalone]));
   const standaloneContainers =
-    known.length === stays.length ? known.reduce((sum, count) => sum + count, 0) : null;
-  const staying = stays.flatMap(({ node, found }) => containersStay(node, found));
+    counts.length === standaloneByNode.length ? counts.reduce((sum, count) => sum + count, 0) : null;
+  const containerWarnings = standaloneByNode.flatMap(({ node, found }) =>
+    warnAboutStandaloneContainers(node, found),
+  );
   if (read instanceof Failure)
     return {
       impact: { ...noImpact, standaloneContainers },
@@ -133,13 +142,13 @@ export const previewDrain = async (
           message: `Skep could not read what runs there: ${read.message}`,
           target: null,
         },
-        ...staying,
+        ...containerWarnings,
       ],
     };
-  const moves = movesOf(read, nodes, new Set(targets.map(({ id }) => id)));
+  const moves = computeTaskMoves(read, nodes, new Set(targets.map(({ id }) => id)));
   const { tasksMoving, servicesWithGap, unplaceable } = moves;
   return {
     impact: { ...noImpact, tasksMoving, servicesWithGap, unplaceable, standaloneContainers },
-    warnings: [...warningsOf(moves), ...staying],
+    warnings: [...toMoveWarnings(moves), ...containerWarnings],
   };
 };

@@ -1,7 +1,10 @@
 // Recognizes the error of a task whose image could not be pulled. Up to Engine 29.5 that is always "No such image"; later
 // engines report the error of the pull itself (moby daemon/cluster/executor/container/controller.go, Prepare).
 
-/** How pull errors begin. Only the start is compared, because the output of a health check can contain any text. */
+/**
+ * The prefixes of pull errors. Only the start is compared, because the output of a health check can contain
+ * any text.
+ */
 const prefixes = [
   // The containerd image store: moby daemon/containerd/image_pull.go and registry_errors.go.
   'failed to resolve reference ',

@@ -1,4 +1,5 @@
-// What promotions and demotions are judged by, on nodes as a manager listed them. Pure. The arithmetic: clusters/quorum.ts.
+// Validates promotions and demotions against the nodes that a manager listed. All functions are pure. The
+// arithmetic is in clusters/health/quorum.ts.
 
 import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard, Impact, Warning } from '../../operations/operation.ts';
@@ -26,8 +27,8 @@ export const noImpact: Impact = {
   standaloneContainers: null,
 };
 
-/** What a change of the managers means in numbers. */
-export const impactOf = (before: Quorum, after: Quorum): Impact => ({
+/** Expresses a change of managers in numbers. */
+export const toQuorumImpact = (before: Quorum, after: Quorum): Impact => ({
   ...noImpact,
   managersBefore: before.managers,
   managersAfter: after.managers,
@@ -36,8 +37,8 @@ export const impactOf = (before: Quorum, after: Quorum): Impact => ({
   toleratesAfter: after.tolerates,
 });
 
-/** An even number of managers, or more than seven. */
-export const evenOrMany = ({ managers }: Quorum): Warning[] => [
+/** Warns about an even number of managers, or more than seven. */
+export const warnAboutManagerCount = ({ managers }: Quorum): Warning[] => [
   ...(managers > 0 && managers % 2 === 0
     ? [
         {
@@ -58,7 +59,7 @@ export const evenOrMany = ({ managers }: Quorum): Warning[] => [
     : []),
 ];
 
-/** Who may go and come is not known without a leader. */
+/** Without a leader, it is impossible to know which managers can safely join or leave. */
 const checkLeader = (nodes: readonly NodeObservation[]): void => {
   if (!nodes.some(({ managerStatus }) => managerStatus?.leader))
     throw new Failure(
@@ -68,8 +69,8 @@ const checkLeader = (nodes: readonly NodeObservation[]): void => {
     );
 };
 
-/** Asks nothing of nodes that are managers already. */
-export const judgePromotion = (
+/** Nodes that are already managers are not checked. */
+export const checkPromotionRules = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Required<ValidationResult> => {
@@ -82,65 +83,72 @@ export const judgePromotion = (
     );
   checkLeader(nodes);
   const after = getQuorumAfterPromotion(nodes, new Set(targets.map(({ id }) => id)));
-  return { guards: [], warnings: evenOrMany(after), impact: impactOf(getCurrentQuorum(nodes), after) };
+  return {
+    guards: [],
+    warnings: warnAboutManagerCount(after),
+    impact: toQuorumImpact(getCurrentQuorum(nodes), after),
+  };
 };
 
-/** The unreachable first, for it gives tolerance back; the leader last, for it moves the leadership. */
-export const demotionOrder = (targets: readonly NodeObservation[]): NodeObservation[] => {
+/**
+ * Unreachable managers come first, because demoting them restores fault tolerance. The leader comes last,
+ * because demoting it moves the leadership.
+ */
+export const sortForDemotion = (targets: readonly NodeObservation[]): NodeObservation[] => {
   const rank = (node: NodeObservation): number =>
     !isReachable(node) ? 0 : node.managerStatus?.leader ? 2 : 1;
   return [...targets].sort((a, b) => rank(a) - rank(b));
 };
 
 /**
- * Each step in the order of acting must keep a majority, whether a demotion that somebody has asked for already and
- * that the managers put off is carried out meanwhile or not.
+ * Every step, in execution order, must preserve a majority, whether or not the managers apply an earlier,
+ * deferred demotion in the meantime.
  */
 const checkQuorum = (
   nodes: readonly NodeObservation[],
   managers: readonly NodeObservation[],
   leaving: readonly NodeObservation[],
 ): void => {
-  const gone = new Set<string>();
-  for (const node of demotionOrder(managers)) {
-    gone.add(node.id);
-    for (const without of [gone, new Set([...gone, ...leaving.map(({ id }) => id)])]) {
-      const then = getQuorumAfterDemotion(nodes, without);
-      if (then.tolerates < 0)
+  const demotedIds = new Set<string>();
+  for (const node of sortForDemotion(managers)) {
+    demotedIds.add(node.id);
+    for (const without of [demotedIds, new Set([...demotedIds, ...leaving.map(({ id }) => id)])]) {
+      const quorum = getQuorumAfterDemotion(nodes, without);
+      if (quorum.tolerates < 0)
         throw new Failure(
           'WOULD_LOSE_QUORUM',
-          `without ${node.hostname}, only ${then.reachable} of ${then.managers} managers would be reachable; ${then.needed} are needed`,
+          `without ${node.hostname}, only ${quorum.reachable} of ${quorum.managers} managers would be reachable; ${quorum.needed} are needed`,
           'bring the unreachable managers back first',
         );
     }
   }
 };
 
-/** Asks nothing of nodes that are no managers. */
-export const judgeDemotion = (
+/** Nodes that are not managers are ignored. */
+export const checkDemotionRules = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Required<ValidationResult> => {
   const managers = targets.filter(isRaftMember);
   const before = getCurrentQuorum(nodes);
-  if (managers.length === 0) return { guards: [], warnings: [], impact: impactOf(before, before) };
+  if (managers.length === 0) return { guards: [], warnings: [], impact: toQuorumImpact(before, before) };
   checkLeader(nodes);
   const leaving = nodes.filter(isLeavingRaft);
-  const gone = new Set([...managers, ...leaving].map(({ id }) => id));
-  if (!nodes.some((node) => isRaftMember(node) && !gone.has(node.id)))
+  const demotedIds = new Set([...managers, ...leaving].map(({ id }) => id));
+  if (!nodes.some((node) => isRaftMember(node) && !demotedIds.has(node.id)))
     throw new Failure('LAST_MANAGER', 'no manager would remain', 'keep one, or dissolve the cluster');
   checkQuorum(nodes, managers, leaving);
-  const after = getQuorumAfterDemotion(nodes, gone);
+  const after = getQuorumAfterDemotion(nodes, demotedIds);
   const guards: Guard[] = [];
-  const meanwhile = getQuorumAfterDemotion(nodes, new Set(managers.map(({ id }) => id)));
-  const worst = meanwhile.tolerates < after.tolerates ? meanwhile : after;
+  const intermediate = getQuorumAfterDemotion(nodes, new Set(managers.map(({ id }) => id)));
+  const worst = intermediate.tolerates < after.tolerates ? intermediate : after;
   if (before.tolerates >= 1 && worst.tolerates < 1)
     guards.push({
       guard: 'NO_FAULT_TOLERANCE',
       message: `${before.managers} managers tolerate the loss of ${before.tolerates}; ${worst.managers} would tolerate none`,
     });
   const unreachable = nodes.filter(
-    (node) => node.managerStatus !== null && !isReachable(node) && !gone.has(node.id),
+    (node) => node.managerStatus !== null && !isReachable(node) && !demotedIds.has(node.id),
   );
   if (unreachable.length > 0 && managers.some(isReachable))
     guards.push({
@@ -148,12 +156,12 @@ export const judgeDemotion = (
       message: `manager ${unreachable.map(({ hostname }) => hostname).join(', ')} is unreachable, and you would remove a reachable one`,
     });
   const leader = managers.find(({ managerStatus }) => managerStatus?.leader);
-  const warnings = evenOrMany(after);
+  const warnings = warnAboutManagerCount(after);
   if (leader)
     warnings.push({
       code: 'LEADER_MOVES',
       message: `${leader.hostname} is the leader; another manager takes over first, which can delay requests by up to a second`,
       target: leader.id,
     });
-  return { guards, warnings, impact: impactOf(before, after) };
+  return { guards, warnings, impact: toQuorumImpact(before, after) };
 };

@@ -1,4 +1,4 @@
-// Promoting and demoting nodes. The raft rule itself is in clusters/quorum.ts.
+// Promotes and demotes nodes. The raft arithmetic is in clusters/health/quorum.ts.
 // https://docs.docker.com/engine/swarm/manage-nodes/#promote-or-demote-a-node
 import { defineAction, type Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -11,58 +11,64 @@ import type { NodeUpdater, ObserveHooks } from './change.ts';
 import { planPromotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
 import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
-import { demotionOrder } from './role-rules.ts';
-import type { Settle } from './settle.ts';
+import { sortForDemotion } from './role-rules.ts';
+import type { RoleSettler } from './settle.ts';
 import { demotionReachable, weighDemotion, weighPromotion } from './weigh-roles.ts';
 
-/** A node whose engine has not followed its demotion yet takes about 32 seconds to become a manager again (measured). */
-const promotionMs = 75_000;
-/** Managers that put a demotion off look again every five seconds (swarmkit manager/role_manager.go). */
-const demotionMs = 45_000;
+/**
+ * A node whose engine has not finished its demotion takes about 32 seconds to become a manager again
+ * (measured).
+ */
+const promotionTimeoutMs = 75_000;
+/** Managers retry a deferred demotion every five seconds (swarmkit manager/role_manager.go). */
+const demotionTimeoutMs = 45_000;
 const slowMs = 5_000;
-/** Demotions are carried out in 40 milliseconds (measured); one that takes longer was put off. */
-const putOffMs = 2_000;
+/** A demotion takes 40 milliseconds (measured), so one that takes longer than this was deferred. */
+const deferredAfterMs = 2_000;
 
 export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts'> & {
   find: FindNodes;
   change: NodeUpdater;
-  settle: Settle;
+  settle: RoleSettler;
   read: ClusterReader;
   joinAddresses: ReadJoinAddresses;
 };
 
 const roleLock = (clusterId: string): readonly string[] => [`role:${clusterId}`];
 
-/** Puts the operation's targets in the order of acting. */
-const inOrder = (run: Run, ids: readonly string[]): void => {
+/** Sorts the operation's targets into execution order. */
+const sortTargets = (run: Run, ids: readonly string[]): void => {
   run.operation.targets.sort((a, b) => ids.indexOf(a.id ?? '') - ids.indexOf(b.id ?? ''));
 };
 
-/** How the managers stand, for a step. */
-const standing = ({ nodes }: FreshRead): string => {
+/** Summarizes the managers' state for a step's detail. */
+const describeQuorum = ({ nodes }: FreshRead): string => {
   const { managers, reachable } = getCurrentQuorum(nodes);
   const leader = nodes.find(({ managerStatus }) => managerStatus?.leader)?.hostname;
   return `${reachable} of ${managers} managers are reachable, ${leader ? `${leader} is the leader` : 'with no leader yet'}`;
 };
 
-/** Makes one node a manager, and waits until it is a reachable member of the raft group and knows it itself. */
-const promoteOne = async (
+/**
+ * Promotes one node, and waits until it is a reachable member of the raft group and its own engine confirms
+ * that.
+ */
+const promoteNode = async (
   { change, settle }: RoleDeps,
   run: Run,
   clusterId: string,
   nodeId: string,
 ): Promise<void> => {
-  await settle.demotion(run, nodeId);
-  const began = run.clock.monotonicMs();
-  const watching: ObserveHooks = {
-    findFailure: settle.stuckPromotion(nodeId),
+  await settle.waitForDemotion(run, nodeId);
+  const startedMs = run.clock.monotonicMs();
+  const hooks: ObserveHooks = {
+    findFailure: settle.watchForStuckPromotion(nodeId),
     explainDelay: ({ status, managerStatus }, waitedMs) =>
       waitedMs < slowMs
         ? null
         : managerStatus === null
           ? `not in the raft group yet, and ${status.state}; after a recent demotion this takes about 30 seconds`
           : `in the raft group, but ${managerStatus.reachability} for the others`,
-    describeResult: standing,
+    describeResult: describeQuorum,
   };
   await change.apply(
     run,
@@ -70,17 +76,17 @@ const promoteOne = async (
     nodeId,
     { role: 'manager' },
     (node) => node.role === 'MANAGER' && isReachable(node),
-    promotionMs,
-    watching,
+    promotionTimeoutMs,
+    hooks,
   );
-  if (!(await settle.control(run, nodeId, true)))
+  if (!(await settle.waitForControl(run, nodeId, true)))
     run.warn({
       code: 'CONTROL_PENDING',
       message:
         'the managers list it, but its own engine does not work as a manager yet; check the engine’s log',
       target: nodeId,
     });
-  if (run.clock.monotonicMs() - began > run.clock.workTimeoutMs(slowMs))
+  if (run.clock.monotonicMs() - startedMs > run.clock.workTimeoutMs(slowMs))
     run.warn({
       code: 'SLOW_PROMOTION',
       message:
@@ -89,10 +95,10 @@ const promoteOne = async (
     });
 };
 
-/** What is made of a demotion that does not show: the managers may put it off, and say so to nobody. */
-const watchDemotion: ObserveHooks = {
+/** Explains a demotion that does not take effect. The managers may defer it without reporting that. */
+const demotionHooks: ObserveHooks = {
   explainDelay: ({ role, managerStatus }, waitedMs) =>
-    role === 'WORKER' && managerStatus !== null && waitedMs > putOffMs
+    role === 'WORKER' && managerStatus !== null && waitedMs > deferredAfterMs
       ? 'Docker delays the demotion until a majority would remain, and checks again every few seconds'
       : null,
   explainTimeout: ({ hostname, role, managerStatus }) =>
@@ -103,10 +109,10 @@ const watchDemotion: ObserveHooks = {
           'bring the unreachable managers back, and Docker demotes it; to undo the demotion, run promoteNodes',
         )
       : null,
-  describeResult: standing,
+  describeResult: describeQuorum,
 };
 
-/** From then on what is read of the cluster is read through another manager. @returns when that is so. */
+/** Moves the reads of the cluster to another manager, and resolves after the next read. */
 const moveWatcher = async (
   { hosts, read }: Pick<RoleDeps, 'hosts' | 'read'>,
   run: Run,
@@ -125,14 +131,15 @@ const moveWatcher = async (
 };
 
 /**
- * Makes one node a worker, through another manager, and waits until it has left the raft group and its own engine knows.
- * Before, the rule is applied to what is so now: others, and the engines, may have done something since the judgement.
- * @param target whose step the last wait is. @default the node
- * @param isCutOff its engine does not hear of it, so nothing is waited for there.
- * @returns whether its engine gave its control up in time.
- * @throws Failure what the rule says, DEMOTION_PUT_OFF, and what a change of a node throws.
+ * Demotes one node through another manager, and waits until it has left the raft group and its own engine
+ * confirms that. It first validates again, because users or engines may have changed the cluster since
+ * validation.
+ * @param target the target that the last wait step belongs to; defaults to the node.
+ * @param isCutOff the node's engine will not learn of the demotion, so it is not waited for.
+ * @returns whether the engine gave up control in time.
+ * @throws Failure from the validation, DEMOTION_PUT_OFF, or the errors of a node update.
  */
-export const demoteOne = async (
+export const demoteNode = async (
   deps: Omit<RoleDeps, 'find'>,
   run: Run,
   clusterId: string,
@@ -143,7 +150,7 @@ export const demoteOne = async (
   const { change, managers, settle } = deps;
   const { nodes } = await change.readForRoles(clusterId);
   const node = nodes.find(({ id }) => id === nodeId);
-  // One that was asked for before a restart is on its way: what is left is to see it arrive.
+  // A demotion that was requested before a restart is already in progress and only needs to be observed.
   if (node?.role === 'MANAGER')
     checkGuards(await weighDemotion(deps, clusterId, nodes, [node]), run.operation);
   const release = managers.avoid(nodeId);
@@ -158,18 +165,21 @@ export const demoteOne = async (
         role === 'WORKER' &&
         managerStatus === null &&
         (state?.nodes.some((other) => other.managerStatus?.leader) ?? false),
-      demotionMs,
-      watchDemotion,
+      demotionTimeoutMs,
+      demotionHooks,
     );
   } finally {
     release();
   }
-  return isCutOff || settle.control(run, nodeId, false, target);
+  return isCutOff || settle.waitForControl(run, nodeId, false, target);
 };
 
-/** The same for a node that is to leave: a manager takes part in raft until its own engine has let go. */
-export const demoteToLeave = async (...demotion: Parameters<typeof demoteOne>): Promise<void> => {
-  if (!(await demoteOne(...demotion)))
+/**
+ * Demotes a node that is about to leave. This fails if its engine keeps control, because it takes part in
+ * raft until then.
+ */
+export const demoteToLeave = async (...demotion: Parameters<typeof demoteNode>): Promise<void> => {
+  if (!(await demoteNode(...demotion)))
     throw new Failure(
       'NOT_OBSERVED',
       'the engine still works as a manager',
@@ -177,10 +187,10 @@ export const demoteToLeave = async (...demotion: Parameters<typeof demoteOne>): 
     );
 };
 
-const alreadySo = (run: Run, target: Target, what: string): void =>
+const warnAlreadyInRole = (run: Run, target: Target, role: string): void =>
   run.warn({
-    code: `ALREADY_${what}`,
-    message: `${target.name} is already a ${what.toLowerCase()}`,
+    code: `ALREADY_${role}`,
+    message: `${target.name} is already a ${role.toLowerCase()}`,
     target: target.id,
   });
 
@@ -203,7 +213,7 @@ export const promoteNodesAction = (deps: RoleDeps) =>
         inRequestOrder(first.nodes, nodeIds),
         await deps.joinAddresses(),
       );
-      inOrder(
+      sortTargets(
         run,
         order.map(({ id }) => id),
       );
@@ -212,14 +222,14 @@ export const promoteNodesAction = (deps: RoleDeps) =>
         const state = await deps.change.readForRoles(clusterId);
         const [node] = requireNodes(state, [target.id]);
         if (node?.role === 'MANAGER' && isReachable(node)) {
-          if (!run.resumed) alreadySo(run, target, 'MANAGER');
+          if (!run.resumed) warnAlreadyInRole(run, target, 'MANAGER');
           run.observed(state.began);
           return;
         }
-        // Its turn may come a minute after the judgement: the rule is applied to what is so now.
+        // This node may be processed a minute after validation, so validate again against the current state.
         if (node?.role === 'WORKER')
           checkGuards(await weighPromotion(deps, state.nodes, [node]), run.operation);
-        await promoteOne(deps, run, clusterId, target.id);
+        await promoteNode(deps, run, clusterId, target.id);
       });
     },
   });
@@ -238,20 +248,20 @@ export const demoteNodesAction = (deps: RoleDeps) =>
     },
     execute: async (run, { clusterId, nodeIds }) => {
       const first = await deps.change.readForChange(clusterId);
-      inOrder(
+      sortTargets(
         run,
-        demotionOrder(inRequestOrder(first.nodes, nodeIds)).map(({ id }) => id),
+        sortForDemotion(inRequestOrder(first.nodes, nodeIds)).map(({ id }) => id),
       );
       await run.forEachTarget(async (target) => {
         if (target.id === null) return;
         const state = await deps.change.readForChange(clusterId);
         const [node] = requireNodes(state, [target.id]);
         if (node?.role === 'WORKER' && node.managerStatus === null) {
-          if (!run.resumed) alreadySo(run, target, 'WORKER');
+          if (!run.resumed) warnAlreadyInRole(run, target, 'WORKER');
           run.observed(state.began);
           return;
         }
-        if (!(await demoteOne(deps, run, clusterId, target.id)))
+        if (!(await demoteNode(deps, run, clusterId, target.id)))
           run.warn({
             code: 'CONTROL_PENDING',
             message:

@@ -1,4 +1,5 @@
-// Nodes in GraphQL: the type, list and lookup, the live feed, and the mutations of roles, availability and labels.
+// GraphQL schema of nodes: the type, queries, subscription, and the mutations of roles, availability and
+// labels.
 import './schema/enums.ts';
 import './schema/task.ts';
 import './schema/node.ts';

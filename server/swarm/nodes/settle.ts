@@ -1,5 +1,6 @@
-// A role step is over when the node's own engine has followed. One that meets an engine before it has followed the last
-// makes it wait for 16 seconds, twice, before it follows either (swarmkit node/node.go, superviseManager).
+// Waits for a node's own engine to complete a role change. If a new change arrives before the previous one is
+// complete, the engine waits 16 seconds twice before it applies either (swarmkit node/node.go,
+// superviseManager).
 
 import type { HostDeps } from '../../hosts/parts.ts';
 import type { Run } from '../../operations/action.ts';
@@ -7,26 +8,29 @@ import { waitFor } from '../../operations/wait.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 
-export type Settle = ReturnType<typeof createSettle>;
+export type RoleSettler = ReturnType<typeof createRoleSettler>;
 
-/** A demoted engine gives its control up within 8 seconds (measured). */
-const controlMs = 30_000;
-/** Three times swarmkit's interval between two looks at roles (manager/role_manager.go). */
-const demotionMs = 15_000;
-/** Longer than an engine takes that only meets a change of leader: it tries again after 0.2, 0.4, … 6.4 seconds. */
+/** A demoted engine gives up control within 8 seconds (measured). */
+const controlTimeoutMs = 30_000;
+/** Three times swarmkit's interval for reconciling roles (manager/role_manager.go). */
+const demotionSettleMs = 15_000;
+/**
+ * Longer than an engine needs to get past a mere change of leader, when it retries after 0.2, 0.4, … 6.4
+ * seconds.
+ */
 const stuckMs = 15_000;
-/** Events read at once, newest first, until they are older than a demotion that matters. */
+/** Events are read in pages, newest first, until they are too old for a demotion to matter. */
 const pageSize = 500;
 
-export const createSettle = ({
+export const createRoleSettler = ({
   db,
   clock,
   hosts,
   links,
 }: Pick<HostDeps, 'db' | 'clock' | 'hosts' | 'links'>) => {
-  /** When the node was seen to become a worker, if that is so short a time ago that it matters. */
-  const demotedAt = async (nodeId: string): Promise<number | null> => {
-    const since = clock.now().getTime() - demotionMs;
+  /** Returns when the node was observed to become a worker, or null if that was not recent. */
+  const findDemotionTime = async (nodeId: string): Promise<number | null> => {
+    const since = clock.now().getTime() - demotionSettleMs;
     let before: number | undefined;
     for (;;) {
       const rows = await db.read.event.findMany({
@@ -37,9 +41,10 @@ export const createSettle = ({
       });
       for (const { at, subjectId, changesJson } of rows) {
         if (at.getTime() < since) return null;
-        const demoted = (change: Change): boolean =>
+        const isDemotion = (change: Change): boolean =>
           (change.path === 'role' || change.path === 'observedRole') && change.new === 'WORKER';
-        if (subjectId === nodeId && (JSON.parse(changesJson) as Change[]).some(demoted)) return at.getTime();
+        if (subjectId === nodeId && (JSON.parse(changesJson) as Change[]).some(isDemotion))
+          return at.getTime();
       }
       before = rows.at(-1)?.seq;
       if (rows.length < pageSize) return null;
@@ -48,58 +53,68 @@ export const createSettle = ({
 
   return {
     /**
-     * Waits until the node's engine says itself whether it has control of the cluster.
-     * @param target whose step it is. @default the node
-     * @returns false: it did not in time. True also where no agent can tell.
+     * Waits until the node's engine reports the expected `controlAvailable`.
+     * @param target the target that the step belongs to; defaults to the node.
+     * @returns false on timeout, and true also if no agent can report it.
      */
-    control: (run: Run, nodeId: string, wanted: boolean, target: string = nodeId): Promise<boolean> => {
+    waitForControl: (
+      run: Run,
+      nodeId: string,
+      hasControl: boolean,
+      target: string = nodeId,
+    ): Promise<boolean> => {
       const agrees = (): boolean => {
         const host = hosts.findByNode(nodeId);
         const swarm = host && links.get(host.id) ? host.report?.swarm : null;
-        return !swarm || swarm.controlAvailable === wanted;
+        return !swarm || swarm.controlAvailable === hasControl;
       };
-      return run.step(wanted ? 'await control' : 'await control given up', target, async () => {
+      return run.step(hasControl ? 'await control' : 'await control given up', target, async () => {
         const settled = await waitFor(run, async () => (agrees() ? true : null), {
-          timeoutMs: controlMs,
+          timeoutMs: controlTimeoutMs,
           intervalMs: 50,
         });
         return settled === true;
       });
     },
-    /** Waits until a demotion, whoever asked for it, is so long ago that its engine has a worker's certificate. */
-    demotion: async (run: Run, nodeId: string): Promise<void> => {
-      const at = await demotedAt(nodeId);
+    /**
+     * Waits until the last demotion, whoever requested it, is old enough for the engine to have a worker's
+     * certificate.
+     */
+    waitForDemotion: async (run: Run, nodeId: string): Promise<void> => {
+      const at = await findDemotionTime(nodeId);
       if (at === null) return;
-      await run.step('await the last demotion settled', nodeId, async (tell) => {
+      await run.step('await the last demotion settled', nodeId, async (setDetail) => {
         const sinceMs = (): number => clock.now().getTime() - at;
-        tell(
-          `it was demoted ${Math.round(sinceMs() / 1_000)} seconds ago; Skep waits until ${demotionMs / 1_000} have passed, because an earlier promotion takes 30 seconds`,
+        setDetail(
+          `it was demoted ${Math.round(sinceMs() / 1_000)} seconds ago; Skep waits until ${demotionSettleMs / 1_000} have passed, because an earlier promotion takes 30 seconds`,
         );
-        await waitFor(run, async () => (sinceMs() >= demotionMs ? true : null), {
-          timeoutMs: demotionMs,
+        await waitFor(run, async () => (sinceMs() >= demotionSettleMs ? true : null), {
+          timeoutMs: demotionSettleMs,
           intervalMs: 250,
         });
       });
     },
     /**
-     * Watches a promotion. An engine before 25.0.6 enters the raft group only through the address that it once joined the
-     * swarm by (join-addresses.ts). When no manager is there it tries for ever, is Down, and cannot be demoted; by then
-     * it has forgotten all other addresses, and to start it anew does not help (measured on 20.10, 4 of 4).
-     * @returns tells PROMOTION_STUCK once the engine has reported nothing else for 15 seconds.
+     * Watches a promotion. An engine before 25.0.6 enters the raft group only through the address that it
+     * joined the swarm with (join-addresses.ts). If no manager is there, it retries forever, is Down and
+     * cannot be demoted. By then it has discarded all other addresses, and a restart does not help (measured
+     * on 20.10, 4 of 4 times).
+     * @returns a function that returns PROMOTION_STUCK once the engine has reported only this error for 15
+     * seconds.
      */
-    stuckPromotion: (nodeId: string): (() => Failure | null) => {
+    watchForStuckPromotion: (nodeId: string): (() => Failure | null) => {
       const hostId = hosts.findByMember(nodeId)?.id ?? null;
-      let well = clock.monotonicMs();
+      let lastHealthyMs = clock.monotonicMs();
       return () => {
         const host = hostId === null ? null : hosts.find(hostId);
         const error = host?.report?.swarm?.error ?? '';
-        if (!host || !error.includes("can't initialize raft node")) well = clock.monotonicMs();
-        if (!host || clock.monotonicMs() - well < stuckMs) return null;
-        const through = /dial tcp (\S+?): connect/.exec(error)?.[1];
+        if (!host || !error.includes("can't initialize raft node")) lastHealthyMs = clock.monotonicMs();
+        if (!host || clock.monotonicMs() - lastHealthyMs < stuckMs) return null;
+        const joinAddress = /dial tcp (\S+?): connect/.exec(error)?.[1];
         return new Failure(
           'PROMOTION_STUCK',
-          `the engine of ${host.name} joined the swarm through ${through ?? 'a manager'}, which is no longer a manager, and cannot reach the raft group any other way`,
-          `promote the node at ${through ?? 'that address'}; this one then follows within 30 seconds. Restarting its engine does not help now`,
+          `the engine of ${host.name} joined the swarm through ${joinAddress ?? 'a manager'}, which is no longer a manager, and cannot reach the raft group any other way`,
+          `promote the node at ${joinAddress ?? 'that address'}; this one then follows within 30 seconds. Restarting its engine does not help now`,
         );
       };
     },

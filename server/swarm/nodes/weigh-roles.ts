@@ -11,7 +11,7 @@ import type { Clusters } from '../clusters/registry.ts';
 import type { NodeUpdater } from './change.ts';
 import { planPromotionOrder, type ReadJoinAddresses, warnAboutJoinAddresses } from './join-addresses.ts';
 import type { NodesPlan } from './plan.ts';
-import { judgeDemotion, judgePromotion } from './role-rules.ts';
+import { checkDemotionRules, checkPromotionRules } from './role-rules.ts';
 
 type Deps = { clusters: Clusters; managers: Managers; joinAddresses: ReadJoinAddresses };
 
@@ -21,7 +21,7 @@ export const weighPromotion = async (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Promise<Required<ValidationResult>> => {
-  const verdict = judgePromotion(nodes, targets);
+  const verdict = checkPromotionRules(nodes, targets);
   const { stranded } = planPromotionOrder(nodes, targets, await joinAddresses());
   const guards: Guard[] = stranded.map(({ node, address }) => ({
     guard: 'JOIN_ADDRESS_GONE',
@@ -57,7 +57,7 @@ export const weighDemotion = async (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Promise<Required<ValidationResult>> => {
-  const verdict = judgeDemotion(nodes, targets);
+  const verdict = checkDemotionRules(nodes, targets);
   const leaving = targets.filter(isRaftMember);
   const cluster = clusters.find(clusterId);
   if (leaving.length === 0 || !cluster) return verdict;

@@ -5,7 +5,7 @@ import type { Run } from '../../../../server/operations/action.ts';
 import { Failure } from '../../../../server/platform/failure.ts';
 import { createConfirmedRead } from '../../../../server/swarm/clusters/observe/confirmed-read.ts';
 import { createListCluster } from '../../../../server/swarm/clusters/observe/read-from-host.ts';
-import { createSettle } from '../../../../server/swarm/nodes/settle.ts';
+import { createRoleSettler } from '../../../../server/swarm/nodes/settle.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { temporaryDatabase } from '../../platform/temporary-database.ts';
 
@@ -89,12 +89,12 @@ it('a demotion some seconds ago is found behind a thousand other events, and wai
     });
   });
   const clock = { ...createClock(), now: () => new Date(now) };
-  const settle = createSettle({
+  const settle = createRoleSettler({
     db,
     clock,
     hosts: {},
     links: {},
-  } as unknown as Parameters<typeof createSettle>[0]);
+  } as unknown as Parameters<typeof createRoleSettler>[0]);
   const told: string[] = [];
   const run = {
     signal: new AbortController().signal,
@@ -105,10 +105,10 @@ it('a demotion some seconds ago is found behind a thousand other events, and wai
         now = began + 13_000;
       }),
   } as unknown as Run;
-  await settle.demotion(run, 'long ago');
-  await settle.demotion(run, 'another');
+  await settle.waitForDemotion(run, 'long ago');
+  await settle.waitForDemotion(run, 'another');
   expect(told).toEqual([]);
-  await settle.demotion(run, 'just now');
+  await settle.waitForDemotion(run, 'just now');
   expect(told).toEqual([
     'it was demoted 3 seconds ago; Skep waits until 15 have passed, because an earlier promotion takes 30 seconds',
   ]);

@@ -7,7 +7,11 @@ import { type GuardName, guardNames } from '../../../../server/operations/operat
 import { checkGuards } from '../../../../server/operations/verdict.ts';
 import { computeQuorum, isReachable } from '../../../../server/swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
-import { demotionOrder, judgeDemotion, judgePromotion } from '../../../../server/swarm/nodes/role-rules.ts';
+import {
+  checkDemotionRules,
+  checkPromotionRules,
+  sortForDemotion,
+} from '../../../../server/swarm/nodes/role-rules.ts';
 
 /** A node as the raft group knows it. `wished`: `Spec.Role`. */
 type ModelNode = { id: string; wished: 'MANAGER' | 'WORKER'; inRaft: boolean; up: boolean };
@@ -89,11 +93,11 @@ const isAllowed = (judge: () => ValidationResult, overrides: readonly GuardName[
 /** As roles.ts acts: judged as a whole, then each target again on what is so by then. */
 const carryOut = (model: Model, event: Extract<Event, { which: number[] }>, allowed: () => void): void => {
   const overrides = event.overridden ? guardNames : [];
-  const judge = event.kind === 'demote' ? judgeDemotion : judgePromotion;
+  const judge = event.kind === 'demote' ? checkDemotionRules : checkPromotionRules;
   const targets = named(model, event.which);
   if (!isAllowed(() => judge(observed(model), targets), overrides)) return;
   const others = [...event.between];
-  for (const { id } of event.kind === 'demote' ? demotionOrder(targets) : targets) {
+  for (const { id } of event.kind === 'demote' ? sortForDemotion(targets) : targets) {
     const other = others.shift();
     if (other && !Array.isArray(other.which)) happen(model, other as Extract<Event, { which: number }>);
     if (!isAllowed(() => judge(observed(model), now(model, new Set([id]))), overrides)) continue;
@@ -162,10 +166,12 @@ describe('the quorum rule against a model', () => {
       (at): ModelNode => ({ id: `n${at}`, wished: at < 4 ? 'MANAGER' : 'WORKER', inRaft: at < 4, up: true }),
     );
     const seen = observed({ nodes, leader: '' });
-    expect(() => judgeDemotion(seen, seen.slice(0, 1))).toThrow(
+    expect(() => checkDemotionRules(seen, seen.slice(0, 1))).toThrow(
       expect.objectContaining({ code: 'NO_LEADER' }),
     );
-    expect(() => judgePromotion(seen, seen.slice(3))).toThrow(expect.objectContaining({ code: 'NO_LEADER' }));
+    expect(() => checkPromotionRules(seen, seen.slice(3))).toThrow(
+      expect.objectContaining({ code: 'NO_LEADER' }),
+    );
   });
 
   it('counts a delayed demotion as both done and not done', () => {
@@ -180,11 +186,11 @@ describe('the quorum rule against a model', () => {
       nodes: [up('a', 'WORKER'), up('b'), up('c'), up('d'), up('e', 'MANAGER', false)],
       leader: 'c',
     });
-    expect(() => judgeDemotion(seen, seen.slice(1, 3))).toThrow(
+    expect(() => checkDemotionRules(seen, seen.slice(1, 3))).toThrow(
       expect.objectContaining({ code: 'WOULD_LOSE_QUORUM' }),
     );
     const last = observed({ nodes: [up('a', 'WORKER'), up('b')], leader: 'b' });
-    expect(() => judgeDemotion(last, last.slice(1))).toThrow(
+    expect(() => checkDemotionRules(last, last.slice(1))).toThrow(
       expect.objectContaining({ code: 'LAST_MANAGER' }),
     );
   });
