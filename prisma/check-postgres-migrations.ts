@@ -15,7 +15,7 @@ const SELECT_DEFINITIONS = `
   WHERE connamespace = 'public'::regnamespace AND contype <> 'n'
   ORDER BY 1`;
 
-const definitionsAfter = async (
+const readDefinitionsAfter = async (
   server: Postgres,
   database: string,
   scripts: readonly string[],
@@ -41,8 +41,8 @@ export const checkPostgresMigrations = async (folder: string): Promise<string[]>
   const expectedScript = await draftPostgresMigration([], sqliteScripts);
   const server = await startPostgres();
   try {
-    const expected = await definitionsAfter(server, 'expected', [expectedScript]);
-    const actual = await definitionsAfter(server, 'actual', postgresScripts);
+    const expected = await readDefinitionsAfter(server, 'expected', [expectedScript]);
+    const actual = await readDefinitionsAfter(server, 'actual', postgresScripts);
     return [
       ...expected.filter((line) => !actual.includes(line)).map((line) => `Missing in PostgreSQL: ${line}`),
       ...actual.filter((line) => !expected.includes(line)).map((line) => `Only in PostgreSQL: ${line}`),

@@ -1,4 +1,5 @@
-// The next migration: what changed in schema.prisma, and the triggers that would be missing after it.
+// Drafts the next migration from the changes in schema.prisma, plus the triggers that would be missing
+// afterwards.
 import {
   compareTriggers,
   SELECT_TRIGGERS,
@@ -8,21 +9,24 @@ import { openSqlite } from '../server/platform/database/open-sqlite.ts';
 import { type SchemaDifferenceOptions, schemaDifference } from './schema-difference.ts';
 
 /**
- * Drafts a migration. Prisma changes a column by rebuilding its table, and drops the table's triggers without a
- * word: so the draft is tried on a database in memory, and what is missing of `AUDIT_TRIGGERS` then is added to it.
+ * Drafts a migration. Prisma changes a column by rebuilding its table, which silently drops the table's
+ * triggers. The draft is therefore applied to an in-memory database, and any missing `AUDIT_TRIGGERS` are
+ * added to it.
  *
- * @returns `sql` is empty when there is nothing to do; `droppedTriggers` names those that the change itself dropped.
+ * @returns `sql`, which is empty if there is nothing to do, and `droppedTriggers`, which the change itself
+ * dropped.
  */
 export const draftMigration = async (
   options: SchemaDifferenceOptions,
 ): Promise<{ sql: string; droppedTriggers: readonly string[] }> => {
   const difference = await schemaDifference(options);
-  const before = triggersAfter(options.migrations.map(({ sql }) => sql));
-  // SQLite refuses to rename a table while a trigger of another one speaks of the name that is not there just then.
+  const before = listTriggersAfter(options.migrations.map(({ sql }) => sql));
+  // SQLite refuses to rename a table while a trigger on another table refers to a name that is temporarily
+  // missing.
   const rebuilt = [...difference.matchAll(/RENAME TO ("\w+")/g)].map(([, table]) => table ?? '');
-  const inTheWay = before.filter(({ sql }) => rebuilt.some((table) => sql?.includes(table)));
-  const change = [...inTheWay.map(({ name }) => `DROP TRIGGER "${name}";\n`), difference].join('');
-  const after = triggersAfter([...options.migrations.map(({ sql }) => sql), change]);
+  const blockingTriggers = before.filter(({ sql }) => rebuilt.some((table) => sql?.includes(table)));
+  const change = [...blockingTriggers.map(({ name }) => `DROP TRIGGER "${name}";\n`), difference].join('');
+  const after = listTriggersAfter([...options.migrations.map(({ sql }) => sql), change]);
   const { missing, unexpected } = compareTriggers(after);
   const triggers = [
     ...unexpected.map((name) => `DROP TRIGGER "${name}";\n`),
@@ -32,11 +36,13 @@ export const draftMigration = async (
     sql: [change, triggers.length > 0 ? `-- Triggers\n${triggers.join('\n')}` : '']
       .filter(Boolean)
       .join('\n'),
-    droppedTriggers: before.map(({ name }) => name).filter((name) => !after.some((is) => is.name === name)),
+    droppedTriggers: before
+      .map(({ name }) => name)
+      .filter((name) => !after.some((trigger) => trigger.name === name)),
   };
 };
 
-const triggersAfter = (scripts: readonly string[]): TriggerRow[] => {
+const listTriggersAfter = (scripts: readonly string[]): TriggerRow[] => {
   const db = openSqlite(':memory:');
   for (const script of scripts) db.exec(script);
   return db.prepare<TriggerRow>(SELECT_TRIGGERS).all();

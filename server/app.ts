@@ -79,19 +79,19 @@ export const createApp = async ({
   const auditLog = await wireAuditLog({ storage, telemetry, clock, log });
   const { audit } = auditLog;
   const access = await openAccess({ config, db, events, audit, wasRestored: isRestored, clock, log });
-  const { holders, scopeOf } = access;
+  const { principals, scopeOf } = access;
   const inventory = await wireInventory({ storage, auditLog, clock, log });
   const { hosts, witnesses } = inventory;
   const archive = await wireAuditArchive({ config, storage, audit, witnesses, clock, log });
   const agents = wireAgents({ storage, audit, hosts, telemetry, clock, log });
-  const { links, commands, channels, rejectedAgents } = agents;
+  const { agentConnections, commands, channels, rejectedAgents } = agents;
   const swarm = await openSwarm({
     config,
     db,
     events,
     audit,
     hosts,
-    links,
+    agentConnections,
     commands,
     scopeOf,
     digestKey: identity.sign('skep: digests of environments'),
@@ -111,8 +111,8 @@ export const createApp = async ({
     commands,
     channels,
     scopeOf,
-    authorize: holders.authorize,
-    holders,
+    authorize: principals.authorize,
+    principals,
     identity,
     rejectedAgents,
     clock,

@@ -4,8 +4,8 @@ import { quoteForShell } from '../shared/shell-word.ts';
 import { type ApiKeys, firstAdminKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
-import { system } from './audit/actor.ts';
-import type { Audited } from './audit/audited.ts';
+import { systemActor } from './audit/actor.ts';
+import type { AuditDeps } from './audit/audited.ts';
 import type { Config } from './config/config.ts';
 import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
@@ -22,7 +22,7 @@ export type FirstStart = {
   pin: string | null;
 };
 
-type Deps = Pick<Audited, 'events' | 'audit' | 'clock' | 'log'> & {
+type Deps = Pick<AuditDeps, 'events' | 'audit' | 'clock' | 'log'> & {
   config: Pick<Config, 'dataDir' | 'sessionHours'>;
   apiKeys: ApiKeys;
   tickets: Tickets;
@@ -44,7 +44,7 @@ const recordKeyCreation = (
     audit.append(tx, emit, {
       phase: 'OBSERVED',
       action,
-      actor: system,
+      actor: systemActor,
       targets: [{ kind: 'API_KEY', id, name }],
     }),
   );
@@ -78,7 +78,7 @@ const setPasswordSchema = z.object({ account: z.string(), password: z.string() }
 
 /** The audit log shows the reset as an operation of the server itself. */
 const resetPassword = async ({ operations }: Deps, body: unknown): Promise<object> => {
-  const requester = { actor: system, requestId: uuidv7(), sourceAddress: null };
+  const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
   const { operation } = await operations.perform(requester, 'setPassword', setPasswordSchema.parse(body));
   const { state, failure, targets } = operation;
   if (state !== 'SUCCEEDED')

@@ -5,8 +5,8 @@ import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs
 import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { SignedHead } from '../protocol/messages.ts';
-import { createCheck, type Findings } from './audit/offline/check.ts';
-import { BadLine, readDatabase, readExport } from './audit/offline/read-lines.ts';
+import { type AuditCheckResult, createAuditChecker } from './audit/offline/check.ts';
+import { InvalidExportError, readDatabase, readExport } from './audit/offline/read-lines.ts';
 
 export const usage = `Usage: verify-audit [--heads FILE]… [--server-key FILE|TEXT] [--json] FILE…
 
@@ -34,7 +34,7 @@ const readHeads = (file: string): { head: SignedHead; from: string }[] =>
       try {
         return { head: JSON.parse(text) as SignedHead, from: file };
       } catch {
-        throw new BadLine(`${file}, line ${index + 1}: not JSON`);
+        throw new InvalidExportError(`${file}, line ${index + 1}: not JSON`);
       }
     });
 
@@ -59,7 +59,7 @@ const printFindings = ({
   seals,
   faults,
   notes,
-}: Findings): void => {
+}: AuditCheckResult): void => {
   const range = from === null ? '' : ` (${from} to ${to})`;
   console.log(`${records} records${range}, ${signedHeads} signed heads, ${seals} seals`);
   const { fit, contradicted, branched, notReached } = keptHeads;
@@ -92,10 +92,10 @@ const verify = async (args: readonly string[]): Promise<number> => {
     .find((file) => existsSync(file));
   const keySource = values['server-key'] ?? (positionals.some(isDatabase) ? adjacentKeyFile : undefined);
   const publicKey = keySource === undefined ? null : readPublicKey(keySource);
-  const check = createCheck({ kept: values.heads.flatMap(readHeads), publicKey });
+  const check = createAuditChecker({ savedHeads: values.heads.flatMap(readHeads), publicKey });
   for (const file of positionals) {
     if (isDatabase(file) && publicKey === null)
-      throw new BadLine(`${basename(file)}: server-key.pem is not beside it; use --server-key`);
+      throw new InvalidExportError(`${basename(file)}: server-key.pem is not beside it; use --server-key`);
     for await (const line of isDatabase(file) ? readDatabase(file, publicKey ?? '') : readExport(file))
       check.take(line);
   }

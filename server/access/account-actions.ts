@@ -20,8 +20,8 @@ export type AccountDeps = {
   accounts: Accounts;
   passwords: Passwords;
   checkPassword: CheckPassword;
-  holders: Principals;
-  persons: Users;
+  principals: Principals;
+  users: Users;
   sessions: Sessions;
   tickets: Tickets;
   clock: Clock;
@@ -42,30 +42,30 @@ const newPasswordSchema = z
 const account = z.string().trim().min(1).max(200);
 
 /** @throws Failure NOT_FOUND, also if the account is outside the actor's scope. */
-const findAccount = ({ accounts, holders }: AccountDeps, ref: string, actor: Actor): Account => {
+const findAccount = ({ accounts, principals }: AccountDeps, ref: string, actor: Actor): Account => {
   const found = accounts.find(ref);
-  if (found && isWithinScope(found.clusters, holders.getClusterScope(actor))) return found;
+  if (found && isWithinScope(found.clusters, principals.getClusterScope(actor))) return found;
   throw new Failure('NOT_FOUND', `no account ${ref}`, 'list accounts');
 };
 
 const toResolution = <Plan>(
-  { holders }: AccountDeps,
+  { principals }: AccountDeps,
   actor: Actor,
   { id, name: accountName, clusters }: Pick<Account, 'id' | 'name' | 'clusters'>,
   plan: Plan,
 ) => ({
-  clusterId: holders.getClusterScope(actor) === null ? null : (clusters?.[0] ?? null),
+  clusterId: principals.getClusterScope(actor) === null ? null : (clusters?.[0] ?? null),
   plan,
   targets: [{ kind: 'PERSON', id, name: accountName }],
   locks: [`account:${accountName}`],
 });
 
 /** Signs the user out everywhere. This is idempotent. */
-const endAccess = async ({ persons, sessions, tickets }: AccountDeps, id: string): Promise<void> => {
+const endAccess = async ({ users, sessions, tickets }: AccountDeps, id: string): Promise<void> => {
   tickets.revokeAll(id);
   for (const session of sessions.list().filter(({ holderId }) => holderId === id))
     await sessions.end(session.id);
-  await persons.end(id);
+  await users.end(id);
 };
 
 /** @throws Failure INTERRUPTED if the server restarted, because the password was only in memory. */
@@ -89,7 +89,7 @@ export const createAccountAction = (deps: AccountDeps) =>
     }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.name }],
     resolve: async ({ password: _, ...input }, { actor }) => {
-      assertCanGrant(deps.holders, actor, input, 'an account');
+      assertCanGrant(deps.principals, actor, input, 'an account');
       const plan = { id: newAccountId(), ...input };
       return toResolution(deps, actor, plan, plan);
     },
@@ -136,7 +136,7 @@ export const updateAccountAction = (deps: AccountDeps) =>
         permissions: permissions ?? found.permissions,
         clusters: allClusters ? null : (clusters ?? found.clusters),
       };
-      if (isChanged) assertCanGrant(deps.holders, actor, rights, 'an account');
+      if (isChanged) assertCanGrant(deps.principals, actor, rights, 'an account');
       return toResolution(deps, actor, found, { id: found.id, rights: isChanged ? rights : null, disabled });
     },
     execute: (run, { id, rights, disabled }) =>
@@ -183,15 +183,15 @@ export const setPasswordAction = (deps: AccountDeps) =>
     }),
     namedTargets: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
     resolve: async ({ account: ref, currentPassword }, { actor, sourceAddress }) => {
-      const { holders, accounts } = deps;
+      const { principals, accounts } = deps;
       const ownAccount = actor.kind === 'PERSON' ? accounts.find(actor.id) : null;
       const isOwn = ownAccount !== null && (!ref || accounts.find(ref)?.id === ownAccount.id);
-      if (!isOwn && !holders.authorize(actor, 'key:admin'))
+      if (!isOwn && !principals.authorize(actor, 'key:admin'))
         throw needsPermission('setting the password of others', 'key:admin');
       if (!isOwn && !ref)
         throw new Failure('NOT_FOUND', 'you have no account with a password here', 'name the account');
       const target = isOwn ? ownAccount : findAccount(deps, ref ?? '', actor);
-      if (!isOwn) assertCanGrant(holders, actor, target, 'an account whose password you set');
+      if (!isOwn) assertCanGrant(principals, actor, target, 'an account whose password you set');
       else if (
         !(await deps.checkPassword({ name: ownAccount.name, password: currentPassword ?? '' }, sourceAddress))
       )
@@ -204,7 +204,7 @@ export const setPasswordAction = (deps: AccountDeps) =>
       return toResolution(
         deps,
         actor,
-        { id, name: accountName, clusters: holders.getClusterScope(actor) },
+        { id, name: accountName, clusters: principals.getClusterScope(actor) },
         { id, setBefore: '' },
       );
     },

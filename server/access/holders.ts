@@ -51,12 +51,12 @@ export const toActor = ({ kind, id, name }: Principal): Actor => ({ kind, id, na
 
 export const createPrincipals = ({
   apiKeys,
-  persons,
+  users,
 }: {
   apiKeys: PrincipalStore;
-  persons: PrincipalStore;
+  users: PrincipalStore;
 }): Principals => {
-  const getStore = (id: string): PrincipalStore => (id.startsWith(userIdPrefix) ? persons : apiKeys);
+  const getStore = (id: string): PrincipalStore => (id.startsWith(userIdPrefix) ? users : apiKeys);
   /** A principal that changes is a new object, so entries never go stale. */
   const permissionCache = new WeakMap<Principal, readonly Permission[]>();
   /** A principal with an empty cluster list has no permissions at all. */

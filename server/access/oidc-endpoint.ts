@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../shared/clock.ts';
 import type { Requester } from '../audit/actor.ts';
-import { anonymous, type Denials } from '../audit/denials.ts';
+import { anonymousActor, type Denials } from '../audit/denials.ts';
 import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
@@ -43,7 +43,7 @@ type Deps = {
   provider: OidcProvider;
   rules: readonly GroupRule[];
   clusterIds: (idOrName: string) => readonly string[];
-  persons: Users;
+  users: Users;
   sessions: Sessions;
   denials: Denials;
   sourceOf: (request: IncomingMessage) => string | null;
@@ -56,7 +56,7 @@ type Deps = {
  * Creates a session for a user who has returned from the provider.
  * @throws Failure NO_GROUP_FITS, AUDIT_UNAVAILABLE, RATE_LIMITED
  */
-const createSignIn = ({ rules, clusterIds, persons, sessions, denials, hours, clock }: Deps, log: Log) => {
+const createSignIn = ({ rules, clusterIds, users, sessions, denials, hours, clock }: Deps, log: Log) => {
   const toRequester = (user: User, sourceAddress: string | null): Requester => ({
     actor: toActor(user),
     requestId: uuidv7(),
@@ -77,7 +77,7 @@ const createSignIn = ({ rules, clusterIds, persons, sessions, denials, hours, cl
           : 'sign-in refused: no group of this user has an entry in SKEP_OIDC_GROUPS. Write the group there as it is shown here',
       );
       // The user's existing permissions came from groups that no longer apply.
-      if (persons.isValid(id)) await persons.end(id);
+      if (users.isValid(id)) await users.end(id);
       const actor = { kind: 'PERSON', id, name } as const;
       for (const session of openSessions)
         await sessions.signOut(session, { actor, requestId: uuidv7(), sourceAddress });
@@ -92,13 +92,13 @@ const createSignIn = ({ rules, clusterIds, persons, sessions, denials, hours, cl
     const expiresAt = new Date(clock.now().getTime() + hours * 3_600_000);
     const user: User = { kind: 'PERSON', id, issuer, subject, name, ...grants, expiresAt, endedAt: null };
     const requester = toRequester(user, sourceAddress);
-    const before = persons.find(id);
+    const before = users.find(id);
     // Open sessions were created with the old permissions, and still receive data based on them.
     if (before && !haveSameGrants(before, user))
       for (const session of openSessions) await sessions.signOut(session, requester);
     return sessions.signIn(user, requester, 'OIDC', {
       input: { issuer, subject, ...grants },
-      write: (tx) => persons.write(tx, user),
+      write: (tx) => users.write(tx, user),
     });
   };
 };
@@ -185,7 +185,7 @@ export const createOidcEndpoint = ({
     if (error instanceof Failure && error.code === 'SIGN_IN_INVALID')
       denials.note({
         action: 'signIn',
-        actor: anonymous,
+        actor: anonymousActor,
         failure: error,
         requestId: uuidv7(),
         sourceAddress: sourceOf(request),

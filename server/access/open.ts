@@ -1,7 +1,7 @@
 // Creates the access slice: keys, users, their sessions and sign-in tickets.
 
 import type { Requester } from '../audit/actor.ts';
-import type { Audited } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/audited.ts';
 import { createAccounts } from './accounts.ts';
 import { createApiKeys } from './api-keys.ts';
 import { createPrincipals } from './holders.ts';
@@ -22,25 +22,25 @@ export const openAccess = async ({
   clock,
   log,
   config: { sessionHours: hours, wrongKeysPerMinute: wrongPerMinute },
-}: Audited & {
+}: AuditDeps & {
   config: { sessionHours: number; wrongKeysPerMinute: number };
   wasRestored: boolean;
 }) => {
   const apiKeys = await createApiKeys({ db, events, clock });
   const accounts = await createAccounts({ db, events, clock });
   const passwords = createPasswords();
-  const persons = await createUsers({ db, events, clock });
-  const holders = createPrincipals({ apiKeys, persons });
-  const sessions = await createSessions({ db, events, audit, holders, hours, wasRestored, clock, log });
+  const users = await createUsers({ db, events, clock });
+  const principals = createPrincipals({ apiKeys, users });
+  const sessions = await createSessions({ db, events, audit, principals, hours, wasRestored, clock, log });
   return {
     apiKeys,
     accounts,
     passwords,
     checkPassword: createCheckPassword({ accounts, passwords, wrongPerMinute }),
-    persons,
-    holders,
+    users,
+    principals,
     /** Returns the clusters that a requester may see, or null for all. */
-    scopeOf: ({ actor }: Requester) => holders.getClusterScope(actor),
+    scopeOf: ({ actor }: Requester) => principals.getClusterScope(actor),
     sessions,
     tickets: createTickets(clock),
   };

@@ -1,7 +1,7 @@
 // Password sign-in: checks the credentials, limits attempts and creates the session.
 import { LRUCache } from 'lru-cache';
 import type { Clock } from '../../shared/clock.ts';
-import { anonymous, type Denials } from '../audit/denials.ts';
+import { anonymousActor, type Denials } from '../audit/denials.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Account, Accounts } from './accounts.ts';
@@ -72,7 +72,7 @@ export const createCheckPassword = ({
 export const createPasswordSignIn = ({
   accounts,
   checkPassword,
-  persons,
+  users,
   sessions,
   denials,
   hours,
@@ -80,7 +80,7 @@ export const createPasswordSignIn = ({
 }: {
   accounts: Accounts;
   checkPassword: CheckPassword;
-  persons: Users;
+  users: Users;
   sessions: Sessions;
   denials: Denials;
   /** How long a session lasts. */
@@ -102,8 +102,8 @@ export const createPasswordSignIn = ({
     } catch (error) {
       // An unknown name is not recorded, because it may be a password that was typed into the wrong field.
       const actor = existing
-        ? { ...anonymous, id: existing.id, name: `wrong password for ${existing.name}` }
-        : anonymous;
+        ? { ...anonymousActor, id: existing.id, name: `wrong password for ${existing.name}` }
+        : anonymousActor;
       if (error instanceof Failure) denials.note({ action: 'signIn', actor, failure: error, sourceAddress });
       throw error;
     }
@@ -133,7 +133,7 @@ export const createPasswordSignIn = ({
           current?.passwordSetAt.getTime() === passwordSetAt.getTime() && haveSameGrants(current, grants);
         if (!isUnchanged || current.disabledAt)
           throw new Error(`the account ${name} was changed during the sign-in`);
-        return persons.write(tx, user);
+        return users.write(tx, user);
       },
     });
   };

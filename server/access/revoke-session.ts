@@ -7,24 +7,24 @@ import type { AccountDeps } from './account-actions.ts';
 import { isWithinScope } from './rights.ts';
 import type { Session } from './sessions.ts';
 
-type Deps = Pick<AccountDeps, 'sessions' | 'holders' | 'persons' | 'tickets'>;
+type Deps = Pick<AccountDeps, 'sessions' | 'principals' | 'users' | 'tickets'>;
 
 /** Whether the actor may see and end the session. */
 export const canAccessSession = (
-  { holders }: Pick<Deps, 'holders'>,
+  { principals }: Pick<Deps, 'principals'>,
   actor: Actor,
   { holderId }: Session,
 ): boolean => {
   if (holderId === actor.id) return true;
-  const principal = holders.find(holderId);
+  const principal = principals.find(holderId);
   return (
     principal !== null &&
-    holders.authorize(actor, 'key:admin') &&
-    isWithinScope(principal.clusters, holders.getClusterScope(actor))
+    principals.authorize(actor, 'key:admin') &&
+    isWithinScope(principal.clusters, principals.getClusterScope(actor))
   );
 };
 
-export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Deps) =>
+export const revokeSessionAction = ({ sessions, principals, users, tickets }: Deps) =>
   defineAction({
     name: 'revokeSession',
     permission: 'session:create',
@@ -33,14 +33,14 @@ export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Dep
     namedTargets: ({ id }) => [{ kind: 'SESSION', name: id }],
     resolve: async ({ id }, { actor }) => {
       const session = sessions.find(id);
-      if (!session || !canAccessSession({ holders }, actor, session))
+      if (!session || !canAccessSession({ principals }, actor, session))
         throw new Failure('NOT_FOUND', `no session ${id}`, 'list sessions');
       const { holderId } = session;
       return {
-        clusterId: holders.getClusterScope(actor)?.[0] ?? null,
+        clusterId: principals.getClusterScope(actor)?.[0] ?? null,
         plan: { id, holderId },
         // Use the owner's name, because the session id means nothing to a reader of the audit log.
-        targets: [{ kind: 'SESSION', id, name: holders.find(holderId)?.name ?? id }],
+        targets: [{ kind: 'SESSION', id, name: principals.find(holderId)?.name ?? id }],
         locks: [`session:${id}`],
       };
     },
@@ -50,6 +50,6 @@ export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Dep
         // A sign-in link that was created through the session must not restore access.
         tickets.revokeAll(holderId);
         // Without any session left, the user's running operations must not continue in their name either.
-        if (!sessions.list().some((other) => other.holderId === holderId)) await persons.end(holderId);
+        if (!sessions.list().some((other) => other.holderId === holderId)) await users.end(holderId);
       }),
   });

@@ -4,7 +4,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Session as Row } from '../../prisma/generated/client.ts';
 import type { Requester } from '../audit/actor.ts';
-import type { Audited } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/audited.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import { auditUnavailable, type Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
@@ -42,19 +42,19 @@ export const createSessions = async ({
   db,
   events,
   audit,
-  holders,
+  principals,
   clock,
   hours,
   wasRestored,
   log,
-}: Audited & {
-  holders: PrincipalStore;
+}: AuditDeps & {
+  principals: PrincipalStore;
   /** The lifetime of a session, whether or not it is used. */
   hours: number;
   wasRestored: boolean;
 }) => {
   const isOpen = ({ holderId, expiresAt }: Session): boolean =>
-    expiresAt > clock.now() && holders.isValid(holderId);
+    expiresAt > clock.now() && principals.isValid(holderId);
   const rows = await db.read.session.findMany({ orderBy: { createdAt: 'asc' } });
   const staleIds = rows
     .filter((row) => wasRestored || row.endedAt !== null || !isOpen(row))
@@ -97,7 +97,7 @@ export const createSessions = async ({
 
   const signOut = async (session: Session, requester: Requester): Promise<void> => {
     const { id } = session;
-    const principal = holders.find(session.holderId);
+    const principal = principals.find(session.holderId);
     await events
       .transact(
         async (tx, emit) => {
@@ -126,7 +126,7 @@ export const createSessions = async ({
     authenticate: (presented: string): { session: Session; holder: Principal } | null => {
       const session = byHash.get(digest(presented));
       if (!session) return null;
-      const principal = isOpen(session) ? holders.use(session.holderId) : null;
+      const principal = isOpen(session) ? principals.use(session.holderId) : null;
       if (principal) return { session, holder: principal };
       evict(session.id);
       return null;
@@ -222,7 +222,7 @@ export const createSessions = async ({
         unsubscribe();
         listener();
       };
-      const unsubscribers = [expiryNotifier.onEnd(id, end), holders.onEnd(holderId, end)];
+      const unsubscribers = [expiryNotifier.onEnd(id, end), principals.onEnd(holderId, end)];
       const unsubscribe = (): void => {
         for (const stop of unsubscribers) stop();
       };

@@ -5,7 +5,7 @@ import { type Principal, toActor } from '../access/holders.ts';
 import type { Permission } from '../access/permissions.ts';
 import type { SessionCookie } from '../access/session-cookie.ts';
 import type { Actor } from '../audit/actor.ts';
-import { anonymous } from '../audit/denials.ts';
+import { anonymousActor } from '../audit/denials.ts';
 import { onAccessEnd } from '../graphql/access-end.ts';
 import type { Asker, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
@@ -41,11 +41,11 @@ export type Authenticate = (credentials: Credentials, sourceAddress: string | nu
 export const createAuthenticate = (
   {
     apiKeys,
-    holders,
+    principals,
     sessions,
     tickets,
     denials,
-  }: Pick<Deps, 'apiKeys' | 'holders' | 'sessions' | 'tickets' | 'denials'>,
+  }: Pick<Deps, 'apiKeys' | 'principals' | 'sessions' | 'tickets' | 'denials'>,
   { attempts, wrongPerMinute }: { attempts: FailedAttemptLimiter; wrongPerMinute: number },
 ): Authenticate => {
   const takeOfKey = createRateLimiter({
@@ -68,7 +68,9 @@ export const createAuthenticate = (
       if (key) await takeOfKey(key.id);
       throw refusal;
     } catch (error) {
-      const actor = key ? { ...anonymous, id: key.id, name: `wrong secret for key ${key.name}` } : anonymous;
+      const actor = key
+        ? { ...anonymousActor, id: key.id, name: `wrong secret for key ${key.name}` }
+        : anonymousActor;
       recordDenial(actor, sourceAddress, error);
       throw error;
     }
@@ -99,7 +101,7 @@ export const createAuthenticate = (
 
     if ('ticket' in credentials) {
       const ticket = tickets.take(credentials.ticket);
-      const viewer = ticket && holders.use(ticket.holderId);
+      const viewer = ticket && principals.use(ticket.holderId);
       if (viewer) return asker(viewer);
       const refusal = new Failure(
         'UNAUTHENTICATED',
@@ -128,7 +130,7 @@ export const createAuthenticate = (
 /** Who sends a request to an endpoint outside GraphQL, after a check of one permission. */
 export const createAdmitRequest =
   (
-    deps: Pick<Deps, 'apiKeys' | 'holders' | 'sessions' | 'denials' | 'sourceOf'>,
+    deps: Pick<Deps, 'apiKeys' | 'principals' | 'sessions' | 'denials' | 'sourceOf'>,
     credentialsOf: CredentialsOf,
     authenticate: Authenticate,
   ) =>
@@ -138,7 +140,7 @@ export const createAdmitRequest =
   async (request: IncomingMessage) => {
     const asker = await authenticate(credentialsOf(request), deps.sourceOf(request));
     const { requester } = asker;
-    if (!deps.holders.authorize(requester.actor, permission)) {
+    if (!deps.principals.authorize(requester.actor, permission)) {
       const message = `${action} requires the permission ${permission}`;
       const failure = new Failure('FORBIDDEN', message, 'ask an admin');
       await deps.denials.denied({ ...requester, action, failure });
@@ -146,7 +148,7 @@ export const createAdmitRequest =
     }
     return {
       requester,
-      scope: deps.holders.getClusterScope(requester.actor),
+      scope: deps.principals.getClusterScope(requester.actor),
       onEnd: (listener: () => void) => onAccessEnd(deps, asker, listener),
     };
   };

@@ -90,7 +90,7 @@ export const createHttp = ({
   const readRequest = async (request: IncomingMessage): Promise<GraphqlRequest> => {
     const asker = await authenticate(credentialsOf(request), parts.sourceOf(request));
     if (request.method !== 'POST') throw refuse(405, 'use POST for GraphQL requests', { allow: 'POST' });
-    const limits = bodyLimitsOf(parts.holders, asker.requester);
+    const limits = bodyLimitsOf(parts.principals, asker.requester);
     return { asker, ...(await readRequestBody(request, limits, read)) };
   };
 

@@ -6,7 +6,7 @@ import { createOidcProvider } from '../access/oidc-provider.ts';
 import { createPasswordSignIn } from '../access/password-sign-in.ts';
 import { createSessionCookie, createSignInCookie, createSignOutCookie } from '../access/session-cookie.ts';
 import { createSessionEndpoint } from '../access/session-endpoint.ts';
-import type { Audited } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/audited.ts';
 import { createExportEndpoint } from '../audit/export-endpoint.ts';
 import type { Config } from '../config/config.ts';
 import { createMetricsEndpoint } from '../features/metrics/endpoint.ts';
@@ -34,7 +34,7 @@ export const createTransports = ({
   openShell,
   slowReaderLimits,
   log,
-}: Pick<Audited, 'audit' | 'log'> & {
+}: Pick<AuditDeps, 'audit' | 'log'> & {
   parts: Deps;
   config: Config;
   scrape: Scrape;
@@ -42,7 +42,7 @@ export const createTransports = ({
   openShell: OpenShell;
   slowReaderLimits: SlowReaderLimits | undefined;
 }) => {
-  const { db, events, accounts, checkPassword, persons, sessions, denials, historyLock, sourceOf, clock } =
+  const { db, events, accounts, checkPassword, users, sessions, denials, auditLogLock, sourceOf, clock } =
     parts;
   const slowReaders = createSlowReaders(slowReaderLimits);
   const secure = config.tls !== null || config.behindProxy;
@@ -79,7 +79,7 @@ export const createTransports = ({
   const oidc =
     config.oidc &&
     createOidcEndpoint({
-      persons,
+      users,
       sessions,
       denials,
       sourceOf,
@@ -120,7 +120,7 @@ export const createTransports = ({
           signInWithPassword: createPasswordSignIn({
             accounts,
             checkPassword,
-            persons,
+            users,
             sessions,
             denials,
             hours: config.sessionHours,
@@ -134,7 +134,7 @@ export const createTransports = ({
           db,
           events,
           audit,
-          historyLock,
+          auditLogLock,
           clock,
           admit: admitTo('audit:export', 'exportAudit'),
           server,

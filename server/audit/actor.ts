@@ -1,13 +1,16 @@
-// Who acted, as it stands on record.
+// The actor of an audit record.
 
-/** PERSON: signed in; ANONYMOUS: without a valid key; AGENT: a host's agent; SYSTEM: the server itself; EXTERNAL: somebody without Skep. */
+/**
+ * PERSON: a signed-in user. ANONYMOUS: a caller without a valid key. AGENT: a host's agent. SYSTEM: the
+ * server itself. EXTERNAL: a change made outside Skep.
+ */
 export type ActorKind = 'API_KEY' | 'PERSON' | 'AGENT' | 'SYSTEM' | 'EXTERNAL' | 'ANONYMOUS';
 export type Actor = { kind: ActorKind; id: string; name: string };
 
-/** The server on its own account, for example at its first start. */
-export const system: Actor = { kind: 'SYSTEM', id: 'skep', name: 'Skep' };
-/** Somebody who used the engine without Skep: Docker's events name nobody. */
-export const external: Actor = { kind: 'EXTERNAL', id: 'external', name: 'outside Skep' };
+/** The server acting on its own, for example at its first start. */
+export const systemActor: Actor = { kind: 'SYSTEM', id: 'skep', name: 'Skep' };
+/** The actor of changes made directly on the engine. Docker's events do not identify who made them. */
+export const externalActor: Actor = { kind: 'EXTERNAL', id: 'external', name: 'outside Skep' };
 
-/** One request: who, from where, under which id. */
+/** The actor, id and source address of a request. */
 export type Requester = { actor: Actor; requestId: string; sourceAddress: string | null };

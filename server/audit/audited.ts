@@ -1,5 +1,5 @@
 import type { Platform } from '../platform/platform.ts';
 import type { Audit } from './record.ts';
 
-/** What a part is made with that also puts something on record. */
-export type Audited = Platform & { audit: Audit };
+/** The dependencies of code that writes audit records. */
+export type AuditDeps = Platform & { audit: Audit };

@@ -1,11 +1,12 @@
-// Denials on record: the first ones each by itself, a flood of them as counts, so that nobody can fill the history.
+// Records denials: the first ones individually and a flood as counts, so that an attacker cannot fill the
+// audit log.
 
 import { type Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Actor } from './actor.ts';
-import type { Audited } from './audited.ts';
+import type { AuditDeps } from './audited.ts';
 
 export type Denial = {
-  /** The mutation or field that was asked for, or `authenticate`, `attachAgent`, `enrolHost`. */
+  /** The requested mutation or field, or `authenticate`, `attachAgent` or `enrolHost`. */
   action: string;
   actor: Actor;
   failure: Failure;
@@ -15,12 +16,12 @@ export type Denial = {
 
 export type Denials = ReturnType<typeof createDenials>;
 
-/** Somebody without a valid key. */
-export const anonymous: Actor = { kind: 'ANONYMOUS', id: 'anonymous', name: 'without a valid key' };
+/** A caller without a valid key. */
+export const anonymousActor: Actor = { kind: 'ANONYMOUS', id: 'anonymous', name: 'without a valid key' };
 
-type Group = {
+type DenialGroup = {
   denial: Denial;
-  /** Written each by itself since the group began. */
+  /** How many were recorded individually since the group started. */
   written: number;
   /** Counted since the last summary. */
   counted: number;
@@ -28,15 +29,20 @@ type Group = {
   to: Date;
 };
 
-/** What a holder of a key is refused is told apart by the action, and the first three stand by themselves. */
-const aloneOf = ({ failure }: Denial): number => (failure.code === 'FORBIDDEN' ? 3 : 1);
+/**
+ * The first three denials of an authenticated caller are recorded individually for each action. Of other
+ * denials, only the first is.
+ */
+const getIndividualLimit = ({ failure }: Denial): number => (failure.code === 'FORBIDDEN' ? 3 : 1);
 
 /**
- * Denials are one group when source, code, actor and action are the same. A group's first are written at once; the rest
- * of each interval is one record with `input { count from to }`. A group ends with an interval in which nothing came.
+ * Denials with the same source, code, actor and action form a group. The first ones of a group are written at
+ * once, and the rest of each interval becomes one record with `input { count from to }`. A group ends after
+ * an interval without denials.
  *
- * @param sourceKey addresses that are to count as one source. @param intervalMs between two summaries.
- * @param mostGroups at a time: what comes beyond is counted together, by its code alone.
+ * @param sourceKey maps the addresses that count as one source to the same key.
+ * @param intervalMs the time between two summaries.
+ * @param maxGroups the limit of concurrent groups. Further denials are grouped by their code alone.
  */
 export const createDenials = ({
   events,
@@ -45,32 +51,32 @@ export const createDenials = ({
   clock,
   log,
   intervalMs = 60_000,
-  mostGroups = 1_000,
-}: Omit<Audited, 'db'> & {
+  maxGroups = 1_000,
+}: Omit<AuditDeps, 'db'> & {
   sourceKey: (address: string | null) => string;
   intervalMs?: number;
-  mostGroups?: number;
+  maxGroups?: number;
 }) => {
-  const groups = new Map<string, Group>();
+  const groups = new Map<string, DenialGroup>();
 
-  const groupOf = (denial: Denial): Group => {
+  const getGroup = (denial: Denial): DenialGroup => {
     const { failure, actor, action, sourceAddress } = denial;
     const key = JSON.stringify([sourceKey(sourceAddress), failure.code, actor.id, action]);
     const found = groups.get(key);
     if (found) return found;
     const now = clock.now();
-    const made = { written: 0, counted: 0, from: now, to: now };
-    if (groups.size < mostGroups) {
-      const group = { ...made, denial };
+    const initial = { written: 0, counted: 0, from: now, to: now };
+    if (groups.size < maxGroups) {
+      const group = { ...initial, denial };
       groups.set(key, group);
       return group;
     }
-    const rest = JSON.stringify([failure.code]);
-    const group = groups.get(rest) ?? {
-      ...made,
-      denial: { ...denial, action: 'various', actor: anonymous, requestId: null, sourceAddress: null },
+    const overflowKey = JSON.stringify([failure.code]);
+    const group = groups.get(overflowKey) ?? {
+      ...initial,
+      denial: { ...denial, action: 'various', actor: anonymousActor, requestId: null, sourceAddress: null },
     };
-    groups.set(rest, group);
+    groups.set(overflowKey, group);
     return group;
   };
 
@@ -84,7 +90,7 @@ export const createDenials = ({
       });
     });
 
-  const summarise = async (): Promise<void> => {
+  const writeSummaries = async (): Promise<void> => {
     for (const [key, group] of [...groups]) {
       const { counted: count, from, to, denial } = group;
       if (count === 0) {
@@ -100,18 +106,18 @@ export const createDenials = ({
       });
     }
   };
-  const cancel = clock.every(intervalMs, () => void summarise());
+  const cancel = clock.every(intervalMs, () => void writeSummaries());
 
-  const count = (group: Group): void => {
+  const count = (group: DenialGroup): void => {
     const now = clock.now();
     if (group.counted === 0) group.from = now;
     group.to = now;
     group.counted += 1;
   };
 
-  const denied = async (denial: Denial): Promise<void> => {
-    const group = groupOf(denial);
-    if (group.written < aloneOf(group.denial)) {
+  const recordDenial = async (denial: Denial): Promise<void> => {
+    const group = getGroup(denial);
+    if (group.written < getIndividualLimit(group.denial)) {
       group.written += 1;
       return write(denial, { count: 1 }).catch((error: unknown) => {
         count(group);
@@ -122,17 +128,20 @@ export const createDenials = ({
   };
 
   return {
-    /** Resolves when it is on record, or counted. @throws when the first of its kind cannot be recorded. */
-    denied,
-    /** The same for who cannot wait: a failure to record is logged. */
+    /**
+     * Resolves when the denial is recorded or counted.
+     * @throws if the first of its group cannot be recorded.
+     */
+    denied: recordDenial,
+    /** Like `denied`, for callers that cannot wait. A failure to record is logged. */
     note: (denial: Denial): void =>
-      void denied(denial).catch((error: unknown) =>
+      void recordDenial(denial).catch((error: unknown) =>
         log.error({ err: error, action: denial.action }, 'a denial could not be recorded'),
       ),
-    /** Records what was only counted so far, and counts no more. */
+    /** Records the pending counts and stops the timer. */
     stop: async (): Promise<void> => {
       cancel();
-      await summarise();
+      await writeSummaries();
     },
   };
 };

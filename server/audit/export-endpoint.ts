@@ -1,4 +1,4 @@
-// GET /audit/export: the history as a download, outside GraphQL because it may be a million records.
+// GET /audit/export downloads the audit log. It is outside GraphQL because it may contain a million records.
 
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
@@ -9,38 +9,44 @@ import { redactText } from '../../shared/redact.ts';
 import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { auditUnavailable, Failure } from '../platform/failure.ts';
 import type { Requester } from './actor.ts';
-import type { Audited } from './audited.ts';
-import { exportLines, recordPages, type Wanted } from './export.ts';
-import type { HistoryLock } from './history-lock.ts';
+import type { AuditDeps } from './audited.ts';
+import { type ExportSelection, exportLines, readRecordPages } from './export.ts';
+import type { AuditLogLock } from './history-lock.ts';
 import { redactRecord } from './redact-record.ts';
 
-/** Who may export, and what of it. @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED */
-export type AdmitExport = (request: IncomingMessage) => Promise<{
+/**
+ * Authorizes an export and returns its scope.
+ * @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED
+ */
+export type AuthorizeExport = (request: IncomingMessage) => Promise<{
   requester: Requester;
   scope: readonly string[] | null;
-  /** Calls when the key is revoked or expires. @returns what forgets the call. */
+  /**
+   * Calls the listener when the key is revoked or expires.
+   * @returns a function that unsubscribes.
+   */
   onEnd: (listener: () => void) => () => void;
 }>;
 
-const moment = z.iso.datetime({ offset: true }).transform((text) => new Date(text));
-const id = z.string().min(1).max(255);
-const parameters = z.strictObject({
+const dateTimeSchema = z.iso.datetime({ offset: true }).transform((text) => new Date(text));
+const idSchema = z.string().min(1).max(255);
+const querySchema = z.strictObject({
   format: z.enum(['ndjson', 'csv']).default('ndjson'),
-  cluster: id.optional(),
-  actor: id.optional(),
-  action: id.optional(),
-  outcome: id.optional(),
-  phase: id.transform((text) => text.split(',')).optional(),
-  target: id.optional(),
-  operation: id.optional(),
-  from: moment.optional(),
-  to: moment.optional(),
+  cluster: idSchema.optional(),
+  actor: idSchema.optional(),
+  action: idSchema.optional(),
+  outcome: idSchema.optional(),
+  phase: idSchema.transform((text) => text.split(',')).optional(),
+  target: idSchema.optional(),
+  operation: idSchema.optional(),
+  from: dateTimeSchema.optional(),
+  to: dateTimeSchema.optional(),
 });
 
-/** At a time: each reads the whole history. */
+/** Concurrent exports are limited, because each reads the entire audit log. */
 const maxExports = 4;
-/** A reader that takes nothing for so long is left. */
-const idleMs = 60_000;
+/** A client that reads nothing for this long is disconnected. */
+const idleTimeoutMs = 60_000;
 
 const columns = [
   ...['seq', 'at', 'phase', 'action', 'outcome', 'actorKind', 'actorId', 'actorName', 'clusterId'],
@@ -48,38 +54,41 @@ const columns = [
   ...['sourceAddress', 'operationId', 'previousHash', 'hash'],
 ];
 
-const parse = (url: string | undefined): z.infer<typeof parameters> => {
-  const asked = new URL(url ?? '/', 'http://localhost').searchParams;
-  const parsed = parameters.safeParse(Object.fromEntries(asked));
+const parseQuery = (url: string | undefined): z.infer<typeof querySchema> => {
+  const query = new URL(url ?? '/', 'http://localhost').searchParams;
+  const parsed = querySchema.safeParse(Object.fromEntries(query));
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   const names = issue?.code === 'unrecognized_keys' ? issue.keys.join(', ') : (issue?.path.join('.') ?? '');
   throw new Failure(
     'BAD_USER_INPUT',
     `${redactText(names)}: ${redactText(issue?.message ?? 'invalid')}`,
-    `use format=ndjson or csv, and ${Object.keys(parameters.shape).slice(1).join(', ')}`,
+    `use format=ndjson or csv, and ${Object.keys(querySchema.shape).slice(1).join(', ')}`,
   );
 };
 
-/** @param server id and key of the installation, for whoever verifies the export. */
+/** @param server the id and key of the installation, which are needed to verify the export. */
 export const createExportEndpoint = ({
   db,
   events,
   audit,
   admit,
   server,
-  historyLock,
+  auditLogLock,
   clock,
   log,
-}: Audited & {
-  admit: AdmitExport;
+}: AuditDeps & {
+  admit: AuthorizeExport;
   server: { server: string; generation: string; publicKey: string };
-  historyLock: HistoryLock;
+  auditLogLock: AuditLogLock;
 }): Endpoint => {
   let running = 0;
 
-  /** On record before the first byte. @returns the last record of the export, which is this one. */
-  const record = async (requester: Requester, asked: z.infer<typeof parameters>): Promise<number> => {
+  /**
+   * Records the export before its first byte is sent.
+   * @returns the number of this record, which is the last one of the export.
+   */
+  const recordExport = async (requester: Requester, query: z.infer<typeof querySchema>): Promise<number> => {
     try {
       return await events.transact(
         async (tx, emit) =>
@@ -88,7 +97,7 @@ export const createExportEndpoint = ({
               ...requester,
               phase: 'AUDIT_EXPORT',
               action: 'exportAudit',
-              input: asked,
+              input: query,
             })
           ).seq,
       );
@@ -98,14 +107,14 @@ export const createExportEndpoint = ({
     }
   };
 
-  async function* csvRows(wanted: Wanted): AsyncGenerator<Record<string, unknown>> {
-    for await (const rows of recordPages(db, wanted))
+  async function* csvRows(selection: ExportSelection): AsyncGenerator<Record<string, unknown>> {
+    for await (const rows of readRecordPages(db, selection))
       for (const row of rows) yield { ...redactRecord(row), at: row.at.toISOString() };
   }
 
   return createEndpoint({ description: 'an export', log }, async (request, response) => {
     const { requester, scope, onEnd } = await admit(request);
-    const asked = parse(request.url);
+    const query = parseQuery(request.url);
     if (running >= maxExports)
       throw new Failure(
         'RATE_LIMITED',
@@ -116,34 +125,34 @@ export const createExportEndpoint = ({
         },
       );
     running += 1;
-    const forget = onEnd(() => response.destroy());
+    const unsubscribe = onEnd(() => response.destroy());
     try {
-      const { format, ...filter } = asked;
-      const wanted = { filter, scope, toSeq: await record(requester, asked) };
+      const { format, ...filter } = query;
+      const selection = { filter, scope, toSeq: await recordExport(requester, query) };
       response.writeHead(200, {
         'content-type': format === 'csv' ? 'text/csv; charset=utf-8' : 'application/x-ndjson',
-        'content-disposition': `attachment; filename="skep-audit-${wanted.toSeq}.${format}"`,
+        'content-disposition': `attachment; filename="skep-audit-${selection.toSeq}.${format}"`,
       });
-      response.setTimeout(idleMs, () => response.destroy());
-      await historyLock.reading(() =>
+      response.setTimeout(idleTimeoutMs, () => response.destroy());
+      await auditLogLock.withReadLock(() =>
         format === 'ndjson'
           ? pipeline(
-              Readable.from(exportLines(db, wanted, { ...server, at: clock.now() }), {
+              Readable.from(exportLines(db, selection, { ...server, at: clock.now() }), {
                 objectMode: true,
                 highWaterMark: 1,
               }),
               response,
             )
           : pipeline(
-              Readable.from(csvRows(wanted)),
-              // A spreadsheet takes a cell that begins with = + - or @ for a formula.
+              Readable.from(csvRows(selection)),
+              // Spreadsheets treat a cell that starts with =, +, - or @ as a formula.
               stringify({ header: true, columns, escape_formulas: true, bom: true }),
               response,
             ),
       );
     } finally {
       running -= 1;
-      forget();
+      unsubscribe();
     }
   });
 };

@@ -1,38 +1,41 @@
-// Which records are asked for, as conditions of SQL.
+// Translates a filter for audit records to SQL conditions.
 import type { ColumnValue } from '../platform/database/prepared-sql.ts';
 
-/** All that are given must hold. */
+/** All conditions that are set must match. */
 export type RecordFilter = {
   cluster?: string | null;
   actor?: string | null;
   action?: string | null;
   outcome?: string | null;
   phase?: readonly string[] | null;
-  /** The id of a thing that the record speaks of. */
+  /** The id of one of the record's targets. */
   target?: string | null;
   operation?: string | null;
-  /** At or after. */
+  /** Inclusive. */
   from?: Date | null;
-  /** Before. */
+  /** Exclusive. */
   to?: Date | null;
-  /** Number, at or after. */
+  /** Inclusive. */
   fromSeq?: number | null;
-  /** Number, before. */
+  /** Exclusive. */
   toSeq?: number | null;
 };
 
-/** Holds of `record`, a row of AuditRecord; each `?` is one of the values. */
-export type Condition = readonly [text: string, ...values: ColumnValue[]];
+/** A condition on `record`, a row of AuditRecord. Each `?` is a placeholder for one of the values. */
+export type SqlCondition = readonly [text: string, ...values: ColumnValue[]];
 
-const oneOf = (column: string, values: readonly string[]): Condition =>
+const oneOf = (column: string, values: readonly string[]): SqlCondition =>
   values.length === 0 ? ['FALSE'] : [`record."${column}" IN (${values.map(() => '?').join()})`, ...values];
 
-/** All but the target. @param scope ids of the clusters that may be seen; null: all, and what belongs to none. */
-export const conditionsOf = (
+/**
+ * Returns the conditions for everything but the target.
+ * @param scope the ids of the visible clusters. Null means all, including records of no cluster.
+ */
+export const buildConditions = (
   filter: RecordFilter | null | undefined,
   scope: readonly string[] | null,
-): Condition[] => {
-  const conditions: Condition[] = [];
+): SqlCondition[] => {
+  const conditions: SqlCondition[] = [];
   const equal = (column: string, value: string | null | undefined): void => {
     if (value != null) conditions.push([`record."${column}" = ?`, value]);
   };

@@ -1,20 +1,23 @@
-// Signs the head of the history, keeps what it signed, and tells of the newest.
+// Signs the head of the audit log, stores the signed heads, and notifies listeners of the newest.
 
 import { EventEmitter } from 'node:events';
 import type { AuditHead as Row } from '../../prisma/generated/client.ts';
 import { formatAuditHead } from '../../protocol/head-text.ts';
 import type { SignedHead } from '../../protocol/messages.ts';
-import { system } from './actor.ts';
-import type { Audited } from './audited.ts';
-import type { Phase } from './record.ts';
+import { systemActor } from './actor.ts';
+import type { AuditDeps } from './audited.ts';
+import type { AuditRecordPhase } from './record.ts';
 
-export type Heads = Awaited<ReturnType<typeof createHeads>>;
+export type HeadSigner = Awaited<ReturnType<typeof createHeadSigner>>;
 
-/** Between an outcome and its head, so that a burst of outcomes has one. Agents are told of one in two seconds. */
-const soonMs = 1_000;
-const laterMs = 10_000;
+/**
+ * The delay between an outcome and its head, so that a burst of outcomes shares one. Agents receive at most
+ * one every two seconds.
+ */
+const outcomeDelayMs = 1_000;
+const defaultDelayMs = 10_000;
 
-export const headOf = (server: string, row: Omit<Row, 'at'> & { at: Date }): SignedHead => ({
+export const toSignedHead = (server: string, row: Omit<Row, 'at'> & { at: Date }): SignedHead => ({
   server,
   generation: row.generation,
   seq: row.seq,
@@ -24,12 +27,13 @@ export const headOf = (server: string, row: Omit<Row, 'at'> & { at: Date }): Sig
 });
 
 /**
- * A database that is of another generation than its newest head was restored: that is put on record as
- * `generationBegan`, with the record after which the new one goes on.
+ * If the database's generation differs from that of its newest head, it was restored. That is recorded as
+ * `generationBegan`, with the record after which the new generation continues.
  *
- * @param server the installation's id. @param sign with the key that agents trust.
+ * @param server the installation's id.
+ * @param sign signs with the key that agents trust.
  */
-export const createHeads = async ({
+export const createHeadSigner = async ({
   db,
   events,
   audit,
@@ -38,21 +42,21 @@ export const createHeads = async ({
   generation,
   clock,
   log,
-}: Audited & {
+}: AuditDeps & {
   sign: (text: string) => string;
   server: string;
   generation: string;
 }) => {
   const emitter = new EventEmitter().setMaxListeners(0);
-  const ofGeneration = await db.read.auditHead.findFirst({
+  const latestRow = await db.read.auditHead.findFirst({
     where: { generation },
     orderBy: { seq: 'desc' },
   });
-  let newest = ofGeneration && headOf(server, ofGeneration);
+  let newest = latestRow && toSignedHead(server, latestRow);
   let cancel = (): void => undefined;
   let dueAtMs = Number.POSITIVE_INFINITY;
 
-  const make = (): Promise<SignedHead | null> =>
+  const signHead = (): Promise<SignedHead | null> =>
     db.write(
       async (tx) => {
         const record = await tx.auditRecord.findFirst({
@@ -73,16 +77,16 @@ export const createHeads = async ({
       },
     );
 
-  const within = (ms: number): void => {
+  const scheduleSigning = (ms: number): void => {
     const atMs = clock.monotonicMs() + ms;
     if (atMs >= dueAtMs) return;
     cancel();
     dueAtMs = atMs;
     cancel = clock.after(ms, () => {
       dueAtMs = Number.POSITIVE_INFINITY;
-      make().catch((error: unknown) => {
+      signHead().catch((error: unknown) => {
         log.warn({ err: error }, 'a head of the history was not signed');
-        within(laterMs);
+        scheduleSigning(defaultDelayMs);
       });
     });
   };
@@ -92,26 +96,37 @@ export const createHeads = async ({
     await events.transact(async (tx, emit) => {
       const record = await tx.auditRecord.findFirst({ orderBy: { seq: 'desc' }, select: { seq: true } });
       const input = { generation, previous: last.generation, afterSeq: record?.seq ?? 0 };
-      await audit.append(tx, emit, { phase: 'OBSERVED', action: 'generationBegan', actor: system, input });
+      await audit.append(tx, emit, {
+        phase: 'OBSERVED',
+        action: 'generationBegan',
+        actor: systemActor,
+        input,
+      });
     });
   }
-  await make();
+  await signHead();
 
   return {
-    /** The newest of this generation; null in an empty history. */
+    /** Returns the newest head of this generation, or null if the log is empty. */
     newest: (): SignedHead | null => newest,
-    /** A record was appended: an outcome is signed within a second, others within ten. */
-    appended: (phase: Phase): void => within(phase === 'OUTCOME' ? soonMs : laterMs),
-    /** Calls when there is a newer one. @returns what forgets the call. */
-    onMade: (listener: () => void): (() => void) => {
+    /**
+     * Call this after appending a record. An outcome is signed within a second, and other records within ten.
+     */
+    appended: (phase: AuditRecordPhase): void =>
+      scheduleSigning(phase === 'OUTCOME' ? outcomeDelayMs : defaultDelayMs),
+    /**
+     * Calls the listener after each new head.
+     * @returns a function that unsubscribes.
+     */
+    onSigned: (listener: () => void): (() => void) => {
       emitter.on('made', listener);
       return () => void emitter.off('made', listener);
     },
-    /** Signs what is not signed yet, and stops. */
+    /** Signs any unsigned records and stops. */
     stop: async (): Promise<void> => {
       cancel();
       dueAtMs = Number.NEGATIVE_INFINITY;
-      await make().catch((error: unknown) =>
+      await signHead().catch((error: unknown) =>
         log.warn({ err: error }, 'the last head of the history was not signed'),
       );
     },

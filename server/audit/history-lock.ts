@@ -1,14 +1,15 @@
-// Whoever reads the whole history and the deletion of sealed records keep out of each other's way: no record vanishes meanwhile.
+// Keeps full reads of the audit log and the deletion of sealed records apart, so that no record disappears
+// during a read.
 
-export type HistoryLock = ReturnType<typeof createHistoryLock>;
+export type AuditLogLock = ReturnType<typeof createAuditLogLock>;
 
-export const createHistoryLock = () => {
+export const createAuditLogLock = () => {
   let readers = 0;
   let removing: Promise<void> = Promise.resolve();
   const listeners: (() => void)[] = [];
   return {
-    /** Begins when nothing is being deleted; until it ends nothing will be. */
-    reading: async <T>(read: () => Promise<T>): Promise<T> => {
+    /** Waits for a running deletion, and blocks new ones until the read ends. */
+    withReadLock: async <T>(read: () => Promise<T>): Promise<T> => {
       readers += 1;
       try {
         await removing;
@@ -18,15 +19,18 @@ export const createHistoryLock = () => {
         if (readers === 0) for (const listener of listeners) listener();
       }
     },
-    /** Runs a short deletion, unless somebody reads. @returns whether it ran */
-    unlessRead: async (remove: () => Promise<void>): Promise<boolean> => {
+    /**
+     * Runs a short deletion unless a read is in progress.
+     * @returns whether it ran.
+     */
+    tryDelete: async (remove: () => Promise<void>): Promise<boolean> => {
       if (readers > 0) return false;
       const running = remove();
       removing = running.catch(() => undefined);
       await running;
       return true;
     },
-    /** Hears when the last reader has ended. */
+    /** The listener is called when the last reader finishes. */
     onFree: (listener: () => void): void => void listeners.push(listener),
   };
 };

@@ -1,13 +1,13 @@
-// Reads records in the order of the history, by the index that finds them.
+// Reads audit records in sequence order, using the best index for the filter.
 import type { AuditRecord } from '../../prisma/generated/client.ts';
 import type { ColumnValue, PreparedRead } from '../platform/database/prepared-sql.ts';
-import { type Condition, conditionsOf, type RecordFilter } from './filter.ts';
+import { buildConditions, type RecordFilter, type SqlCondition } from './filter.ts';
 
-export type WantedRecords = {
+export type RecordQuery = {
   filter: RecordFilter | null | undefined;
-  /** Ids of the clusters that may be seen; null: all, and what belongs to none. */
+  /** The ids of the visible clusters. Null means all, including records of no cluster. */
   scope: readonly string[] | null;
-  /** Sequence numbers, exclusive; null: no bound. */
+  /** Exclusive bounds for the sequence number. Null means unbounded. */
   above: number | null;
   below: number | null;
   order: 'asc' | 'desc';
@@ -15,19 +15,20 @@ export type WantedRecords = {
 };
 
 /**
- * What is in `from`, and which column of it has the sequence number. A thing's own index comes first, for a node has
- * few of all records; not beside an actor, an action or an operation, which may have fewer still.
+ * Returns the FROM clause and its sequence number column. The target index is preferred, because one node has
+ * few of all the records. It is not used with an actor, action or operation filter, which may match fewer
+ * still.
  */
-const sourceOf = (
+const chooseSource = (
   filter: RecordFilter | null | undefined,
-): { from: string; seq: string; also: Condition[] } => {
+): { from: string; seq: string; joinConditions: SqlCondition[] } => {
   const target = filter?.target;
   const records = { from: '"AuditRecord" record', seq: 'record."seq"' };
-  if (target == null) return { ...records, also: [] };
+  if (target == null) return { ...records, joinConditions: [] };
   if (filter?.actor != null || filter?.action != null || filter?.operation != null)
     return {
       ...records,
-      also: [
+      joinConditions: [
         [
           'EXISTS (SELECT 1 FROM "AuditTarget" target WHERE target."targetId" = ? AND target."seq" = record."seq")',
           target,
@@ -35,12 +36,12 @@ const sourceOf = (
       ],
     };
   return {
-    // CROSS: SQLite takes them in this order (https://www.sqlite.org/lang_select.html).
+    // CROSS JOIN forces SQLite to use this table order (https://www.sqlite.org/lang_select.html).
     from: '"AuditTarget" target CROSS JOIN "AuditRecord" record',
     seq: 'target."seq"',
-    also: [
+    joinConditions: [
       ['record."seq" = target."seq" AND target."targetId" = ?', target],
-      // A record can name one id twice, as two kinds of thing.
+      // A record can name the same id twice, as two kinds of target.
       [
         'NOT EXISTS (SELECT 1 FROM "AuditTarget" other WHERE other."seq" = target."seq" AND other."targetId" = target."targetId" AND other."kind" < target."kind")',
       ],
@@ -48,17 +49,16 @@ const sourceOf = (
   };
 };
 
-/** The one statement that reads them. */
-export const queryOf = ({
+export const buildRecordQuery = ({
   filter,
   scope,
   above,
   below,
   order,
   take,
-}: WantedRecords): { text: string; values: ColumnValue[] } => {
-  const { from, seq, also } = sourceOf(filter);
-  const conditions = [...also, ...conditionsOf(filter, scope)];
+}: RecordQuery): { text: string; values: ColumnValue[] } => {
+  const { from, seq, joinConditions } = chooseSource(filter);
+  const conditions = [...joinConditions, ...buildConditions(filter, scope)];
   if (above !== null) conditions.push([`${seq} > ?`, above]);
   if (below !== null) conditions.push([`${seq} < ?`, below]);
   const where = conditions.map(([text]) => text).join(' AND ') || 'TRUE';
@@ -68,8 +68,8 @@ export const queryOf = ({
   };
 };
 
-export const readRecords = async (sql: PreparedRead, wanted: WantedRecords): Promise<AuditRecord[]> => {
-  const { text, values } = queryOf(wanted);
+export const readRecords = async (sql: PreparedRead, query: RecordQuery): Promise<AuditRecord[]> => {
+  const { text, values } = buildRecordQuery(query);
   const rows = await sql.all<Omit<AuditRecord, 'at'> & { at: string }>(text, values);
   return rows.map((row) => ({ ...row, at: new Date(row.at) }));
 };

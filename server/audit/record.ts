@@ -1,21 +1,29 @@
-// Appending to the history. One chain: each record carries the hash of the one before (chain.ts checks it).
+// Appends to the audit log. Each record contains the hash of the previous one (chain.ts verifies that).
 import type { Clock } from '../../shared/clock.ts';
 import { redact, redactText } from '../../shared/redact.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Change, Emit } from '../platform/events/event.ts';
 import type { FailureInfo } from '../platform/failure.ts';
 import type { Actor } from './actor.ts';
-import { chainStart, hashOf, type Link } from './chain.ts';
+import { type ChainLink, chainStart, hashRecord } from './chain.ts';
 
 /**
- * INTENT before an act, OUTCOME when it is final, SECRET_READ, AUDIT_EXPORT (the history was read as a whole), ACCESS
- * (logs were read, or a program was run in a task), OBSERVED (a change seen, not made), DENIED.
+ * INTENT: before an operation. OUTCOME: once it is final. SECRET_READ: a secret was read. AUDIT_EXPORT: the
+ * audit log was exported. ACCESS: logs were read, or a program was run in a task. OBSERVED: a change that
+ * Skep saw but did not make. DENIED: a rejected request.
  */
-export type Phase = 'INTENT' | 'OUTCOME' | 'SECRET_READ' | 'AUDIT_EXPORT' | 'ACCESS' | 'OBSERVED' | 'DENIED';
+export type AuditRecordPhase =
+  | 'INTENT'
+  | 'OUTCOME'
+  | 'SECRET_READ'
+  | 'AUDIT_EXPORT'
+  | 'ACCESS'
+  | 'OBSERVED'
+  | 'DENIED';
 export type AuditTarget = { kind: string; id: string | null; name: string };
 
 export type AuditEntry = {
-  phase: Phase;
+  phase: AuditRecordPhase;
   action: string;
   /** An operation's final state; null in other phases. */
   outcome?: string | null;
@@ -34,27 +42,33 @@ export type AuditEntry = {
 };
 
 export type Audit = {
-  /** Appends within the caller's transaction, so that the record and what it speaks of are durable together. */
+  /**
+   * Appends within the caller's transaction, so that the record and the change that it describes are
+   * committed together.
+   */
   append(tx: Transaction, emit: Emit, entry: AuditEntry): Promise<{ seq: number }>;
 };
 
-/** JSON text for a column, free of secrets even where somebody wrote one into a reason or a name. */
-const json = (value: unknown): string => JSON.stringify(redact(value));
+/** Serializes a column and redacts secrets, even those that a user typed into a reason or a name. */
+const toRedactedJson = (value: unknown): string => JSON.stringify(redact(value));
 
-/** As databases give it back, which keep no half of a surrogate pair and no NUL: the hash is of what is stored. */
-const stored = (text: string): string =>
+/**
+ * Databases store neither lone surrogates nor NUL. They are replaced first, because the hash must cover what
+ * is stored.
+ */
+const toStorableText = (text: string): string =>
   /\p{Surrogate}|\0/u.test(text) ? Buffer.from(text.replaceAll('\0', '\uFFFD')).toString() : text;
 
-/** @param appended hears of each record, before its transaction is committed. */
+/** @param onAppend is called for each record, before its transaction is committed. */
 export const createAudit = ({
   clock,
-  appended = () => undefined,
+  onAppend = () => undefined,
 }: {
   clock: Clock;
-  appended?: (phase: Phase) => void;
+  onAppend?: (phase: AuditRecordPhase) => void;
 }): Audit => ({
   append: async (tx, emit, entry) => {
-    const [head] = await tx.$sql.all<Link>(
+    const [head] = await tx.$sql.all<ChainLink>(
       'SELECT "seq", "hash" FROM "AuditRecord" ORDER BY "seq" DESC LIMIT 1',
     );
     const targets = entry.targets ?? [];
@@ -66,20 +80,20 @@ export const createAudit = ({
       outcome: entry.outcome ?? null,
       actorKind: entry.actor.kind,
       actorId: entry.actor.id,
-      actorName: stored(entry.actor.name),
+      actorName: toStorableText(entry.actor.name),
       clusterId: entry.clusterId ?? null,
-      targetsJson: json(targets),
-      reason: entry.reason == null ? null : stored(redactText(entry.reason)),
-      inputJson: entry.input === undefined ? null : json(entry.input),
-      changesJson: json(entry.changes ?? []),
-      failureJson: entry.failure ? json(entry.failure) : null,
+      targetsJson: toRedactedJson(targets),
+      reason: entry.reason == null ? null : toStorableText(redactText(entry.reason)),
+      inputJson: entry.input === undefined ? null : toRedactedJson(entry.input),
+      changesJson: toRedactedJson(entry.changes ?? []),
+      failureJson: entry.failure ? toRedactedJson(entry.failure) : null,
       durationMs: entry.durationMs ?? null,
       requestId: entry.requestId ?? null,
       sourceAddress: entry.sourceAddress ?? null,
       operationId: entry.operationId ?? null,
       previousHash: head?.hash ?? chainStart,
     };
-    const row = { ...content, hash: hashOf(content) };
+    const row = { ...content, hash: hashRecord(content) };
     tx.$sql.insert('AuditRecord', row);
     const ids = new Map(
       targets.flatMap((target) => (target.id === null ? [] : [[`${target.kind}:${target.id}`, target]])),
@@ -96,7 +110,7 @@ export const createAudit = ({
       changes: [],
       operationId: row.operationId,
     });
-    appended(entry.phase);
+    onAppend(entry.phase);
     return { seq: row.seq };
   },
 });

@@ -3,24 +3,27 @@
 import type { AuditRecord as Row } from '../../prisma/generated/client.ts';
 import { redact } from '../../shared/redact.ts';
 
-/** The name of a program alone. A command that was quoted as one word has its arguments, or an assignment, in it. */
-export const programName = (command: string): string => {
+/**
+ * Returns only the program's name. A command that was quoted as one word may contain its arguments or an
+ * assignment.
+ */
+export const getProgramName = (command: string): string => {
   const [firstWord = ''] = command.trim().split(/[\s=]/, 1);
   return firstWord.split('/').at(-1) ?? '';
 };
 
-export const readInput = ({ action, inputJson }: Row): unknown => {
+export const parseRedactedInput = ({ action, inputJson }: Row): unknown => {
   const input = redact(JSON.parse(inputJson ?? 'null'));
   return action === 'runInTask' && typeof input?.program === 'string'
-    ? { ...input, program: programName(input.program) }
+    ? { ...input, program: getProgramName(input.program) }
     : input;
 };
 
-export const readRedacted = <T>(json: string): T => redact(JSON.parse(json));
+export const parseRedactedJson = <T>(json: string): T => redact(JSON.parse(json));
 
 export const redactRecord = (row: Row): Row => ({
   ...row,
-  inputJson: row.inputJson && JSON.stringify(readInput(row)),
-  changesJson: JSON.stringify(readRedacted(row.changesJson)),
-  failureJson: row.failureJson && JSON.stringify(readRedacted(row.failureJson)),
+  inputJson: row.inputJson && JSON.stringify(parseRedactedInput(row)),
+  changesJson: JSON.stringify(parseRedactedJson(row.changesJson)),
+  failureJson: row.failureJson && JSON.stringify(parseRedactedJson(row.failureJson)),
 });

@@ -1,36 +1,39 @@
-// Seals by itself what is older than the history is to be kept in the database.
+// Periodically seals the audit records that are older than the retention period.
 import type { Clock } from '../../shared/clock.ts';
 import type { Log } from '../platform/log.ts';
-import type { SealHistory } from './seal-history.ts';
+import type { AuditSealer } from './seal-history.ts';
 
-const everyMs = 6 * 3_600_000;
+const intervalMs = 6 * 3_600_000;
 const dayMs = 24 * 3_600_000;
 
-/** @param days null: only what is sealed already is deleted, where an earlier process was stopped in between. */
+/**
+ * @param days if null, nothing is sealed. Only sealed records that an interrupted process left behind are
+ * deleted.
+ */
 export const startRetention = ({
   sealHistory,
   days,
   clock,
   log,
 }: {
-  sealHistory: SealHistory;
+  sealHistory: AuditSealer;
   days: number | null;
   clock: Clock;
   log: Log;
 }): { stop(): Promise<void> } => {
-  const look = async (): Promise<void> => {
+  const applyRetention = async (): Promise<void> => {
     try {
-      await sealHistory.finish();
+      await sealHistory.deleteSealed();
       const before = days === null ? null : new Date(clock.now().getTime() - days * dayMs);
-      const last = before && (await sealHistory.lastBefore(before));
-      if (last) await sealHistory.upTo(last);
+      const last = before && (await sealHistory.findLastBefore(before));
+      if (last) await sealHistory.sealUpTo(last);
     } catch (error) {
       log.error({ err: error }, 'the history could not be sealed');
     }
   };
-  let running = look();
-  const cancel = clock.every(everyMs, () => {
-    running = running.then(look);
+  let running = applyRetention();
+  const cancel = clock.every(intervalMs, () => {
+    running = running.then(applyRetention);
   });
   return {
     stop: async () => {

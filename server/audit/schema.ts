@@ -1,4 +1,4 @@
-// The audit log in GraphQL: records, their page, their verification, their live feed.
+// The GraphQL schema for the audit log: records, pagination, verification and the subscription.
 import './schema/enums.ts';
 import './schema/record.ts';
 import './schema/head.ts';

@@ -1,5 +1,5 @@
-// A seal: the server's word that a first part of the history stands in a file, as it was.
-export type Seal = {
+// A seal is the server's signed statement that a segment of the audit log is stored unchanged in a file.
+export type AuditSeal = {
   /** Id of the installation. */
   server: string;
   generation: string;
@@ -15,11 +15,11 @@ export type Seal = {
   digest: string;
   /** When it was sealed, ISO 8601. */
   at: string;
-  /** Ed25519 over {@link sealText}, base64url. */
+  /** The Ed25519 signature over {@link formatSealText}, in base64url. */
   signature: string;
 };
 
-export const sealText = (seal: Omit<Seal, 'signature'>): string =>
+export const formatSealText = (seal: Omit<AuditSeal, 'signature'>): string =>
   [
     'skep-audit-seal-v1',
     seal.server,

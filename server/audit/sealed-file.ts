@@ -1,23 +1,26 @@
-// Where a sealed segment stands, and what it is known by.
+// Names, locates and hashes the files of sealed segments.
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A file that no seal speaks of yet: what a killed process leaves behind is not taken for a sealed one. */
-export const unsealed = (file: string): string => `unsealed-${file}`;
+/**
+ * The name of a file that has no seal yet, so that a file left by a killed process is not mistaken for a
+ * sealed one.
+ */
+export const toUnsealedName = (file: string): string => `unsealed-${file}`;
 
-/** SHA-256, hex, of a file. */
-export const digestOf = async (path: string): Promise<string> => {
+/** Returns the hex SHA-256 of a file. */
+export const hashFile = async (path: string): Promise<string> => {
   const hash = createHash('sha256');
-  for await (const part of createReadStream(path)) hash.update(part as Buffer);
+  for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
   return hash.digest('hex');
 };
 
 /**
- * A sealed file, also one whose server was killed before it got its name; null: it is not there, as none is in another
- * folder: a database that comes from elsewhere may name any.
+ * Returns the path of a sealed file, even if the server was killed before renaming it, or null if it is
+ * missing. Names that lead to another folder are rejected, because a foreign database could contain any name.
  */
-export const sealedFile = (folder: string, file: string): string | null =>
+export const findSealedFile = (folder: string, file: string): string | null =>
   /^\w[\w.-]*$/.test(file)
-    ? ([join(folder, file), join(folder, unsealed(file))].find((path) => existsSync(path)) ?? null)
+    ? ([join(folder, file), join(folder, toUnsealedName(file))].find((path) => existsSync(path)) ?? null)
     : null;

@@ -1,13 +1,14 @@
-// Sealed history where several servers share a PostgreSQL: its files are in the database too, for the folder of each server.
+// If several servers share a PostgreSQL, sealed files are also stored in the database, so that each server
+// can copy them to its folder.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PrismaClient } from '../../prisma/generated/client.ts';
-import { sealedFile, unsealed } from './sealed-file.ts';
+import { findSealedFile, toUnsealedName } from './sealed-file.ts';
 
-/** The row of a file that was written and has no seal yet. */
-export const sharedFileOf = (folder: string, file: string): { file: string; content: string } => ({
+/** Returns the row for a file that was written but is not sealed yet. */
+export const toSharedFileRow = (folder: string, file: string): { file: string; content: string } => ({
   file,
-  content: readFileSync(join(folder, unsealed(file)), 'base64'),
+  content: readFileSync(join(folder, toUnsealedName(file)), 'base64'),
 });
 
 /** Writes the files that this folder lacks. */
@@ -16,7 +17,7 @@ export const fetchSharedFiles = async (
   folder: string,
 ): Promise<void> => {
   for (const { file } of await read.sealedFile.findMany({ select: { file: true } })) {
-    if (sealedFile(folder, file) !== null) continue;
+    if (findSealedFile(folder, file) !== null) continue;
     const row = await read.sealedFile.findUnique({ where: { file } });
     if (!existsSync(folder)) mkdirSync(folder, { recursive: true, mode: 0o700 });
     if (row && /^\w[\w.-]*$/.test(file))

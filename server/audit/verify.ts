@@ -1,30 +1,30 @@
-// Verifies the history: its chain, the heads that the server signed, and those that others kept.
+// Verifies the audit log: its chain, the heads that the server signed, and the heads that agents saved.
 import { setImmediate } from 'node:timers/promises';
 import type { PrismaClient } from '../../prisma/generated/client.ts';
 import { formatAuditHead } from '../../protocol/head-text.ts';
 import type { SignedHead } from '../../protocol/messages.ts';
 import { verifySignature } from '../../shared/signature.ts';
 import type { PreparedRead } from '../platform/database/prepared-sql.ts';
-import { type Verification, verifyChain } from './chain.ts';
+import { type ChainVerification, verifyChain } from './chain.ts';
 import { type ComparedHead, compareHeads } from './compare-heads.ts';
-import { headOf } from './heads.ts';
+import { toSignedHead } from './heads.ts';
 import { verifySeals } from './verify-seals.ts';
 
-/** What somebody outside the database holds; all are signed by this server. */
+/** The heads that an agent holds outside the database. All are signed by this server. */
 export type Testimony = { host: { id: string; name: string }; heads: readonly SignedHead[] };
 export type WitnessVerdict = {
   host: { id: string; name: string };
-  /** Heads that it holds. */
+  /** The number of heads that it holds. */
   held: number;
-  /** Of these, heads that a restore left behind. */
+  /** How many of them belong to a branch that a restore abandoned. */
   branched: number;
   newest: SignedHead | null;
-  /** The oldest head that the history contradicts. */
+  /** The oldest head that the audit log contradicts. */
   contradiction: SignedHead | null;
 };
-export type FullVerification = Verification & { signedHeads: number; witnesses: WitnessVerdict[] };
+export type FullVerification = ChainVerification & { signedHeads: number; witnesses: WitnessVerdict[] };
 
-/** Heads; to check a signature takes a tenth of a millisecond. */
+/** The number of heads per page. Checking a signature takes 0.1 ms. */
 const pageSize = 100;
 
 export const createVerifyAudit =
@@ -34,8 +34,8 @@ export const createVerifyAudit =
     server,
     publicKey,
     generation,
-    sealed,
-    testify,
+    sealedFolder,
+    collectTestimonies,
   }: {
     read: PrismaClient;
     sql: PreparedRead;
@@ -43,23 +43,22 @@ export const createVerifyAudit =
     server: string;
     publicKey: string;
     generation: string;
-    /** Folder of the sealed files. */
-    sealed: string;
-    /** Asks whoever keeps heads. */
-    testify: () => Promise<readonly Testimony[]>;
+    sealedFolder: string;
+    /** Queries the agents for their saved heads. */
+    collectTestimonies: () => Promise<readonly Testimony[]>;
   }) =>
   async (): Promise<FullVerification> => {
-    // Asked before the chain is read: a head that comes while it is read is not in what was asked for.
-    const testimonies = await testify();
+    // Collect them before reading the chain, so that they include no head that is signed during the read.
+    const testimonies = await collectTestimonies();
     const chain = await verifyChain({ read, sql });
     let signedHeads = 0;
     let fault = chain.fault;
-    const faultOf = ({ head, verdict, hash }: ComparedHead, whose: string): typeof fault =>
+    const toFault = ({ head, verdict, hash }: ComparedHead, source: string): typeof fault =>
       verdict !== 'CONTRADICTS'
         ? null
         : {
             seq: head.seq,
-            message: `${whose} does not match: ${hash === null ? 'the record is missing' : 'the record had another hash'}`,
+            message: `${source} does not match: ${hash === null ? 'the record is missing' : 'the record had another hash'}`,
           };
 
     for (let after = { at: new Date(0), seq: 0 }; ; ) {
@@ -68,11 +67,11 @@ export const createVerifyAudit =
         orderBy: [{ at: 'asc' }, { seq: 'asc' }],
         take: pageSize,
       });
-      const heads = rows.map((row) => headOf(server, row));
+      const heads = rows.map((row) => toSignedHead(server, row));
       const forged = heads.find((head) => !verifySignature(publicKey, formatAuditHead(head), head.signature));
       if (forged) fault ??= { seq: forged.seq, message: 'its signed head has an invalid signature' };
       for (const compared of await compareHeads(sql, generation, heads))
-        fault ??= faultOf(compared, 'the server’s signed head');
+        fault ??= toFault(compared, 'the server’s signed head');
       signedHeads += rows.length;
       const last = rows.at(-1);
       if (!last || rows.length < pageSize) break;
@@ -83,19 +82,19 @@ export const createVerifyAudit =
     const witnesses: WitnessVerdict[] = [];
     for (const { host, heads } of testimonies) {
       const compared = await compareHeads(sql, generation, heads);
-      const wrong = compared.find(({ verdict }) => verdict === 'CONTRADICTS');
-      if (wrong) fault ??= faultOf(wrong, `the head saved by the agent of ${host.name}`);
+      const contradicted = compared.find(({ verdict }) => verdict === 'CONTRADICTS');
+      if (contradicted) fault ??= toFault(contradicted, `the head saved by the agent of ${host.name}`);
       witnesses.push({
         host,
         held: heads.length,
         branched: compared.filter(({ verdict }) => verdict === 'BRANCHED').length,
         newest: heads.at(-1) ?? null,
-        contradiction: wrong?.head ?? null,
+        contradiction: contradicted?.head ?? null,
       });
     }
     const kept = testimonies.flatMap(({ host, heads }) =>
       heads.map((head) => ({ head, from: `the agent of ${host.name}` })),
     );
-    fault ??= await verifySeals({ read, folder: sealed, publicKey, generation, kept });
+    fault ??= await verifySeals({ read, folder: sealedFolder, publicKey, generation, savedHeads: kept });
     return { ...chain, ok: fault === null, fault, signedHeads, witnesses };
   };

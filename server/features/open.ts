@@ -2,7 +2,7 @@
 // their watchers start afterwards.
 
 import type { Principals } from '../access/holders.ts';
-import type { Audited } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/audited.ts';
 import type { Channels } from '../hosts/agents/channels.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
@@ -32,7 +32,7 @@ export const openFeatures = async ({
   channels,
   scopeOf,
   authorize,
-  holders,
+  principals,
   identity,
   rejectedAgents,
   db,
@@ -40,7 +40,7 @@ export const openFeatures = async ({
   audit,
   clock,
   log,
-}: Audited &
+}: AuditDeps &
   Pick<ClusterDeps, 'hosts' | 'commands' | 'scopeOf'> & {
     config: WebhookSettings & {
       maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
@@ -51,7 +51,7 @@ export const openFeatures = async ({
     swarm: Swarm;
     channels: Channels;
     authorize: Authorize;
-    holders: Pick<Principals, 'stacksOf'>;
+    principals: Pick<Principals, 'getStackScope'>;
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
   }) => {
@@ -72,7 +72,7 @@ export const openFeatures = async ({
       commands,
       scopeOf,
       authorize,
-      holders,
+      principals,
       clock,
       parseStack,
     },

@@ -26,8 +26,8 @@ export const builder = new SchemaBuilder<{
   defaultFieldNullability: false,
   scopeAuth: {
     authorizeOnSubscribe: true,
-    authScopes: ({ holders, requester }) => ({
-      permission: (permission) => holders.authorize(requester.actor, permission),
+    authScopes: ({ principals, requester }) => ({
+      permission: (permission) => principals.authorize(requester.actor, permission),
     }),
     unauthorizedError: (_parent, { denials, requester }, info) => {
       const failure = new Failure(

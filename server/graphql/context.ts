@@ -5,8 +5,8 @@ import type { Principal } from '../access/holders.ts';
 import type { Access } from '../access/open.ts';
 import type { Requester } from '../audit/actor.ts';
 import type { Denials } from '../audit/denials.ts';
-import type { Heads } from '../audit/heads.ts';
-import type { HistoryLock } from '../audit/history-lock.ts';
+import type { HeadSigner } from '../audit/heads.ts';
+import type { AuditLogLock } from '../audit/history-lock.ts';
 import type { FullVerification } from '../audit/verify.ts';
 import type { Features } from '../features/open.ts';
 import type { Witnesses } from '../hosts/agents/history-witness.ts';
@@ -36,15 +36,15 @@ export type Deps = Access &
     | 'explainTask'
   > &
   Pick<Features, 'planFleet' | 'declarations' | 'hooks' | 'webhooks' | 'deliveries' | 'usage' | 'problems'> &
-  Pick<ClusterDeps, 'db' | 'events' | 'clock' | 'hosts' | 'links' | 'commands'> & {
+  Pick<ClusterDeps, 'db' | 'events' | 'clock' | 'hosts' | 'agentConnections' | 'commands'> & {
     operations: Operations;
     enrolments: Enrolments;
     rejectedAgents: RejectedAgents;
     denials: Denials;
-    historyLock: HistoryLock;
+    auditLogLock: AuditLogLock;
     counts: RequestCounts;
     requests: RequestTrace;
-    heads: Heads;
+    heads: HeadSigner;
     witnesses: Witnesses;
     /** Reads the whole history, and asks the connected agents which heads they keep. */
     verifyAudit: () => Promise<FullVerification>;

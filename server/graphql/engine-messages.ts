@@ -11,9 +11,9 @@ const phrases: readonly [pattern: RegExp, replacement: string][] = [
 
 /** Returns a message that may quote the engine, as this caller may see it. */
 export const filterEngineMessage = (
-  { holders, requester }: Pick<Context, 'holders' | 'requester'>,
+  { principals, requester }: Pick<Context, 'principals' | 'requester'>,
   message: string,
 ): string =>
-  holders.getStackScope(requester.actor) === null
+  principals.getStackScope(requester.actor) === null
     ? message
     : phrases.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), message);

@@ -28,7 +28,7 @@ export const changeStream = <Scalars>(
     matches: (scalars: Scalars) => boolean;
   },
 ): AsyncIterableIterator<EventOrFailure> => {
-  const { events, holders, requester, counts, sendNow } = context;
+  const { events, principals, requester, counts, sendNow } = context;
   events.assertValidCursor(after);
   const count = (event: StoredEvent): StoredEvent => {
     counts.sentEvent(topic);
@@ -36,14 +36,14 @@ export const changeStream = <Scalars>(
   };
   /** A key for stacks hears of its own operations. */
   const isSeen = ({ after: now }: StoredEvent): boolean =>
-    holders.getStackScope(requester.actor) === null ||
+    principals.getStackScope(requester.actor) === null ||
     (topic === 'OPERATION' && (now as Operation).actor.id === requester.actor.id);
   const followed = events.follow({
     topic,
     after,
     matches: (event) =>
       isSeen(event) &&
-      holders.authorize(requester.actor, permission, event.clusterId) &&
+      principals.authorize(requester.actor, permission, event.clusterId) &&
       (matches(event.after as Scalars) || (event.before !== null && matches(event.before as Scalars))),
     offer: sendNow && ((event) => sendNow(event) && count(event) !== null),
   });

@@ -37,11 +37,11 @@ export const findHost = (hosts: Hosts, id: string, scope: readonly string[] | nu
  * @throws Failure NOT_FOUND, HOST_REVOKED, HOST_OFFLINE, ENGINE_UNREACHABLE
  */
 export const getReachableHost = (
-  { hosts, links }: { hosts: Hosts; links: AgentConnections },
+  { hosts, agentConnections }: { hosts: Hosts; agentConnections: AgentConnections },
   id: string,
 ): Host => {
   const host = findHost(hosts, id, null);
-  const failure = getUnreachableFailure(host, links.get(id) !== null);
+  const failure = getUnreachableFailure(host, agentConnections.get(id) !== null);
   if (failure) throw failure;
   return host;
 };
@@ -189,7 +189,9 @@ export const renameHostAction = (deps: HostActionDeps) =>
  * Disconnects the host's agent and rejects it from now on. The engine and its swarm membership are not
  * changed.
  */
-export const revokeHostAction = (deps: HostActionDeps & Pick<HostDeps, 'links' | 'commands' | 'clock'>) =>
+export const revokeHostAction = (
+  deps: HostActionDeps & Pick<HostDeps, 'agentConnections' | 'commands' | 'clock'>,
+) =>
   defineHostAction(deps, {
     name: 'revokeHost',
     extraInput: emptySchema,
@@ -199,7 +201,7 @@ export const revokeHostAction = (deps: HostActionDeps & Pick<HostDeps, 'links' |
       const revokedAt = deps.clock.now();
       // An engine belongs to only one host, so release it for a new enrolment.
       await deps.hosts.change(id, { revokedAt, status: 'REVOKED', engineId: null }, operationId);
-      deps.links.get(id)?.close(4403, 'revoked');
+      deps.agentConnections.get(id)?.close(4403, 'revoked');
       deps.commands.abandon(id, new Failure('HOST_REVOKED', `host ${id} was revoked`));
     },
   });
@@ -231,12 +233,12 @@ export const releaseHostAction = (deps: HostActionDeps) =>
  * Removes a host but keeps its audit records. This is refused while its agent is connected, because Skep
  * would lose track of a host that still exists.
  */
-export const forgetHostAction = (deps: HostActionDeps & { links: AgentConnections }) =>
+export const forgetHostAction = (deps: HostActionDeps & { agentConnections: AgentConnections }) =>
   defineHostAction(deps, {
     name: 'forgetHost',
     extraInput: emptySchema,
     validate: async ({ id }) => {
-      if (deps.links.get(id))
+      if (deps.agentConnections.get(id))
         throw new Failure(
           'HOST_CONNECTED',
           `the agent of host ${id} is still connected`,

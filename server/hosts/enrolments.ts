@@ -4,7 +4,7 @@
 import { createHash, createPublicKey, randomBytes } from 'node:crypto';
 import type { Enrolment as Row } from '../../prisma/generated/client.ts';
 import type { FailedAttemptLimiter } from '../access/attempts.ts';
-import type { Audited } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/audited.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { Failure } from '../platform/failure.ts';
 import type { ServerIdentity } from './agents/server-identity.ts';
@@ -44,7 +44,7 @@ export const createEnrolments = ({
   identity,
   attempts,
   clock,
-}: Audited & {
+}: AuditDeps & {
   hosts: Hosts;
   identity: ServerIdentity;
   /** Counts wrong secrets by source address. */

@@ -9,7 +9,7 @@ import { findHost, type GetClusterScope, isHostInScope } from './actions.ts';
 import { getHostClusterId, type Host, hostOffline } from './host.ts';
 import type { HostDeps } from './parts.ts';
 
-export type UpdateAgentsDeps = Pick<HostDeps, 'hosts' | 'links' | 'commands'> & {
+export type UpdateAgentsDeps = Pick<HostDeps, 'hosts' | 'agentConnections' | 'commands'> & {
   scopeOf: GetClusterScope;
   /** Returns the hex SHA-256 of the agent program that this server installs. */
   agentProgram: () => string;
@@ -70,7 +70,7 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
     resolve: async ({ hosts: hostIds }, requester) => {
       const scope = deps.scopeOf(requester);
       const canUpdate = (host: Host): boolean =>
-        isHostInScope(host, scope) && deps.links.get(host.id) !== null && allowsUpdate(host);
+        isHostInScope(host, scope) && deps.agentConnections.get(host.id) !== null && allowsUpdate(host);
       const found = hostIds
         ? [...new Set(hostIds)].map((id) => findHost(deps.hosts, id, scope))
         : deps.hosts.sorted().filter(canUpdate);
@@ -85,7 +85,7 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
     },
     validate: async ({ hosts }) => {
       for (const host of hosts.flatMap((id) => deps.hosts.find(id) ?? [])) {
-        if (!deps.links.get(host.id)) throw hostOffline(host);
+        if (!deps.agentConnections.get(host.id)) throw hostOffline(host);
         if (!allowsUpdate(host)) throw notAllowed(`host ${host.name} does`);
       }
     },

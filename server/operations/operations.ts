@@ -4,7 +4,7 @@
 import { isFinal } from '../../shared/operation-states.ts';
 import { redact, redactText } from '../../shared/redact.ts';
 import type { Requester } from '../audit/actor.ts';
-import type { Audited } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/audited.ts';
 import type { Denials } from '../audit/denials.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { auditUnavailable, Failure, needsPermission, toFailureInfo } from '../platform/failure.ts';
@@ -54,7 +54,7 @@ export const createOperations = ({
   clock,
   log,
   ...auditDeps
-}: Audited & {
+}: AuditDeps & {
   actions: readonly AnyAction[];
   authorize: Authorize;
   denials: Denials;

@@ -1,16 +1,16 @@
 // The sealAudit action, which moves older audit records from the database into sealed files.
 import * as z from 'zod';
-import type { SealHistory } from '../audit/seal-history.ts';
+import type { AuditSealer } from '../audit/seal-history.ts';
 import { Failure } from '../platform/failure.ts';
 import { defineAction } from './action.ts';
 
-export const sealAuditAction = (sealHistory: SealHistory) =>
+export const sealAuditAction = (sealHistory: AuditSealer) =>
   defineAction({
     name: 'sealAudit',
     permission: 'audit:seal',
     input: z.object({ before: z.coerce.date() }),
     resolve: async ({ before }) => {
-      const upTo = await sealHistory.lastBefore(before);
+      const upTo = await sealHistory.findLastBefore(before);
       if (upTo === null)
         throw new Failure('NOT_FOUND', 'all records of that time are already sealed', 'choose a later time');
       return {
@@ -27,7 +27,7 @@ export const sealAuditAction = (sealHistory: SealHistory) =>
           void (await run.step(
             'seal',
             null,
-            () => sealHistory.upTo(upTo),
+            () => sealHistory.sealUpTo(upTo),
             (seals) => `${seals.length} files: ${seals.map(({ file }) => file).join(', ')}`,
           )),
       ),

@@ -1,6 +1,6 @@
 // Wires up the swarm subsystem: the cached state of all clusters, and the services that read and change them.
 
-import type { Audited } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/audited.ts';
 import { createReconnects } from '../hosts/agents/reconnects.ts';
 import type { Host } from '../hosts/host.ts';
 import { createIsOwnHost } from '../hosts/own-host.ts';
@@ -49,7 +49,7 @@ export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 export const openSwarm = async ({
   config,
   hosts,
-  links,
+  agentConnections,
   commands,
   scopeOf,
   digestKey,
@@ -61,8 +61,8 @@ export const openSwarm = async ({
   audit,
   clock,
   log,
-}: Audited &
-  Pick<ClusterDeps, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
+}: AuditDeps &
+  Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
     config: { watchIntervalMs: number; objectsIntervalMs: number; ownHost: string };
     digestKey: string;
     seal: Seal;
@@ -70,9 +70,9 @@ export const openSwarm = async ({
     isTakeover: boolean;
   }) => {
   const clusters = await createClusters({ db, events, audit, clock });
-  const reconnects = createReconnects({ hosts, links, isTakeover, clock });
-  const managers = createManagers({ hosts, links, reconnects });
-  const listCluster = createListCluster({ commands, links });
+  const reconnects = createReconnects({ hosts, agentConnections, isTakeover, clock });
+  const managers = createManagers({ hosts, agentConnections, reconnects });
+  const listCluster = createListCluster({ commands, agentConnections });
   const publish = createClusterPublisher({ clusters, hosts, audit, clock });
   const recordReadError = createRecordReadError({ clusters, clock, log });
   const read = createClusterReader({ clusters, managers, listCluster, publish, recordReadError, clock });
@@ -91,10 +91,10 @@ export const openSwarm = async ({
     log,
     intervalMs: config.watchIntervalMs,
   });
-  const watchSplit = createSplitWatcher({ clusters, hosts, links, listCluster, read, clock, log });
+  const watchSplit = createSplitWatcher({ clusters, hosts, agentConnections, listCluster, read, clock, log });
   const readConfirmed = createConfirmedRead({ clusters, managers, listCluster, read, clock });
   const kills = createKillCache();
-  const explainKills = createExplainKills({ hosts, links, commands, kills });
+  const explainKills = createExplainKills({ hosts, agentConnections, commands, kills });
   const state = createSwarmState();
   clusters.onForgotten(state.forget);
   const registries = await createRegistries({ db, clusters, seal, log });
@@ -130,14 +130,14 @@ export const openSwarm = async ({
     findNodes: createFindNodes({ clusters, hosts, scopeOf }),
     sortedNodes: createSortedNodes(),
     change: createNodeUpdater({ clusters, managers, commands, read, readConfirmed, unlessLeaderless, clock }),
-    settle: createRoleSettler({ db, clock, hosts, links }),
+    settle: createRoleSettler({ db, clock, hosts, agentConnections }),
     joinAddresses: createReadJoinAddresses({ db }),
     guards: createDrainGuards({
       open: openOperations,
       hosts,
       isOwnHost: createIsOwnHost({ hosts, setting: config.ownHost }),
     }),
-    workload: createReadWorkload({ clusters, managers, commands, hosts, links, explainKills }),
+    workload: createReadWorkload({ clusters, managers, commands, hosts, agentConnections, explainKills }),
     registries,
     services: readServices,
     /** The cached services and tasks. Reading them does not query an engine. */

@@ -9,7 +9,7 @@ import {
 import { createApiKeyAction, createSignInLinkAction, revokeApiKeyAction } from '../access/actions.ts';
 import type { ApiKeys } from '../access/api-keys.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
-import type { SealHistory } from '../audit/seal-history.ts';
+import type { AuditSealer } from '../audit/seal-history.ts';
 import { applyFleetAction } from '../features/fleet/apply.ts';
 import type { ApplyFleetDeps } from '../features/fleet/carry.ts';
 import { forgetFleetAction } from '../features/fleet/forget.ts';
@@ -102,7 +102,7 @@ export type ActionDeps = AccountDeps &
     /** This is a function because the runner is created after its actions. */
     operations: () => Operations;
     db: UndoDeps['db'];
-    sealHistory: SealHistory;
+    sealHistory: AuditSealer;
     apiKeys: ApiKeys;
     enrolments: Enrolments;
     agentProgram: UpdateAgentsDeps['agentProgram'];
@@ -121,13 +121,13 @@ export type ActionDeps = AccountDeps &
   };
 
 export const createActions = (deps: ActionDeps): AnyAction[] => {
-  const { operations, authorize, apiKeys, holders, enrolments, clock } = deps;
+  const { operations, authorize, apiKeys, principals, enrolments, clock } = deps;
   return [
     cancelOperationAction(operations, authorize),
     sealAuditAction(deps.sealHistory),
-    createApiKeyAction(apiKeys, holders, clock),
-    revokeApiKeyAction(apiKeys, holders),
-    createSignInLinkAction(holders, deps.tickets),
+    createApiKeyAction(apiKeys, principals, clock),
+    revokeApiKeyAction(apiKeys, principals),
+    createSignInLinkAction(principals, deps.tickets),
     revokeSessionAction(deps),
     createAccountAction(deps),
     updateAccountAction(deps),

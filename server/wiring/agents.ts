@@ -41,9 +41,9 @@ export const wireAgents = ({
     log,
   });
   const rejectedAgents = createRejectedAgents(clock);
-  const links = createAgentConnections();
-  const commands = createCommands({ db, links, onSent: telemetry.onCommandSent, clock });
-  const channels = createChannels(links);
+  const agentConnections = createAgentConnections();
+  const commands = createCommands({ db, agentConnections, onSent: telemetry.onCommandSent, clock });
+  const channels = createChannels(agentConnections);
   const probePorts = createProbePorts({ commands, hosts });
-  return { enrolments, rejectedAgents, links, commands, channels, probePorts };
+  return { enrolments, rejectedAgents, agentConnections, commands, channels, probePorts };
 };

@@ -55,7 +55,7 @@ export const wireApi = ({
   clock: Clock;
   log: Log;
 }) => {
-  const { holders, scopeOf } = access;
+  const { principals, scopeOf } = access;
   const { clusters, services, state } = swarm;
   const { declarations, usage, problems, recordAccess } = features;
   const sharedContext: Deps = {
@@ -73,22 +73,22 @@ export const wireApi = ({
     heads,
     denials,
     witnesses,
-    historyLock: archive.historyLock,
+    auditLogLock: archive.auditLogLock,
     verifyAudit: telemetry.reportVerification(archive.verifyAudit),
 
-    holders,
+    principals,
     scopeOf,
     apiKeys: access.apiKeys,
     accounts: access.accounts,
     passwords: access.passwords,
     checkPassword: access.checkPassword,
-    persons: access.persons,
+    users: access.users,
     sessions: access.sessions,
     tickets: access.tickets,
 
     hosts,
     agentInstall,
-    links: agents.links,
+    agentConnections: agents.agentConnections,
     commands: agents.commands,
     enrolments: agents.enrolments,
     rejectedAgents: agents.rejectedAgents,
@@ -121,7 +121,7 @@ export const wireApi = ({
     scrape: telemetry.createScrape({ clusters, hosts, declarations, operations, heads, usage, problems }),
     server: installation,
     openShell: createOpenShell({
-      holders,
+      principals,
       scopeOf,
       hosts,
       channels: agents.channels,

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import type { Clock } from '../../shared/clock.ts';
 import { toSourceKey } from '../access/attempts.ts';
 import { createDenials } from '../audit/denials.ts';
-import { createHeads, type Heads } from '../audit/heads.ts';
-import { createHistoryLock } from '../audit/history-lock.ts';
+import { createHeadSigner, type HeadSigner } from '../audit/heads.ts';
+import { createAuditLogLock } from '../audit/history-lock.ts';
 import { type Audit, createAudit } from '../audit/record.ts';
-import { createSealHistory } from '../audit/seal-history.ts';
+import { createAuditSealer } from '../audit/seal-history.ts';
 import { fetchSharedFiles } from '../audit/shared-files.ts';
 import { createVerifyAudit } from '../audit/verify.ts';
 import type { Config } from '../config/config.ts';
@@ -29,10 +29,10 @@ export const wireAuditLog = async ({
   log: Log;
 }) => {
   // Circular dependency: the signer observes audit records and also appends its own.
-  let heads: Heads | null = null;
-  const audit = createAudit({ clock, appended: (phase) => heads?.appended(phase) });
+  let heads: HeadSigner | null = null;
+  const audit = createAudit({ clock, onAppend: (phase) => heads?.appended(phase) });
   events.reader.onCommitted(telemetry.onEventsCommitted);
-  heads = await createHeads({
+  heads = await createHeadSigner({
     db,
     events,
     audit,
@@ -66,27 +66,27 @@ export const wireAuditArchive = async ({
 }) => {
   const folder = join(config.dataDir, 'sealed');
   if (isShared) await fetchSharedFiles(db.read, folder);
-  const historyLock = createHistoryLock();
+  const auditLogLock = createAuditLogLock();
   const verify = createVerifyAudit({
     read: db.read,
     sql: db.sql,
     server: identity.id,
     publicKey: identity.publicKey,
     generation,
-    sealed: folder,
-    testify: witnesses.collectTestimonies,
+    sealedFolder: folder,
+    collectTestimonies: witnesses.collectTestimonies,
   });
-  const sealHistory = createSealHistory({
+  const sealHistory = createAuditSealer({
     db,
     events,
     audit,
     folder,
     isShared,
-    about: installation,
+    installation,
     sign: identity.sign,
-    historyLock,
+    auditLogLock,
     clock,
     log,
   });
-  return { historyLock, sealHistory, verifyAudit: () => historyLock.reading(verify) };
+  return { auditLogLock, sealHistory, verifyAudit: () => auditLogLock.withReadLock(verify) };
 };

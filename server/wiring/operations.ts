@@ -42,14 +42,14 @@ export const wireOperations = ({
   clock: Clock;
   log: Log;
 }): Operations => {
-  const { holders } = access;
-  const { authorize } = holders;
+  const { principals } = access;
+  const { authorize } = principals;
   const { commands } = agents;
   const { clusters, managers, services } = swarm;
   // Circular dependency: some actions look up or start other operations.
   const getOperations = (): Operations => operations;
   const getLimits = createStackLimits({
-    holders,
+    principals,
     services,
     clusters,
     managers,
@@ -63,19 +63,19 @@ export const wireOperations = ({
     sealHistory: archive.sealHistory,
 
     authorize,
-    holders,
+    principals,
     scopeOf: access.scopeOf,
     apiKeys: access.apiKeys,
     accounts: access.accounts,
     passwords: access.passwords,
     checkPassword: access.checkPassword,
-    persons: access.persons,
+    users: access.users,
     sessions: access.sessions,
     tickets: access.tickets,
 
     hosts,
     commands,
-    links: agents.links,
+    agentConnections: agents.agentConnections,
     enrolments: agents.enrolments,
     probePorts: agents.probePorts,
     agentProgram: getAgentProgram,

@@ -29,7 +29,7 @@ export const ApiKeyRef = builder.objectRef<ApiKey>('ApiKey').implement({
     permissions: t.field({
       type: [PermissionRef],
       description: 'All its permissions, including those of its role.',
-      resolve: (key, _, { holders }) => [...holders.getPermissions(key)],
+      resolve: (key, _, { principals }) => [...principals.getPermissions(key)],
     }),
     clusters: t.exposeIDList('clusters', clustersFieldOptions),
     stacks: t.exposeStringList('stacks', {
@@ -58,7 +58,7 @@ export const Viewer = builder.objectRef<Principal>('Viewer').implement({
     id: t.exposeID('id'),
     name: t.exposeString('name'),
     role: t.expose('role', { type: RoleEnum }),
-    permissions: t.stringList({ resolve: (key, _, { holders }) => [...holders.getPermissions(key)] }),
+    permissions: t.stringList({ resolve: (key, _, { principals }) => [...principals.getPermissions(key)] }),
     hasPassword: t.boolean({
       description: 'True if it signed in with a password, which `setPassword` changes.',
       resolve: ({ kind, id }, _, { accounts }) => kind === 'PERSON' && accounts.find(id) !== null,

@@ -1,4 +1,4 @@
-// Sessions: the browsers that are signed in.
+// The GraphQL schema for browser sessions.
 
 import { ActorRef } from '../../audit/schema/record.ts';
 import { builder } from '../../graphql/builder.ts';
@@ -16,22 +16,22 @@ const SessionRef = builder.objectRef<Session>('Session').implement({
       type: ActorRef,
       nullable: true,
       description: 'Who is signed in. Null if that key or person no longer exists.',
-      resolve: ({ holderId }, _, { holders }) => {
-        const holder = holders.find(holderId);
-        return holder && toActor(holder);
+      resolve: ({ holderId }, _, { principals }) => {
+        const principal = principals.find(holderId);
+        return principal && toActor(principal);
       },
     }),
     role: t.field({
       type: RoleEnum,
       nullable: true,
       description: 'Null if `actor` is null.',
-      resolve: ({ holderId }, _, { holders }) => holders.find(holderId)?.role,
+      resolve: ({ holderId }, _, { principals }) => principals.find(holderId)?.role,
     }),
     clusters: t.idList({
       nullable: true,
       description: 'Cluster ids that it is limited to. Null: all clusters.',
-      resolve: ({ holderId }, _, { holders }) => {
-        const { clusters } = holders.find(holderId) ?? { clusters: [] };
+      resolve: ({ holderId }, _, { principals }) => {
+        const { clusters } = principals.find(holderId) ?? { clusters: [] };
         return clusters && [...clusters];
       },
     }),
@@ -53,8 +53,8 @@ builder.queryField('sessions', (t) =>
     type: [SessionRef],
     description:
       'Open sessions, oldest first. You see your own; with key:admin also those of others for your clusters. Permission: none but a valid key.',
-    resolve: (_, __, { sessions, holders, requester }) =>
-      sessions.list().filter((each) => canAccessSession({ holders }, requester.actor, each)),
+    resolve: (_, __, { sessions, principals, requester }) =>
+      sessions.list().filter((session) => canAccessSession({ principals }, requester.actor, session)),
   }),
 );
 

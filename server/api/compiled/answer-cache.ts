@@ -47,9 +47,9 @@ export const createAnswerCache = ({
   read: ReadDocument;
   admit: Admit;
 }): AnswerFromCache => {
-  const { clusters, events, holders } = parts;
+  const { clusters, events, principals } = parts;
   const compile = createCompileQuery(schema);
-  const permissionsKey = createPermissionsKey(holders);
+  const permissionsKey = createPermissionsKey(principals);
   const answers = new LRUCache<string, Answer>({
     max: cacheLimits.answers,
     maxSize: cacheLimits.bytes,
@@ -78,7 +78,7 @@ export const createAnswerCache = ({
     if (admission) await admission;
     graphql.isAdmitted = true;
     // Nothing waits from here on, so permissions and state are those of this moment.
-    if (!query.permissions.every((permission) => holders.authorize(asker.requester.actor, permission)))
+    if (!query.permissions.every((permission) => principals.authorize(asker.requester.actor, permission)))
       return null;
     const version = `${clusters.version()} ${query.ofEvents ? events.head() : ''}`;
     if (known?.version === version) return known.bytes;

@@ -81,7 +81,7 @@ export const createSocketEndpoint = ({
   const server = makeServer<Record<string, unknown>, Connection>({
     connectionInitWaitTimeout: 5_000,
     execute: async (args) => maskResult(await execute(args)),
-    subscribe: createSubscribe(parts.holders, maskResult),
+    subscribe: createSubscribe(parts.principals, maskResult),
     onConnect: async ({ connectionParams, extra }) => {
       const { socket, sourceAddress } = extra;
       const authorization = connectionParams?.authorization ?? connectionParams?.Authorization ?? null;
@@ -163,7 +163,7 @@ export const createSocketEndpoint = ({
       messageBytes: 0,
     };
     const maxBytes = (): number =>
-      connection.requester ? bodyLimitsOf(parts.holders, connection.requester).stack : maxBodyBytes;
+      connection.requester ? bodyLimitsOf(parts.principals, connection.requester).stack : maxBodyBytes;
     limitIncompleteMessages(socket, stream, maxBytes);
     /** A close frame has room for 123 bytes, and the reason may have a client's own id. */
     const close = (code?: number, reason = ''): void =>

@@ -1,16 +1,17 @@
-// Checks a history line by line, without a server and without a database: chain, seals, signed heads, heads of agents.
+// Verifies an audit log line by line, without a server or a database: its chain, seals, signed heads and the
+// agents' heads.
 
 import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { SignedHead } from '../../../protocol/messages.ts';
 import { verifySignature } from '../../../shared/signature.ts';
-import { type ChainedContent, hashOf } from '../chain.ts';
-import { type Seal, sealText } from '../seal.ts';
+import { type ChainedContent, hashRecord } from '../chain.ts';
+import { type AuditSeal, formatSealText } from '../seal.ts';
 
-export type Line =
+export type ExportLine =
   | {
       kind: 'export';
       whole: boolean;
-      /** A sealed file: the history went on after it. */
+      /** Marks a sealed file, after which the log continued. */
       sealed?: boolean;
       publicKey: string;
       generation: string;
@@ -24,53 +25,53 @@ export type Line =
       inputJson: string | null;
     } & ChainedContent)
   | ({ kind: 'head' } & SignedHead)
-  | ({ kind: 'seal' } & Seal)
+  | ({ kind: 'seal' } & AuditSeal)
   | { kind: 'end'; records: number };
 
-export type Fault = { seq: number; message: string };
-export type Findings = {
+export type AuditFault = { seq: number; message: string };
+export type AuditCheckResult = {
   ok: boolean;
   records: number;
   from: number | null;
   to: number | null;
-  /** Signed heads in the history that were checked. */
+  /** The number of signed heads in the log that were checked. */
   signedHeads: number;
-  /** Heads that others kept, by what became of them. */
+  /** The number of externally saved heads, by result. */
   keptHeads: { fit: number; contradicted: number; branched: number; notReached: number };
   seals: number;
-  faults: Fault[];
-  /** What is not wrong but should be known. */
+  faults: AuditFault[];
+  /** Remarks that are not faults. */
   notes: string[];
 };
 
-export type Check = { take(line: Line): void; end(): Findings };
+export type AuditChecker = { take(line: ExportLine): void; end(): AuditCheckResult };
 
 const maxFaults = 100;
 
 /**
- * @param kept heads that agents, or somebody, kept outside the database.
- * @param publicKey of the server; null: the one that the export names, which proves less.
+ * @param savedHeads heads that agents or others saved outside the database.
+ * @param publicKey the server's key. If null, the key in the export is used, which proves less.
  */
-export const createCheck = ({
-  kept,
+export const createAuditChecker = ({
+  savedHeads,
   publicKey,
 }: {
-  kept: readonly { head: SignedHead; from: string }[];
+  savedHeads: readonly { head: SignedHead; from: string }[];
   publicKey: string | null;
-}): Check => {
-  const faults: Fault[] = [];
+}): AuditChecker => {
+  const faults: AuditFault[] = [];
   const notes: string[] = [];
-  const fault = (seq: number, message: string): void => {
+  const addFault = (seq: number, message: string): void => {
     if (faults.length < maxFaults) faults.push({ seq, message });
   };
-  const bySeq = groupBySeq(kept);
+  const bySeq = groupBySeq(savedHeads);
   const mismatched: { head: SignedHead; from: string }[] = [];
-  const cuts = new Map<string, number>();
-  const seals: Seal[] = [];
+  const branchPoints = new Map<string, number>();
+  const seals: AuditSeal[] = [];
   const sealed = new Map<string, unknown>();
   let key = publicKey;
   let generation: string | null = null;
-  let isWhole = true;
+  let isComplete = true;
   let endsSealed = false;
   let inFile = 0;
   let sawEnd = true;
@@ -78,7 +79,7 @@ export const createCheck = ({
   let lastHead = 0;
   let [records, first, signedHeads, fit] = [0, 0, 0, 0];
 
-  const takeRecord = (row: Extract<Line, { kind: 'record' }>): void => {
+  const checkRecord = (row: Extract<ExportLine, { kind: 'record' }>): void => {
     const { kind: _, ...content } = row;
     records += 1;
     inFile += 1;
@@ -86,56 +87,59 @@ export const createCheck = ({
     const seal = seals.find(({ toSeq }) => toSeq === row.seq - 1);
     const before: { seq: number; hash: string } | null =
       previous ?? (seal ? { seq: seal.toSeq, hash: seal.lastHash } : null);
-    if (before && row.seq <= before.seq) fault(row.seq, `it comes after record ${before.seq}`);
+    if (before && row.seq <= before.seq) addFault(row.seq, `it comes after record ${before.seq}`);
     else if (before && row.seq !== before.seq + 1) {
-      if (isWhole) fault(row.seq, `records ${before.seq + 1} to ${row.seq - 1} are missing before it`);
+      if (isComplete) addFault(row.seq, `records ${before.seq + 1} to ${row.seq - 1} are missing before it`);
     } else if (before && row.previousHash !== before.hash)
-      fault(row.seq, 'it does not follow from the record before');
-    else if (!before && isWhole && row.seq !== 1)
-      fault(row.seq, `the log begins here: records 1 to ${row.seq - 1} are missing, and no seal covers them`);
+      addFault(row.seq, 'it does not follow from the record before');
+    else if (!before && isComplete && row.seq !== 1)
+      addFault(
+        row.seq,
+        `the log begins here: records 1 to ${row.seq - 1} are missing, and no seal covers them`,
+      );
     else if (!before && row.seq === 1 && row.previousHash !== '0'.repeat(64))
-      fault(row.seq, 'it is the first record, but follows another one');
-    if (row.hash !== hashOf(content)) fault(row.seq, 'its content was changed');
+      addFault(row.seq, 'it is the first record, but follows another one');
+    if (row.hash !== hashRecord(content)) addFault(row.seq, 'its content was changed');
     if (row.actorKind === 'SYSTEM' && row.inputJson !== null) {
       const input = JSON.parse(row.inputJson);
-      if (row.action === 'generationBegan') cuts.set(String(input.previous), Number(input.afterSeq));
+      if (row.action === 'generationBegan') branchPoints.set(String(input.previous), Number(input.afterSeq));
       if (row.action === 'auditSealed') sealed.set(String(input.digest), input);
     }
-    for (const one of bySeq.get(row.seq) ?? []) {
-      if (one.head.hash === row.hash) fit += 1;
-      else mismatched.push(one);
+    for (const saved of bySeq.get(row.seq) ?? []) {
+      if (saved.head.hash === row.hash) fit += 1;
+      else mismatched.push(saved);
     }
-    const ending = seals.find(({ toSeq }) => toSeq === row.seq);
-    if (ending && ending.lastHash !== row.hash) fault(row.seq, 'its seal has another hash for it');
+    const endingSeal = seals.find(({ toSeq }) => toSeq === row.seq);
+    if (endingSeal && endingSeal.lastHash !== row.hash) addFault(row.seq, 'its seal has another hash for it');
     previous = { seq: row.seq, hash: row.hash };
   };
 
-  const takeHead = (head: SignedHead): void => {
+  const checkHead = (head: SignedHead): void => {
     signedHeads += 1;
     lastHead = Math.max(lastHead, head.seq);
     if (key !== null && !verifySignature(key, formatAuditHead(head), head.signature))
-      fault(head.seq, 'its signed head has an invalid signature');
+      addFault(head.seq, 'its signed head has an invalid signature');
     if (previous?.seq === head.seq && previous.hash !== head.hash)
-      fault(head.seq, 'the server’s signed head has another hash for it');
+      addFault(head.seq, 'the server’s signed head has another hash for it');
   };
 
-  const takeSeal = (seal: Seal): void => {
+  const checkSeal = (seal: AuditSeal): void => {
     if (seals.some(({ digest }) => digest === seal.digest)) return;
     seals.push(seal);
-    if (key !== null && !verifySignature(key, sealText(seal), seal.signature))
-      fault(seal.toSeq, 'its seal has an invalid signature');
+    if (key !== null && !verifySignature(key, formatSealText(seal), seal.signature))
+      addFault(seal.toSeq, 'its seal has an invalid signature');
   };
 
   return {
     take: (line) => {
       switch (line.kind) {
         case 'export':
-          isWhole = line.whole;
+          isComplete = line.whole;
           endsSealed = line.sealed === true;
           generation = line.generation;
           inFile = 0;
           sawEnd = false;
-          if (!isWhole) notes.push('the export is filtered, so missing records cannot be detected');
+          if (!isComplete) notes.push('the export is filtered, so missing records cannot be detected');
           if (key === null) {
             key = line.publicKey;
             notes.push(
@@ -144,60 +148,61 @@ export const createCheck = ({
           }
           break;
         case 'record':
-          takeRecord(line);
+          checkRecord(line);
           break;
         case 'head':
-          takeHead(line);
+          checkHead(line);
           break;
         case 'seal':
-          takeSeal(line);
+          checkSeal(line);
           break;
         case 'end':
           sawEnd = true;
           if (line.records !== inFile)
-            fault(previous?.seq ?? 0, `the export should have ${line.records} records, but has ${inFile}`);
+            addFault(previous?.seq ?? 0, `the export should have ${line.records} records, but has ${inFile}`);
           break;
       }
     },
     end: () => {
-      if (!sawEnd) fault(previous?.seq ?? 0, 'the export is incomplete: its last line is missing');
+      if (!sawEnd) addFault(previous?.seq ?? 0, 'the export is incomplete: its last line is missing');
       const last = previous?.seq ?? 0;
-      if (isWhole && lastHead > last)
-        fault(lastHead, 'the server signed this record, but the log ends before it');
+      if (isComplete && lastHead > last)
+        addFault(lastHead, 'the server signed this record, but the log ends before it');
       let [contradicted, branched, notReached] = [0, 0, 0];
-      const contradict = (one: { head: SignedHead; from: string }, what: string): void => {
-        const { head, from } = one;
+      const contradict = (saved: { head: SignedHead; from: string }, description: string): void => {
+        const { head, from } = saved;
         if (key !== null && !verifySignature(key, formatAuditHead(head), head.signature))
           return void notes.push(`${from}: the server did not sign its head of record ${head.seq}`);
         if (
           generation !== null &&
           head.generation !== generation &&
-          head.seq > (cuts.get(head.generation) ?? 0)
+          head.seq > (branchPoints.get(head.generation) ?? 0)
         ) {
           branched += 1;
           return;
         }
         contradicted += 1;
-        fault(head.seq, `the head saved by ${from} has ${what}`);
+        addFault(head.seq, `the head saved by ${from} has ${description}`);
       };
-      for (const one of mismatched) contradict(one, 'another hash for it');
-      for (const one of kept) {
-        if (one.head.seq > last && isWhole) contradict(one, 'this record, but the log does not');
-        else if (one.head.seq < first || one.head.seq > last) notReached += 1;
+      for (const saved of mismatched) contradict(saved, 'another hash for it');
+      for (const saved of savedHeads) {
+        if (saved.head.seq > last && isComplete) contradict(saved, 'this record, but the log does not');
+        else if (saved.head.seq < first || saved.head.seq > last) notReached += 1;
       }
       if (branched > 0)
         notes.push(`${branched} saved heads belong to records that a restored backup no longer has`);
       const lastSeal = seals.at(-1);
-      // Of an earlier seal the record may be sealed itself, and after a sealed file the record may still come.
+      // The record of an earlier seal may itself be sealed, and after a sealed file the record may come
+      // later.
       for (const seal of seals)
         if (
-          isWhole &&
+          isComplete &&
           !endsSealed &&
           !sealed.has(seal.digest) &&
           last > seal.toSeq &&
           seal.toSeq >= first - 1
         )
-          fault(seal.toSeq, 'there is a seal without a record');
+          addFault(seal.toSeq, 'there is a seal without a record');
       if (lastSeal && first > lastSeal.toSeq)
         notes.push(`records 1 to ${lastSeal.toSeq} are in sealed files that you did not provide`);
       faults.sort((a, b) => a.seq - b.seq);
@@ -219,6 +224,6 @@ export const createCheck = ({
 // Node 20 has no Map.groupBy.
 function groupBySeq<T extends { head: SignedHead }>(all: readonly T[]): Map<number, T[]> {
   const groups = new Map<number, T[]>();
-  for (const one of all) groups.set(one.head.seq, [...(groups.get(one.head.seq) ?? []), one]);
+  for (const saved of all) groups.set(saved.head.seq, [...(groups.get(saved.head.seq) ?? []), saved]);
   return groups;
 }

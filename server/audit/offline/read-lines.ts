@@ -1,44 +1,47 @@
-// The lines of an export, of a sealed segment, or of a database file, for the check.
+// Reads the lines to verify from an export, a sealed segment or a database file.
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { createGunzip } from 'node:zlib';
 import type { Sqlite } from '../../platform/database/open-sqlite.ts';
-import type { Line } from './check.ts';
+import type { ExportLine } from './check.ts';
 
-/** What is not what it should be, with the number of its line. */
-export class BadLine extends Error {}
+/** An invalid export. The message includes the line number. */
+export class InvalidExportError extends Error {}
 
-/** NDJSON, or that within gzip (`.gz`). @throws BadLine */
-export async function* readExport(path: string): AsyncGenerator<Line> {
+/**
+ * Reads NDJSON, which may be gzipped (`.gz`).
+ * @throws InvalidExportError
+ */
+export async function* readExport(path: string): AsyncGenerator<ExportLine> {
   const file = createReadStream(path);
   const input = path.endsWith('.gz') ? file.pipe(createGunzip()) : file;
   file.once('error', (error) => input.destroy(error));
-  let number = 0;
+  let lineNumber = 0;
   let isEmpty = true;
   for await (const text of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
-    number += 1;
+    lineNumber += 1;
     if (text === '') continue;
     let line: unknown;
     try {
       line = JSON.parse(text);
     } catch {
-      throw new BadLine(`${path}, line ${number}: not JSON`);
+      throw new InvalidExportError(`${path}, line ${lineNumber}: not JSON`);
     }
     if (typeof line !== 'object' || line === null || !('kind' in line))
-      throw new BadLine(`${path}, line ${number}: not a line of an export`);
+      throw new InvalidExportError(`${path}, line ${lineNumber}: not a line of an export`);
     isEmpty = false;
-    yield line as Line;
+    yield line as ExportLine;
   }
-  if (isEmpty) throw new BadLine(`${path} is empty: it is not an export of the audit log`);
+  if (isEmpty) throw new InvalidExportError(`${path} is empty: it is not an export of the audit log`);
 }
 
 type Rows = Iterable<{ at: unknown }>;
 
-const isoOf = (at: unknown): string => new Date(String(at)).toISOString();
+const toIsoString = (at: unknown): string => new Date(String(at)).toISOString();
 
-/** A database of Skep, read only; its server may run. */
-export async function* readDatabase(path: string, publicKey: string): AsyncGenerator<Line> {
-  // The verifier of exports is one file; only databases need SQLite's library beside it.
+/** Opens a Skep database read-only. Its server may be running. */
+export async function* readDatabase(path: string, publicKey: string): AsyncGenerator<ExportLine> {
+  // Imported lazily, so that the single-file verifier needs the SQLite library only for databases.
   const { openSqlite } = await import('../../platform/database/open-sqlite.ts');
   const db = openSqlite(path, { readonly: true });
   try {
@@ -48,14 +51,14 @@ export async function* readDatabase(path: string, publicKey: string): AsyncGener
   }
 }
 
-/** The same of a database that is open. */
-export function* readRows(db: Sqlite, publicKey: string): Generator<Line> {
+/** Yields the export lines of an open database. */
+export function* readRows(db: Sqlite, publicKey: string): Generator<ExportLine> {
   const settings = db.prepare<{ key: string; value: string }>('SELECT key, value FROM Setting').all();
-  const setting = (key: string): string => settings.find((one) => one.key === key)?.value ?? '';
-  const about = { server: setting('id'), generation: setting('generation'), publicKey };
-  yield { kind: 'export', whole: true, ...about };
+  const getSetting = (key: string): string => settings.find((row) => row.key === key)?.value ?? '';
+  const header = { server: getSetting('id'), generation: getSetting('generation'), publicKey };
+  yield { kind: 'export', whole: true, ...header };
   for (const seal of db.prepare('SELECT * FROM AuditSeal ORDER BY toSeq').all())
-    yield { kind: 'seal', ...(seal as object) } as Line;
+    yield { kind: 'seal', ...(seal as object) } as ExportLine;
   const heads = db
     .prepare<{ seq: number; at: string }>('SELECT * FROM AuditHead ORDER BY seq, generation')
     .all();
@@ -63,8 +66,8 @@ export function* readRows(db: Sqlite, publicKey: string): Generator<Line> {
   let records = 0;
   let last = 0;
   for (const row of db.prepare('SELECT * FROM AuditRecord ORDER BY seq').iterate() as Rows) {
-    const record = { kind: 'record', ...row, at: isoOf(row.at) } as unknown as Extract<
-      Line,
+    const record = { kind: 'record', ...row, at: toIsoString(row.at) } as unknown as Extract<
+      ExportLine,
       { kind: 'record' }
     >;
     yield record;
@@ -74,10 +77,15 @@ export function* readRows(db: Sqlite, publicKey: string): Generator<Line> {
       const head = heads[next];
       next += 1;
       if (head?.seq === last)
-        yield { kind: 'head', server: about.server, ...head, at: isoOf(head.at) } as unknown as Line;
+        yield {
+          kind: 'head',
+          server: header.server,
+          ...head,
+          at: toIsoString(head.at),
+        } as unknown as ExportLine;
     }
   }
   for (const head of heads.slice(next))
-    yield { kind: 'head', server: about.server, ...head, at: isoOf(head.at) } as unknown as Line;
+    yield { kind: 'head', server: header.server, ...head, at: toIsoString(head.at) } as unknown as ExportLine;
   yield { kind: 'end', records };
 }

@@ -1,4 +1,4 @@
-// Enums of the audit log.
+// The GraphQL enums for the audit log.
 import { builder } from '../../graphql/builder.ts';
 
 export const ActorKindEnum = builder.enumType('ActorKind', {

@@ -1,9 +1,9 @@
-// The audit log's live feed.
+// The subscription to new audit records.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder, guarded } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { changeStream, type EventOrFailure, eventOf } from '../../graphql/event-stream.ts';
-import { AuditFilter, auditMatches } from './filter.ts';
+import { AuditFilter, matchesAuditFilter } from './filter.ts';
 import { AuditRecordRef } from './record.ts';
 
 const AuditEvent = builder.objectRef<{ cursor: string; record: Row }>('AuditEvent').implement({
@@ -23,7 +23,7 @@ builder.subscriptionField('auditRecorded', (t) =>
         topic: 'AUDIT',
         permission: 'audit:read',
         after,
-        matches: (row: Row) => auditMatches(filter, row),
+        matches: (row: Row) => matchesAuditFilter(filter, row),
       }),
     resolve: (item: EventOrFailure, _, { events }) => {
       const event = eventOf(item);

@@ -1,4 +1,4 @@
-// The filter of audit records, as an input and as a rule.
+// The audit record filter: its GraphQL input type and its predicate.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { AuditTarget } from '../record.ts';
@@ -22,7 +22,7 @@ export const AuditFilter = builder.inputType('AuditFilter', {
 });
 type Filter = typeof AuditFilter.$inferInput;
 
-export const auditMatches = (filter: Filter | null | undefined, row: Row): boolean =>
+export const matchesAuditFilter = (filter: Filter | null | undefined, row: Row): boolean =>
   !filter ||
   ((filter.cluster == null || row.clusterId === filter.cluster) &&
     (filter.actor == null || row.actorId === filter.actor) &&

@@ -1,4 +1,4 @@
-// A signed head of the history.
+// The GraphQL type for a signed head of the audit log.
 
 import type { SignedHead } from '../../../protocol/messages.ts';
 import { builder } from '../../graphql/builder.ts';

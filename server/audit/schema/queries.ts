@@ -1,4 +1,4 @@
-// Queries of the audit log.
+// The queries for the audit log.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder, guarded, keysetArgs } from '../../graphql/builder.ts';
 import { keysetPage } from '../../graphql/pagination.ts';
@@ -47,7 +47,7 @@ builder.queryFields((t) => ({
     resolve: async (_, __, { verifyAudit, scopeOf, requester }) => {
       const found = await verifyAudit();
       if (scopeOf(requester) === null) return found;
-      // Agents are of hosts: which of them keeps what is told to those who see all hosts.
+      // Agents belong to hosts, so only callers who may see all hosts learn which agent holds which head.
       const byAgent = found.witnesses.some(({ contradiction }) => contradiction !== null);
       const fault = found.fault && {
         seq: found.fault.seq,

@@ -1,4 +1,4 @@
-// An audit record and its parts: who acted, on what, what changed, why it failed.
+// The GraphQL types for an audit record and its actor, targets, changes and failure.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
@@ -7,7 +7,7 @@ import { pageSize } from '../../graphql/pagination.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';
-import { readInput, readRedacted } from '../redact-record.ts';
+import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
 import { ActorKindEnum, AuditPhase } from './enums.ts';
 
 export const ActorRef = builder.objectRef<Actor>('Actor').implement({
@@ -100,17 +100,17 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
       nullable: true,
       description:
         'The request, without secrets. For an observed change: when it happened, and the versions before and after.',
-      resolve: readInput,
+      resolve: parseRedactedInput,
     }),
     changes: t.field({
       type: [ChangeRef],
-      resolve: ({ changesJson }): Change[] => readRedacted(changesJson),
+      resolve: ({ changesJson }): Change[] => parseRedactedJson(changesJson),
     }),
     failure: t.field({
       type: FailureRef,
       nullable: true,
       resolve: ({ failureJson }): FailureView | null =>
-        failureJson === null ? null : readRedacted(failureJson),
+        failureJson === null ? null : parseRedactedJson(failureJson),
     }),
     durationMs: t.exposeInt('durationMs', {
       nullable: true,
@@ -130,21 +130,25 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
 });
 
 /**
- * Of one thing: the newest `first` records (default 20, at most 100) that name its id, newest first; and those of open
- * operations on it, for the intent of one that makes it knew no id yet.
+ * Returns the newest `first` records (default 20, at most 100) that name the target, newest first. It
+ * includes the records of open operations on the target, because the intent of one that creates it had no id
+ * yet.
  */
-export const historyOf = (
+export const readTargetAuditRecords = (
   { db, operations }: Context,
   targetId: string,
   first: number | null | undefined,
 ) => {
-  const open = operations
+  const openOperationIds = operations
     .listOpen()
     .filter(({ targets }) => targets.some(({ id }) => id === targetId))
     .map(({ id }) => id);
-  const ofTarget = { targets: { some: { targetId } } };
+  const byTarget = { targets: { some: { targetId } } };
   return db.read.auditRecord.findMany({
-    where: open.length === 0 ? ofTarget : { OR: [ofTarget, { operationId: { in: open } }] },
+    where:
+      openOperationIds.length === 0
+        ? byTarget
+        : { OR: [byTarget, { operationId: { in: openOperationIds } }] },
     orderBy: { seq: 'desc' },
     take: pageSize('first', first ?? 20, 100),
   });

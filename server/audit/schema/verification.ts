@@ -1,4 +1,4 @@
-// What reading the whole history gives.
+// The GraphQL types for the result of verifying the audit log.
 import { builder } from '../../graphql/builder.ts';
 import type { FullVerification, WitnessVerdict } from '../verify.ts';
 import { SignedHeadRef } from './head.ts';

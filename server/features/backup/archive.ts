@@ -8,7 +8,7 @@ import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { create, extract, list, type ReadEntry } from 'tar';
 import { sh } from '../../../shared/shell-word.ts';
-import { digestOf } from '../../audit/sealed-file.ts';
+import { hashFile } from '../../audit/sealed-file.ts';
 import { isBackupPath, manifestFileName } from './data-folder.ts';
 import { BackupError } from './fault.ts';
 import { formatVersion, type Manifest, manifestHeaderSchema, manifestSchema } from './manifest.ts';
@@ -36,7 +36,7 @@ export const packBackup = async (
     files.push({
       path,
       size: statSync(join(folder, path)).size,
-      sha256: await digestOf(join(folder, path)),
+      sha256: await hashFile(join(folder, path)),
     });
   const manifest = { ...metadata, files };
   writeFileSync(join(folder, manifestFileName), `${JSON.stringify(manifest, null, 2)}\n`, { mode: 0o600 });
@@ -127,7 +127,7 @@ export const unpackBackup = async (file: string, folder: string): Promise<Manife
   const unpackedPaths = await listFiles(folder);
   for (const { path, size, sha256 } of manifest.files) {
     if (!unpackedPaths.includes(path)) throw invalidBackup(`${path} is missing`);
-    if (statSync(join(folder, path)).size !== size || (await digestOf(join(folder, path))) !== sha256)
+    if (statSync(join(folder, path)).size !== size || (await hashFile(join(folder, path))) !== sha256)
       throw invalidBackup(`${path} has changed since the backup was made`);
   }
   const unlisted = unpackedPaths.find((path) => !manifest.files.some((entry) => entry.path === path));

@@ -4,10 +4,10 @@ import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { exportPublicKey } from '../../../shared/signature.ts';
-import { createCheck } from '../../audit/offline/check.ts';
-import { BadLine, readExport, readRows } from '../../audit/offline/read-lines.ts';
-import type { Seal } from '../../audit/seal.ts';
-import { digestOf, sealedFile } from '../../audit/sealed-file.ts';
+import { createAuditChecker } from '../../audit/offline/check.ts';
+import { InvalidExportError, readExport, readRows } from '../../audit/offline/read-lines.ts';
+import type { AuditSeal } from '../../audit/seal.ts';
+import { findSealedFile, hashFile } from '../../audit/sealed-file.ts';
 import { checkIntegrity } from '../../platform/database/back-up.ts';
 import { DatabaseError } from '../../platform/database/database-error.ts';
 import { readMigrations } from '../../platform/database/migration-folder.ts';
@@ -61,12 +61,12 @@ const readContents = (db: Sqlite, publicKey: string, lastMigration: string): Bac
 
 /** @throws BackupError if the hash chain, a signature, a seal or a sealed file was modified. */
 const verifyAuditLog = async (db: Sqlite, folder: string, publicKey: string): Promise<void> => {
-  const seals = db.prepare<Seal>('SELECT * FROM AuditSeal ORDER BY toSeq').all();
-  const check = createCheck({ kept: [], publicKey });
+  const seals = db.prepare<AuditSeal>('SELECT * FROM AuditSeal ORDER BY toSeq').all();
+  const check = createAuditChecker({ savedHeads: [], publicKey });
   for (const { file, digest } of seals) {
-    const path = sealedFile(join(folder, sealedFolderName), file);
+    const path = findSealedFile(join(folder, sealedFolderName), file);
     if (path === null) throw invalidBackup(`${file}, a sealed part of the audit log, is missing`);
-    if ((await digestOf(path)) !== digest)
+    if ((await hashFile(path)) !== digest)
       throw invalidBackup(`${file}, a sealed part of the audit log, was changed`);
     for await (const line of readExport(path)) check.take(line);
   }
@@ -106,7 +106,8 @@ export const verifyDataFolder = async (folder: string, migrations: string): Prom
     if (error instanceof Error && getSqliteCode(error) !== '')
       throw invalidBackup(`the database is damaged or not from Skep: ${error.message}`);
     if (error instanceof DatabaseError) throw invalidBackup(error.message);
-    if (error instanceof BadLine) throw invalidBackup('a sealed part of the audit log is not valid');
+    if (error instanceof InvalidExportError)
+      throw invalidBackup('a sealed part of the audit log is not valid');
     throw error;
   } finally {
     db?.close();

@@ -14,7 +14,7 @@ import {
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import { syncPath } from '../../../shared/sync-path.ts';
-import { sealedFile } from '../../audit/sealed-file.ts';
+import { findSealedFile } from '../../audit/sealed-file.ts';
 import { backUpDatabase } from '../../platform/database/back-up.ts';
 import { openSqlite } from '../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../platform/failpoints.ts';
@@ -62,7 +62,7 @@ const stageFiles = (dataDir: string, keysDir: string, folder: string): void => {
     const names = copy.prepare<string>('SELECT file FROM AuditSeal').pluck().all();
     if (names.length > 0) mkdirSync(join(folder, sealedFolderName), { mode: 0o700 });
     for (const name of names) {
-      const path = sealedFile(resolve(dataDir, sealedFolderName), name);
+      const path = findSealedFile(resolve(dataDir, sealedFolderName), name);
       if (path !== null) symlinkSync(path, join(folder, sealedFolderName, name));
     }
   } finally {

@@ -1,7 +1,7 @@
 // Watches for drift: compares each declared cluster with its document and records the differences. It never
 // changes the cluster.
 
-import { system } from '../../audit/actor.ts';
+import { systemActor } from '../../audit/actor.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import { createWakeSignal, type WakeSignal } from '../../platform/wake-signal.ts';
@@ -17,7 +17,7 @@ export type DriftWatcher = {
 
 /** Changes arrive in bursts, and one check covers a whole burst. */
 const debounceMs = 50;
-const requester = { actor: system, requestId: 'drift', sourceAddress: null };
+const requester = { actor: systemActor, requestId: 'drift', sourceAddress: null };
 
 /** Compares what a document can declare about nodes. An unchanged node keeps its object identity. */
 const isSameSwarm = (a: Cluster, b: Cluster): boolean =>

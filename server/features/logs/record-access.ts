@@ -2,7 +2,7 @@
 // reconnections.
 
 import type { Requester } from '../../audit/actor.ts';
-import type { Audited } from '../../audit/audited.ts';
+import type { AuditDeps } from '../../audit/audited.ts';
 import type { AuditTarget } from '../../audit/record.ts';
 import { Failure } from '../../platform/failure.ts';
 
@@ -29,7 +29,7 @@ export const createRecordAccess = ({
   audit,
   clock,
   log,
-}: Pick<Audited, 'events' | 'audit' | 'clock' | 'log'>): RecordAccess => {
+}: Pick<AuditDeps, 'events' | 'audit' | 'clock' | 'log'>): RecordAccess => {
   /** When each access was last recorded, oldest first. */
   const lastRecordedAt = new Map<string, number>();
   const toKey = ({ actor }: Requester, { action, clusterId, target }: AuditedAccess): string =>

@@ -19,12 +19,12 @@ const engineTimeoutMs = 3_000;
  * list containers, counts as a response.
  */
 const findHostProblem = async (
-  { hosts, links, commands }: MaintenanceDeps,
+  { hosts, agentConnections, commands }: MaintenanceDeps,
   nodeId: string,
 ): Promise<string | null> => {
   const host = hosts.findByMember(nodeId);
   if (!host || host.revokedAt) return null;
-  if (!links.get(host.id)) return hostOffline(host).message;
+  if (!agentConnections.get(host.id)) return hostOffline(host).message;
   const unresponsive = getUnreachableFailure(host, true);
   if (unresponsive) return unresponsive.message;
   const readError = await commands

@@ -1,5 +1,5 @@
 // Audit log metrics: the records written, the signed head, and the result of the last verification.
-import type { Heads } from '../../audit/heads.ts';
+import type { HeadSigner } from '../../audit/heads.ts';
 import type { EventRow } from '../../platform/events/stored-event.ts';
 import { counter, gauge, type MetricSource, toEpochSeconds } from './family.ts';
 
@@ -11,7 +11,7 @@ export const createAuditMetrics = () => {
   });
   let lastVerification: { ok: boolean; at: Date } | null = null;
   const listLastVerification = () => (lastVerification ? [lastVerification] : []);
-  const sources = (heads: Pick<Heads, 'newest'>): readonly MetricSource[] => [
+  const sources = (heads: Pick<HeadSigner, 'newest'>): readonly MetricSource[] => [
     records,
     gauge(
       {

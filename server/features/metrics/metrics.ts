@@ -1,5 +1,5 @@
 // Combines all metrics: the gauges that are read at each scrape, and the counters since the server started.
-import type { Heads } from '../../audit/heads.ts';
+import type { HeadSigner } from '../../audit/heads.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Operations } from '../../operations/operations.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
@@ -29,7 +29,7 @@ export const createMetrics = ({
   hosts: Pick<Hosts, 'list'>;
   declarations: Pick<Declarations, 'list'>;
   operations: Pick<Operations, 'listOpen'>;
-  heads: Pick<Heads, 'newest'>;
+  heads: Pick<HeadSigner, 'newest'>;
   usage: UsageReader;
   problems: Pick<Problems, 'list'>;
 }): { families: readonly (MetricSource | HistogramFamily)[]; scrape: Scrape } => {

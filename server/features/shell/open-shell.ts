@@ -3,7 +3,7 @@
 import type { ServerChannel } from '../../../protocol/streams.ts';
 import type { Principals } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
-import { programName } from '../../audit/redact-record.ts';
+import { getProgramName } from '../../audit/redact-record.ts';
 import { type Channels, getChannelFailure } from '../../hosts/agents/channels.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
@@ -26,7 +26,7 @@ export type OpenShell = (
  * AUDIT_UNAVAILABLE.
  */
 export const createOpenShell = ({
-  holders,
+  principals,
   scopeOf,
   channels,
   hosts,
@@ -34,7 +34,7 @@ export const createOpenShell = ({
   ...deps
 }: TaskFinderDeps &
   Pick<ClusterDeps, 'scopeOf' | 'hosts'> & {
-    holders: Principals;
+    principals: Principals;
     channels: Channels;
     recordAccess: RecordAccess;
   }): OpenShell => {
@@ -42,12 +42,12 @@ export const createOpenShell = ({
   return async (requester, { cluster, task: ref, reason, ...request }) => {
     const { id: clusterId } = findCluster(deps.clusters, cluster, scopeOf, requester);
     const hasPermission = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
-      holders.authorize(requester.actor, permission, clusterId);
+      principals.authorize(requester.actor, permission, clusterId);
     if (!hasPermission('task:exec')) throw needsPermission('exec', 'task:exec');
     const [task] = await taskFinder.find(clusterId, {
       kind: 'TASK',
       ref,
-      stacks: holders.getStackScope(requester.actor),
+      stacks: principals.getStackScope(requester.actor),
     });
     if (!task?.isRunning)
       throw new Failure('NOT_FOUND', `task ${ref} does not run`, 'list tasks: skep service ps SERVICE');
@@ -59,7 +59,11 @@ export const createOpenShell = ({
       clusterId,
       target: { kind: 'TASK', id: task.id, name: `${task.service}.${task.slot ?? task.node}` },
       reason: reason ?? null,
-      input: { program: programName(request.command[0] ?? ''), node: task.node, user: request.user ?? null },
+      input: {
+        program: getProgramName(request.command[0] ?? ''),
+        node: task.node,
+        user: request.user ?? null,
+      },
     });
     const channel = channels.open(host, {
       kind: 'RunInTask',

@@ -126,7 +126,7 @@ export const deployStackAction = (
         credentials: source.credentials,
         hasPermission,
         mayWrite: getWritableKinds(hasPermission),
-        stackScope: deps.holders.stacksOf(requester.actor),
+        stackScope: deps.principals.getStackScope(requester.actor),
       };
       const plan = {
         clusterId,

@@ -84,12 +84,12 @@ const forbiddenForStackKey = (action: string): Failure =>
 const notInStacks = (): Failure => new Failure('NOT_FOUND', 'it is not of these stacks');
 
 export const createStackLimits = ({
-  holders,
+  principals,
   services,
   operations,
   ...managerDeps
 }: ManagerDeps & {
-  holders: Pick<Principals, 'getStackScope'>;
+  principals: Pick<Principals, 'getStackScope'>;
   services: Pick<ReadServices, 'all'>;
   /** A getter, because the operations are created with these limits. */
   operations: () => Pick<Operations, 'find'>;
@@ -106,7 +106,7 @@ export const createStackLimits = ({
   };
 
   return ({ actor }) => {
-    const stacks = holders.getStackScope(actor);
+    const stacks = principals.getStackScope(actor);
     if (stacks === null) return null;
     const isInScope = (name: string | null | undefined): boolean => name != null && stacks.includes(name);
     const checkInput = async (action: string, fields: Record<string, unknown>): Promise<void> => {

@@ -49,10 +49,11 @@ export const checkDiskCommandAllowed = (
 
 /** @throws Failure HOST_OFFLINE, NOT_ALLOWED, or the engine's failure. */
 export const readHostDisk = async (
-  { commands, links }: { commands: Pick<Commands, 'read'>; links: AgentConnections },
+  { commands, agentConnections }: { commands: Pick<Commands, 'read'>; agentConnections: AgentConnections },
   host: Host,
 ): Promise<HostDisk> => {
-  const refusal = host.status === 'CONNECTED' ? checkDiskCommandAllowed(links, host, 'ReadDisk') : null;
+  const refusal =
+    host.status === 'CONNECTED' ? checkDiskCommandAllowed(agentConnections, host, 'ReadDisk') : null;
   if (refusal) throw refusal;
   const disk = await commands.read(host.id, { kind: 'ReadDisk' }, readTimeoutMs);
   const used = new Set(disk.containers.map(({ image }) => image));

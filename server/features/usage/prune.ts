@@ -14,7 +14,7 @@ import type { ReadServices } from '../../swarm/services/read.ts';
 import { checkDiskCommandAllowed } from './disk.ts';
 import { type NeededResources, type PruneSelection, readRemovable, selectRemovable } from './removable.ts';
 
-export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
+export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
   workload: Pick<ReadWorkload, 'ofNode'>;
   services: Pick<ReadServices, 'all'>;
 };
@@ -46,9 +46,9 @@ export type PrunePlan = { allImages: boolean; hosts: HostPrune[] };
 const batchSize = 10;
 const workTimeoutMs = 900_000;
 
-const checkCanPrune = ({ links }: PruneDeps, host: Host): Failure | null =>
-  getUnreachableFailure(host, links.get(host.id) !== null) ??
-  checkDiskCommandAllowed(links, host, 'FreeDisk');
+const checkCanPrune = ({ agentConnections }: PruneDeps, host: Host): Failure | null =>
+  getUnreachableFailure(host, agentConnections.get(host.id) !== null) ??
+  checkDiskCommandAllowed(agentConnections, host, 'FreeDisk');
 
 const readNeededResources = async (
   { workload, services }: PruneDeps,
@@ -177,7 +177,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
       locks: found.map(({ id }) => `disk:${id}`),
     };
   },
-  isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.links.get(host) !== null),
+  isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.agentConnections.get(host) !== null),
   validate: async ({ hosts }) => {
     for (const { host: id } of hosts) {
       const host = deps.hosts.find(id);

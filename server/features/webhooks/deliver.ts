@@ -2,8 +2,8 @@
 // the others.
 
 import { Webhook as Signer } from 'standardwebhooks';
-import { system } from '../../audit/actor.ts';
-import type { Audited } from '../../audit/audited.ts';
+import { systemActor } from '../../audit/actor.ts';
+import type { AuditDeps } from '../../audit/audited.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Emit } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
@@ -47,7 +47,7 @@ export const createWebhookSender = ({
   random = Math.random,
   clock,
   log,
-}: Pick<Audited, 'audit' | 'clock' | 'log'> & {
+}: Pick<AuditDeps, 'audit' | 'clock' | 'log'> & {
   webhooks: Webhooks;
   deliveries: Deliveries;
   post: Post;
@@ -94,7 +94,7 @@ export const createWebhookSender = ({
     await audit.append(tx, emit, {
       phase: 'OBSERVED',
       action: 'webhookDisabled',
-      actor: system,
+      actor: systemActor,
       targets: [{ kind: 'WEBHOOK', id, name }],
       input: { reason, host },
     });

@@ -145,12 +145,12 @@ export type Commands = ReturnType<typeof createCommands>;
 
 export const createCommands = ({
   db,
-  links,
+  agentConnections,
   onSent,
   clock,
 }: {
   db: Database;
-  links: AgentConnections;
+  agentConnections: AgentConnections;
   onSent: OnCommandSent;
   clock: Clock;
 }) => {
@@ -160,11 +160,11 @@ export const createCommands = ({
   const reads = new Map<string, Pending>();
   const coalesceRead = createReadCoalescer(maxIdenticalReads);
 
-  links.onOpen((connection) => {
+  agentConnections.onOpen((connection) => {
     for (const { hostId, envelope } of effects.values())
       if (hostId === connection.hostId) connection.push(envelope);
   });
-  links.onClose((hostId) => {
+  agentConnections.onClose((hostId) => {
     for (const [id, read] of reads) {
       if (read.hostId !== hostId) continue;
       reads.delete(id);
@@ -177,7 +177,7 @@ export const createCommands = ({
   });
 
   const requireConnection = (hostId: string) => {
-    const connection = links.get(hostId);
+    const connection = agentConnections.get(hostId);
     if (!connection)
       throw new Failure('HOST_OFFLINE', `the agent of host ${hostId} is not connected`, 'start the agent');
     return connection;
@@ -242,7 +242,7 @@ export const createCommands = ({
       );
       signal.addEventListener('abort', onAbort, { once: true });
       effects.set(id, { ...pending, settle });
-      links.get(pending.hostId)?.push(pending.envelope);
+      agentConnections.get(pending.hostId)?.push(pending.envelope);
       failpoint('command.afterSend');
     });
 

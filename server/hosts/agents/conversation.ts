@@ -21,7 +21,7 @@ import {
 import { heartbeatSeconds } from '../../../protocol/timing.ts';
 import type { Usage } from '../../../protocol/usage.ts';
 import type { Clock } from '../../../shared/clock.ts';
-import { anonymous, type Denials } from '../../audit/denials.ts';
+import { anonymousActor, type Denials } from '../../audit/denials.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
@@ -85,7 +85,7 @@ export type OpenAgentSession = (
 export type AgentSessionDeps = {
   identity: ServerIdentity;
   hosts: Hosts;
-  links: AgentConnections;
+  agentConnections: AgentConnections;
   enrolments: Enrolments;
   rejectedAgents: RejectedAgents;
   commands: Commands;
@@ -113,7 +113,7 @@ export type AgentSessionDeps = {
 export const createAgentSessionFactory = ({
   identity,
   hosts,
-  links,
+  agentConnections,
   enrolments,
   rejectedAgents,
   commands,
@@ -136,7 +136,7 @@ export const createAgentSessionFactory = ({
   const logDisconnected = createConnectionLog(log, 'agent gone', 'agents gone');
 
   const handleDisconnect = async (connection: AgentConnection): Promise<void> => {
-    if (!links.remove(connection)) return;
+    if (!agentConnections.remove(connection)) return;
     const host = hosts.find(connection.hostId);
     logDisconnected({ host: connection.hostId, name: host?.name ?? connection.hostId });
     if (host && !host.revokedAt)
@@ -171,7 +171,7 @@ export const createAgentSessionFactory = ({
       const recall = await restoreDetector.compare(host, claim.head);
       const newConnection = createAgentConnection(host.id, claim.bootId, toAgentSocket(socket));
       await identityRule.admit(host.id, claim, newConnection).catch((error: unknown) => {
-        links.remove(newConnection);
+        agentConnections.remove(newConnection);
         throw error;
       });
       connection = newConnection;
@@ -196,7 +196,7 @@ export const createAgentSessionFactory = ({
         return result;
       } catch (error) {
         if (error instanceof Failure)
-          denials.note({ action, actor: anonymous, failure: error, sourceAddress });
+          denials.note({ action, actor: anonymousActor, failure: error, sourceAddress });
         return rejectedAgents.recordAndRethrow(agent, error);
       }
     };

@@ -4,9 +4,9 @@
 import { setImmediate } from 'node:timers/promises';
 import type { SignedHead } from '../../../protocol/messages.ts';
 import type { Actor } from '../../audit/actor.ts';
-import type { Audited } from '../../audit/audited.ts';
+import type { AuditDeps } from '../../audit/audited.ts';
 import { type ComparedHead, compareHeads } from '../../audit/compare-heads.ts';
-import type { Heads } from '../../audit/heads.ts';
+import type { HeadSigner } from '../../audit/heads.ts';
 import type { Testimony } from '../../audit/verify.ts';
 import { createBatcher } from '../../platform/gather.ts';
 import { uuidv7 } from '../../platform/ids.ts';
@@ -60,8 +60,8 @@ export const createWitnesses = async ({
   generation,
   clock,
   log,
-}: Audited & {
-  heads: Heads;
+}: AuditDeps & {
+  heads: HeadSigner;
   hosts: Hosts;
   identity: ServerIdentity;
   generation: string;
@@ -154,7 +154,7 @@ export const createWitnesses = async ({
       wakeSignal: WakeSignal;
     };
     streams.set(connection.hostId, stream);
-    const unsubscribe = heads.onMade(stream.wakeSignal.wake);
+    const unsubscribe = heads.onSigned(stream.wakeSignal.wake);
     let lastPushedSeq = 0;
     let pushAtMs = 0;
     try {

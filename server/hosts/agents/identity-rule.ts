@@ -2,8 +2,8 @@
 // a copy of either is detected.
 
 import type { ParsedRequest } from '../../../protocol/messages.ts';
-import { system } from '../../audit/actor.ts';
-import type { Audited } from '../../audit/audited.ts';
+import { systemActor } from '../../audit/actor.ts';
+import type { AuditDeps } from '../../audit/audited.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host, Quarantine } from '../host.ts';
 import type { Hosts } from '../registry.ts';
@@ -46,14 +46,14 @@ const replacementWindowMs = 30_000;
 
 export const createIdentityRule = ({
   hosts,
-  links,
+  agentConnections,
   commands,
   audit,
   clock,
   log,
-}: Audited & {
+}: AuditDeps & {
   hosts: Hosts;
-  links: AgentConnections;
+  agentConnections: AgentConnections;
   commands: Commands;
 }): IdentityRule => {
   /**
@@ -93,12 +93,12 @@ export const createIdentityRule = ({
       await audit.append(tx, emit, {
         phase: 'OBSERVED',
         action: 'quarantineHost',
-        actor: system,
+        actor: systemActor,
         targets: [{ kind: 'HOST', id: host.id, name: host.name }],
         input: { reason: details.reason, engine: details.engineId, bootIds },
       });
     });
-    links.get(host.id)?.close(4403, 'quarantined');
+    agentConnections.get(host.id)?.close(4403, 'quarantined');
     const failure = hostQuarantined(host, entry);
     commands.abandon(host.id, failure);
     log.error({ host: host.id, name: host.name, reason: details.reason }, 'a host is in quarantine');
@@ -134,7 +134,7 @@ export const createIdentityRule = ({
       runExclusive(hostId, async () => {
         const host = requireActiveHost(hostId);
         await checkEngine(host, engineId, bootId);
-        const older = links.get(hostId);
+        const older = agentConnections.get(hostId);
         const isSameBoot = older?.bootId === bootId;
         if (older && (!isSameBoot || isReplacedOften(hostId)) && (await older.probe())) {
           replacementTimes.delete(hostId);
@@ -153,15 +153,15 @@ export const createIdentityRule = ({
         // There is no await between the check and opening the connection, so either a revocation finds the
         // connection or this check finds the revocation.
         requireActiveHost(hostId);
-        links.open(connection);
+        agentConnections.open(connection);
         return hosts.change(hostId, { status: 'CONNECTED', lastSeenAt: clock.now() });
       }),
     checkReportedEngine: (hostId, engineId) =>
       runExclusive(hostId, async () => {
         try {
-          await checkEngine(requireActiveHost(hostId), engineId, links.get(hostId)?.bootId ?? '');
+          await checkEngine(requireActiveHost(hostId), engineId, agentConnections.get(hostId)?.bootId ?? '');
         } catch (error) {
-          if (error instanceof Failure) links.get(hostId)?.close(4403, error.code);
+          if (error instanceof Failure) agentConnections.get(hostId)?.close(4403, error.code);
           throw error;
         }
       }),

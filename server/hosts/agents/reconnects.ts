@@ -21,12 +21,12 @@ export type Reconnects = ReturnType<typeof createReconnects>;
 /** @param isTakeover this server was a standby before it became active. */
 export const createReconnects = ({
   hosts,
-  links,
+  agentConnections,
   isTakeover,
   clock,
 }: {
   hosts: Hosts;
-  links: AgentConnections;
+  agentConnections: AgentConnections;
   isTakeover: boolean;
   clock: Clock;
 }) => {
@@ -41,7 +41,7 @@ export const createReconnects = ({
     wakeWaiters();
   };
   clock.after(isTakeover ? takeoverGraceMs : restartGraceMs, stop);
-  links.onOpen(({ hostId }) => {
+  agentConnections.onOpen(({ hostId }) => {
     if (pending.delete(hostId)) wakeWaiters();
   });
 

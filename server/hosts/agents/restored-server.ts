@@ -3,10 +3,10 @@
 
 import { setImmediate } from 'node:timers/promises';
 import type { CommandOutcome, SignedHead } from '../../../protocol/messages.ts';
-import { system } from '../../audit/actor.ts';
-import type { Audited } from '../../audit/audited.ts';
-import { hashesOf } from '../../audit/compare-heads.ts';
-import type { Heads } from '../../audit/heads.ts';
+import { systemActor } from '../../audit/actor.ts';
+import type { AuditDeps } from '../../audit/audited.ts';
+import { readRecordHashes } from '../../audit/compare-heads.ts';
+import type { HeadSigner } from '../../audit/heads.ts';
 import type { Generation } from '../../platform/database/generation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { createBatcher } from '../../platform/gather.ts';
@@ -41,8 +41,8 @@ export const createRestoreDetector = ({
   dataGeneration,
   onOlder,
   log,
-}: Audited & {
-  heads: Heads;
+}: AuditDeps & {
+  heads: HeadSigner;
   hosts: Hosts;
   identity: ServerIdentity;
   dataGeneration: Generation;
@@ -59,7 +59,7 @@ export const createRestoreDetector = ({
   const readHash = createBatcher<number, string | null>(maxHashesPerQuery, async (take) => {
     await setImmediate();
     const seqs = take();
-    const hashes = await hashesOf(db.sql, seqs);
+    const hashes = await readRecordHashes(db.sql, seqs);
     return seqs.map((seq) => hashes.get(seq) ?? null);
   });
 
@@ -102,7 +102,7 @@ export const createRestoreDetector = ({
       await audit.append(tx, emit, {
         phase: 'OBSERVED',
         action: 'otherServer',
-        actor: system,
+        actor: systemActor,
         targets: [{ kind: 'HOST', id: host.id, name: host.name }],
         input: { generation: head.generation, seq: head.seq, at: head.at },
       });

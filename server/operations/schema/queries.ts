@@ -21,7 +21,7 @@ builder.queryFields((t) => ({
       filter: t.arg({ type: OperationFilter }),
       ...keysetArgs(t.arg),
     },
-    resolve: (_, { filter, ...page }, { db, scopeOf, requester, holders }) => {
+    resolve: (_, { filter, ...page }, { db, scopeOf, requester, principals }) => {
       const scope = scopeOf(requester);
       const states = filter?.open == null ? null : filter.open ? [...openStates] : [...finalStates];
       return keysetPage(
@@ -41,7 +41,7 @@ builder.queryFields((t) => ({
                     },
                   },
                   scope === null ? {} : { clusterId: { in: [...scope] } },
-                  holders.getStackScope(requester.actor) === null ? {} : { actorId: requester.actor.id },
+                  principals.getStackScope(requester.actor) === null ? {} : { actorId: requester.actor.id },
                   filter?.cluster == null ? {} : { clusterId: filter.cluster },
                   filter?.actor == null ? {} : { actorId: filter.actor },
                   filter?.action == null ? {} : { action: filter.action },
@@ -61,11 +61,11 @@ builder.queryFields((t) => ({
     nullable: true,
     ...guarded('operation:read', 'One operation. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
-    resolve: async (_, { id }, { operations, holders, requester }) => {
+    resolve: async (_, { id }, { operations, principals, requester }) => {
       const operation = await operations.find(id);
       const { actor } = requester;
-      if (!operation || !holders.authorize(actor, 'operation:read', operation.clusterId)) return null;
-      return holders.getStackScope(actor) === null || operation.actor.id === actor.id ? operation : null;
+      if (!operation || !principals.authorize(actor, 'operation:read', operation.clusterId)) return null;
+      return principals.getStackScope(actor) === null || operation.actor.id === actor.id ? operation : null;
     },
   }),
 }));

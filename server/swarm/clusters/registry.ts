@@ -3,8 +3,8 @@
 
 import type { Cluster as Row } from '../../../prisma/generated/client.ts';
 import { hints } from '../../../shared/hints.ts';
-import { external } from '../../audit/actor.ts';
-import type { Audited } from '../../audit/audited.ts';
+import { externalActor } from '../../audit/actor.ts';
+import type { AuditDeps } from '../../audit/audited.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Change, Emit } from '../../platform/events/event.ts';
@@ -92,7 +92,7 @@ const storeNodes = async (tx: Transaction, before: Cluster, after: Cluster, now:
     await tx.node.deleteMany({ where: { clusterId: after.id, id: { in: removedIds } } });
 };
 
-export const createClusters = async ({ db, events, audit, clock }: Omit<Audited, 'log'>) => {
+export const createClusters = async ({ db, events, audit, clock }: Omit<AuditDeps, 'log'>) => {
   const clusters = new Map<string, Cluster>();
   for (const row of await db.read.cluster.findMany()) {
     const nodes = await db.read.node.findMany({ where: { clusterId: row.id } });
@@ -171,7 +171,7 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
           await audit.append(tx, emit, {
             phase: 'OBSERVED',
             action: 'clusterDiscovered',
-            actor: external,
+            actor: externalActor,
             clusterId: id,
             targets: [{ kind: 'CLUSTER', id, name }],
             input: { discoveredThrough },

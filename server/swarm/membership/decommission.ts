@@ -239,7 +239,8 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       return { ...resolved, locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)] };
     },
     isReachable: async (plan) =>
-      plan.leaving.every((id) => deps.links.get(id) !== null) && (await demotionReachable(deps, plan)),
+      plan.leaving.every((id) => deps.agentConnections.get(id) !== null) &&
+      (await demotionReachable(deps, plan)),
     validate,
     // Processes nodes one at a time, the leader last: each may be a manager, and tasks from one may move to
     // the next.

@@ -26,17 +26,17 @@ const isMember = (host: Host, cluster: Cluster): boolean =>
   host.report.swarm.localState !== 'INACTIVE';
 
 export const dissolveClusterAction = (deps: MembershipDeps) => {
-  const { clusters, hosts, links, read, clock } = deps;
+  const { clusters, hosts, agentConnections, read, clock } = deps;
 
   const listConnectedMembers = (cluster: Cluster): Host[] =>
-    hosts.list().filter((host) => links.get(host.id) !== null && isMember(host, cluster));
+    hosts.list().filter((host) => agentConnections.get(host.id) !== null && isMember(host, cluster));
 
   /** Returns the nodes without a connected agent, except those that have already left. */
   const findNodesLeftBehind = (cluster: Cluster) =>
     [...cluster.nodes.values()].filter(({ id }) => {
       const host = hosts.findByMember(id);
       const hasLeft = host?.report?.swarm != null && host.report.swarm.nodeId !== id;
-      return !(host && links.get(host.id) && host.report?.swarm) && !hasLeft;
+      return !(host && agentConnections.get(host.id) && host.report?.swarm) && !hasLeft;
     });
 
   /** Workers come before managers, and the leader is last so that it can respond for as long as possible. */
@@ -62,7 +62,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
     // A cluster that can no longer be read is still dissolved, based on its last observed state.
     await read.fresh(id).catch(ignoreFailure);
     const cluster = clusters.find(id) ?? cached;
-    const offline = members.find(({ hostId }) => links.get(hostId) === null);
+    const offline = members.find(({ hostId }) => agentConnections.get(hostId) === null);
     if (offline)
       throw new Failure(
         'HOST_OFFLINE',
@@ -139,7 +139,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
         ],
       };
     },
-    isReachable: async ({ members }) => members.every(({ hostId }) => links.get(hostId) !== null),
+    isReachable: async ({ members }) => members.every(({ hostId }) => agentConnections.get(hostId) !== null),
     validate,
     execute: async (run, { cluster, members }) => {
       await run.forEachTarget(async (target) => {

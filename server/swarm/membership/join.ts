@@ -73,7 +73,7 @@ const joinTimeoutMs = 75_000;
 
 export type MembershipDeps = ObjectDeps &
   Omit<RoleDeps, 'find'> & {
-    links: AgentConnections;
+    agentConnections: AgentConnections;
     probePorts: ProbePorts;
     networksOf: ListClusterNetworks;
     authorize: Authorize;
@@ -140,7 +140,7 @@ const validateJoin = async (
       joining,
       asManagers: role === 'MANAGER',
       hosts: deps.hosts.list(),
-      isConnected: (host) => deps.links.get(host.id) !== null,
+      isConnected: (host) => deps.agentConnections.get(host.id) !== null,
     });
     guards.push(...ports.guards);
     warnings.push(...ports.warnings);
@@ -225,7 +225,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
    * against that report.
    */
   const isReported = (hostId: string, nodeId: string, role: Role): boolean => {
-    if (!deps.links.get(hostId)) return true;
+    if (!deps.agentConnections.get(hostId)) return true;
     const swarm = hosts.find(hostId)?.report?.swarm;
     return swarm?.nodeId === nodeId && (role === 'WORKER' || swarm.controlAvailable);
   };
@@ -280,7 +280,8 @@ export const joinHostsAction = (deps: MembershipDeps) => {
       };
     },
     isReachable: async (plan) =>
-      plan.hosts.every(({ host }) => deps.links.get(host) !== null) && (await read.isReachable(plan.cluster)),
+      plan.hosts.every(({ host }) => deps.agentConnections.get(host) !== null) &&
+      (await read.isReachable(plan.cluster)),
     validate: (plan) => validateJoin(deps, plan),
     // Managers join one at a time, because each of them changes the raft group.
     execute: (run, plan) =>

@@ -129,7 +129,7 @@ const leaveHostByForce = async (
 };
 
 export const leaveSwarmAction = (deps: MembershipDeps) => {
-  const { clusters, hosts, links, read } = deps;
+  const { clusters, hosts, agentConnections, read } = deps;
 
   const validateLeave = async (
     clusterId: string,
@@ -145,7 +145,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
   const validate = async ({ clusterId, members, force }: Plan): Promise<ValidationResult> => {
     for (const { hostId, nodeId } of members) {
       const host = findHost(hosts, hostId, null);
-      if (!links.get(hostId)) throw hostOffline(host);
+      if (!agentConnections.get(hostId)) throw hostOffline(host);
       checkMembership(host, nodeId);
     }
     const nonMemberWarnings = members
@@ -184,7 +184,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
       };
     },
     isReachable: async ({ clusterId, members, force }) =>
-      members.every(({ hostId }) => links.get(hostId) !== null) &&
+      members.every(({ hostId }) => agentConnections.get(hostId) !== null) &&
       (force ||
         clusterId === null ||
         (await demotionReachable(deps, {

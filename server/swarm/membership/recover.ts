@@ -87,7 +87,7 @@ const inferListenAddr = (cluster: Cluster, nodeId: string): string => {
 };
 
 export const recoverClusterAction = (deps: MembershipDeps) => {
-  const { clusters, hosts, links, commands, read } = deps;
+  const { clusters, hosts, agentConnections, commands, read } = deps;
 
   /**
    * A cluster that works, or may work again shortly, is never recovered by force.
@@ -226,7 +226,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
         ],
       };
     },
-    isReachable: async ({ host }) => links.get(host) !== null,
+    isReachable: async ({ host }) => agentConnections.get(host) !== null,
     validate,
     execute: (run, plan) =>
       run.forEachTarget(async () => {

@@ -26,9 +26,9 @@ const inputSchema = nodesInputSchema.extend({
 });
 
 /** Returns the node's host if its agent is connected. */
-const findConnectedHost = ({ hosts, links }: MembershipDeps, nodeId: string): Host | null => {
+const findConnectedHost = ({ hosts, agentConnections }: MembershipDeps, nodeId: string): Host | null => {
   const host = hosts.findByMember(nodeId);
-  return host && links.get(host.id) ? host : null;
+  return host && agentConnections.get(host.id) ? host : null;
 };
 
 /**

@@ -36,7 +36,7 @@ const keyNeededFailure = (reason: string): Failure =>
 const isLocked = (host: Host | null): boolean => host?.report?.swarm?.localState === 'LOCKED';
 
 export const unlockHostsAction = (deps: MembershipDeps) => {
-  const { clusters, hosts, links, commands, read, clock } = deps;
+  const { clusters, hosts, agentConnections, commands, read, clock } = deps;
 
   /** Checks only that the key can be read. The key itself is read when the command is sent. */
   const checkKey = async (clusterId: string | null): Promise<void> => {
@@ -105,7 +105,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
         locks: found.map(({ id }) => `host:${id}`),
       };
     },
-    isReachable: async ({ members }) => members.every(({ hostId }) => links.get(hostId) !== null),
+    isReachable: async ({ members }) => members.every(({ hostId }) => agentConnections.get(hostId) !== null),
     validate: async ({ clusterId, members, keyGiven }) => {
       const cluster = clusterId === null ? null : clusters.find(clusterId);
       if (cluster) checkWritable(cluster);

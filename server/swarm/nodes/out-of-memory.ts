@@ -36,16 +36,16 @@ const isUnhealthy = ({ error }: Task): boolean => /unhealthy container$/.test(er
 
 export const createExplainKills = ({
   hosts,
-  links,
+  agentConnections,
   commands,
   kills,
-}: Pick<HostDeps, 'hosts' | 'links' | 'commands'> & {
+}: Pick<HostDeps, 'hosts' | 'agentConnections' | 'commands'> & {
   /** Holds what agents already reported on their own. Query results are added to it. */
   kills: KillCache;
 }): ExplainKills => {
   const queryAgent = async (nodeId: string, tasks: readonly string[]): Promise<void> => {
     const host = hosts.findByNode(nodeId);
-    if (!host || !links.get(host.id)) return;
+    if (!host || !agentConnections.get(host.id)) return;
     const result = await commands
       .read(host.id, { kind: 'ReadContainers', endedTasks: tasks }, queryTimeoutMs)
       .catch(ignoreFailure);

@@ -26,8 +26,8 @@ export const createRoleSettler = ({
   db,
   clock,
   hosts,
-  links,
-}: Pick<HostDeps, 'db' | 'clock' | 'hosts' | 'links'>) => {
+  agentConnections,
+}: Pick<HostDeps, 'db' | 'clock' | 'hosts' | 'agentConnections'>) => {
   /** Returns when the node was observed to become a worker, or null if that was not recent. */
   const findDemotionTime = async (nodeId: string): Promise<number | null> => {
     const since = clock.now().getTime() - demotionSettleMs;
@@ -65,7 +65,7 @@ export const createRoleSettler = ({
     ): Promise<boolean> => {
       const agrees = (): boolean => {
         const host = hosts.findByNode(nodeId);
-        const swarm = host && links.get(host.id) ? host.report?.swarm : null;
+        const swarm = host && agentConnections.get(host.id) ? host.report?.swarm : null;
         return !swarm || swarm.controlAvailable === hasControl;
       };
       return run.step(hasControl ? 'await control' : 'await control given up', target, async () => {

@@ -21,11 +21,11 @@ const containersMs = 3_000;
 
 export const createReadWorkload = ({
   hosts,
-  links,
+  agentConnections,
   explainKills,
   ...parts
 }: ManagerDeps &
-  Pick<HostDeps, 'hosts' | 'links'> & {
+  Pick<HostDeps, 'hosts' | 'agentConnections'> & {
     explainKills: ExplainKills;
   }) => {
   return {
@@ -42,7 +42,7 @@ export const createReadWorkload = ({
     /** Null: the node has no connected agent, or its agent may not or could not tell. */
     standalone: async (nodeId: string): Promise<Standalone | null> => {
       const host = hosts.findByNode(nodeId);
-      if (!host || !links.get(host.id)) return null;
+      if (!host || !agentConnections.get(host.id)) return null;
       return parts.commands
         .read(host.id, { kind: 'ReadContainers' }, containersMs)
         .then(({ running, standalone, names }) => ({ running, standalone, names }))

@@ -1,7 +1,7 @@
 // From a read of a cluster's services, networks, secrets or configs to what the world hears: events, EXTERNAL records.
 
-import { external } from '../../audit/actor.ts';
-import type { Audited } from '../../audit/audited.ts';
+import { externalActor } from '../../audit/actor.ts';
+import type { AuditDeps } from '../../audit/audited.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { loadAttribution } from '../clusters/changes/attribution.ts';
@@ -44,7 +44,7 @@ export const createPublishObjects = ({
   db,
   events,
   audit,
-}: Omit<Audited, 'clock' | 'log'> & {
+}: Omit<AuditDeps, 'clock' | 'log'> & {
   clusters: Clusters;
 }): PublishObjects => {
   const sights = new Map<string, Sight>();
@@ -110,7 +110,7 @@ export const createPublishObjects = ({
           await audit.append(tx, emit, {
             phase: 'OBSERVED',
             action: `${kind.toLowerCase()}${words[type]}`,
-            actor: external,
+            actor: externalActor,
             clusterId,
             targets: [{ kind, id: after.id, name: after.name }],
             changes: author.external,

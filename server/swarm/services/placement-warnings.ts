@@ -27,7 +27,7 @@ const needsAfter = ({ wanted, before }: Change): TaskRequirements => {
 
 /** A dry run also names the excluded nodes that are not needed. */
 export const warnOfPlacement = (
-  { whyTask, holders }: Pick<ServicesDeps, 'whyTask' | 'holders'>,
+  { whyTask, principals }: Pick<ServicesDeps, 'whyTask' | 'principals'>,
   clusterId: string,
   { dryRun, actor }: Pick<Operation, 'dryRun' | 'actor'>,
   change: Change,
@@ -37,7 +37,7 @@ export const warnOfPlacement = (
     clusterId,
     needsAfter(change),
     before?.service.id ?? null,
-    holders.stacksOf(actor),
+    principals.getStackScope(actor),
   );
   const { nodes, excluded, room } = placement;
   if (excluded.length === 0 || replicas === 0) return [];

@@ -129,7 +129,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
       const { kept, services } = await readKept(deps, kind, clusterId);
       const old = findKept(kind, kept, refOf(input));
       const users = usersOf(services, old.id);
-      const stacks = deps.holders.stacksOf(requester.actor);
+      const stacks = deps.principals.getStackScope(requester.actor);
       const visibleName = createNameFilter(stacks, deps.state.services(clusterId));
       const isVisible = (service: UsingService): boolean => visibleName(service.name) === service.name;
       const moved = input.services

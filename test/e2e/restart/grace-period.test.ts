@@ -13,7 +13,7 @@ it.each([
   const host = { id: 'absent', status: 'DISCONNECTED' };
   const reconnects = createReconnects({
     hosts: { list: () => [host], find: () => host } as never,
-    links: { onOpen: () => undefined } as never,
+    agentConnections: { onOpen: () => undefined } as never,
     isTakeover,
     clock: createClock(),
   });

@@ -35,8 +35,8 @@ const createParts = async () => {
   const made = await apiKeys.create('aaaaaaaa', { ...key, expiresAt: null });
   const actor = { kind: 'API_KEY', id: made.key.id, name: made.key.name } as const;
   const requester = { actor, requestId: 'r', sourceAddress: null };
-  const holders = createPrincipals({ apiKeys, persons: await createUsers({ db, events, clock }) });
-  const parts = { db, events, apiKeys, holders, clock, log: createLog({ level: 'silent' }) };
+  const principals = createPrincipals({ apiKeys, users: await createUsers({ db, events, clock }) });
+  const parts = { db, events, apiKeys, principals, clock, log: createLog({ level: 'silent' }) };
   let broken = false;
   const audit = createAudit({ clock });
   const start = (anew = false) =>

@@ -20,17 +20,17 @@ const createParts = async () => {
   const events = await createEvents({ db, clock, generation: 'g' });
   const apiKeys = await createApiKeys({ db, events, clock });
   const start = async () => {
-    const persons = await createUsers({ db, events, clock });
-    const holders = createPrincipals({ apiKeys, persons });
+    const users = await createUsers({ db, events, clock });
+    const principals = createPrincipals({ apiKeys, users });
     const parts = {
       db,
       events,
       clock,
-      holders,
+      principals,
       audit: createAudit({ clock }),
       log: createLog({ level: 'silent' }),
     };
-    return { persons, holders, sessions: await createSessions({ ...parts, hours: 12, wasRestored: false }) };
+    return { users, principals, sessions: await createSessions({ ...parts, hours: 12, wasRestored: false }) };
   };
   const personNow = (more: Partial<User> = {}): User => ({
     kind: 'PERSON',
@@ -46,8 +46,8 @@ const createParts = async () => {
     ...more,
   });
   const requester = { actor: toActor(personNow()), requestId: 'r', sourceAddress: null };
-  const signIn = async ({ persons, sessions }: Awaited<ReturnType<typeof start>>, person: User) =>
-    sessions.signIn(person, requester, 'OIDC', { input: {}, write: (tx) => persons.write(tx, person) });
+  const signIn = async ({ users, sessions }: Awaited<ReturnType<typeof start>>, person: User) =>
+    sessions.signIn(person, requester, 'OIDC', { input: {}, write: (tx) => users.write(tx, person) });
   return {
     clock,
     start,
@@ -65,11 +65,14 @@ const actor = { kind: 'PERSON', id: deriveUserId('https://id.example', 'a'), nam
 it('a user has the permissions of the sign-in for its clusters, and none before it or as another actor kind', async () => {
   const { start, signIn, personNow } = await createParts();
   const parts = await start();
-  const { holders } = parts;
-  expect([holders.authorize(actor, 'cluster:read'), holders.getClusterScope(actor)]).toEqual([false, []]);
+  const { principals } = parts;
+  expect([principals.authorize(actor, 'cluster:read'), principals.getClusterScope(actor)]).toEqual([
+    false,
+    [],
+  ]);
   await signIn(parts, personNow());
   const may = (permission: string, clusterId?: string | null) =>
-    holders.authorize(actor, permission, clusterId);
+    principals.authorize(actor, permission, clusterId);
   expect([may('node:promote'), may('node:promote', 'one'), may('secret:reveal', 'one')]).toEqual([
     true,
     true,
@@ -80,11 +83,11 @@ it('a user has the permissions of the sign-in for its clusters, and none before 
     false,
     false,
   ]);
-  expect(holders.getClusterScope(actor)).toEqual(['one']);
+  expect(principals.getClusterScope(actor)).toEqual(['one']);
   for (const kind of ['API_KEY', 'AGENT', 'EXTERNAL', 'ANONYMOUS'] as const)
     expect([
-      holders.authorize({ ...actor, kind }, 'cluster:read'),
-      holders.getClusterScope({ ...actor, kind }),
+      principals.authorize({ ...actor, kind }, 'cluster:read'),
+      principals.getClusterScope({ ...actor, kind }),
     ]).toEqual([false, []]);
 });
 
@@ -93,12 +96,12 @@ it('permissions outlast the session for started operations, survive a restart, a
   const parts = await start();
   const { session } = await signIn(parts, personNow());
   await parts.sessions.signOut(session, requester);
-  expect(parts.holders.authorize(actor, 'node:promote', 'one')).toBe(true);
+  expect(parts.principals.authorize(actor, 'node:promote', 'one')).toBe(true);
   const again = await start();
-  expect(again.holders.authorize(actor, 'node:promote', 'one')).toBe(true);
+  expect(again.principals.authorize(actor, 'node:promote', 'one')).toBe(true);
   pass(12 * hourMs);
-  expect(again.holders.authorize(actor, 'node:promote', 'one')).toBe(false);
-  expect((await start()).holders.authorize(actor, 'node:promote', 'one')).toBe(false);
+  expect(again.principals.authorize(actor, 'node:promote', 'one')).toBe(false);
+  expect((await start()).principals.authorize(actor, 'node:promote', 'one')).toBe(false);
 });
 
 it('an ended user has no permissions until the next sign-in, also after a restart, and listeners are notified', async () => {
@@ -109,16 +112,16 @@ it('an ended user has no permissions until the next sign-in, also after a restar
   parts.sessions.onEnd(session.id, () => {
     told += 1;
   });
-  await parts.persons.end(actor.id);
+  await parts.users.end(actor.id);
   expect(told).toBe(1);
-  expect([parts.sessions.authenticate(secret), parts.holders.authorize(actor, 'cluster:read')]).toEqual([
+  expect([parts.sessions.authenticate(secret), parts.principals.authorize(actor, 'cluster:read')]).toEqual([
     null,
     false,
   ]);
-  expect((await start()).holders.authorize(actor, 'cluster:read')).toBe(false);
+  expect((await start()).principals.authorize(actor, 'cluster:read')).toBe(false);
   await signIn(parts, personNow({ role: 'viewer' }));
-  expect(parts.holders.authorize(actor, 'cluster:read')).toBe(true);
-  expect(parts.holders.authorize(actor, 'node:promote')).toBe(false);
+  expect(parts.principals.authorize(actor, 'cluster:read')).toBe(true);
+  expect(parts.principals.authorize(actor, 'node:promote')).toBe(false);
 });
 
 it('a link cannot extend a user’s expiry', async () => {
@@ -128,7 +131,7 @@ it('a link cannot extend a user’s expiry', async () => {
   pass(11 * hourMs);
   const tickets = createTickets(clock);
   const taken = tickets.take(tickets.create(actor.id).ticket);
-  const holder = parts.holders.use(taken?.holderId ?? '');
+  const holder = parts.principals.use(taken?.holderId ?? '');
   if (!holder) throw new Error('nobody');
   const linked = await parts.sessions.signIn(holder, requester, 'TICKET');
   expect(linked.session.expiresAt).toEqual(session.expiresAt);
@@ -140,7 +143,7 @@ it('a sign-in that cannot be recorded grants no permissions', async () => {
   const { start, personNow, requester } = await createParts();
   const parts = await start();
   const write: Users['write'] = async (tx, person) => {
-    await parts.persons.write(tx, person);
+    await parts.users.write(tx, person);
     throw new Error('the disk is full');
   };
   const person = personNow();
@@ -149,11 +152,11 @@ it('a sign-in that cannot be recorded grants no permissions', async () => {
     write: (tx) => write(tx, person),
   });
   await expect(refused).rejects.toMatchObject({ code: 'AUDIT_UNAVAILABLE' });
-  expect([parts.persons.find(actor.id), parts.holders.authorize(actor, 'cluster:read')]).toEqual([
+  expect([parts.users.find(actor.id), parts.principals.authorize(actor, 'cluster:read')]).toEqual([
     null,
     false,
   ]);
-  expect((await start()).persons.find(actor.id)).toBeNull();
+  expect((await start()).users.find(actor.id)).toBeNull();
 });
 
 it('a user’s sessions close automatically when they expire', async () => {

@@ -131,7 +131,7 @@ const contextOf = (nodes: readonly object[], services: readonly object[]): Conte
       list: () => clusters,
       find: (id: string) => clusters.find((each) => each.id === id) ?? null,
     },
-    holders: { authorize: () => true, stacksOf: () => null },
+    principals: { authorize: () => true, getStackScope: () => null },
     services: { isCurrent: (id: string) => id === 'one' },
     state: {
       services: (id: string) => (id === 'one' ? known : []),

@@ -81,7 +81,7 @@ it('from however many sources, the groups are bounded and the total is right', a
     clock,
     log,
     intervalMs: 1_000_000,
-    mostGroups: 10,
+    maxGroups: 10,
   });
   const from = (sourceAddress: string): Denial => ({
     action: 'authenticate',

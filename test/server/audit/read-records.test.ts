@@ -2,14 +2,14 @@
 // statement.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { queryOf, readRecords, type WantedRecords } from '../../../server/audit/read-records.ts';
+import { buildRecordQuery, type RecordQuery, readRecords } from '../../../server/audit/read-records.ts';
 import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createClock } from '../../../shared/clock.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { temporaryDatabase } from '../platform/temporary-database.ts';
 
-const all: WantedRecords = { filter: {}, scope: null, above: null, below: null, order: 'desc', take: 50 };
+const all: RecordQuery = { filter: {}, scope: null, above: null, below: null, order: 'desc', take: 50 };
 const [actors, actions, things, clusters] = [
   ['key-1', 'key-2', 'key-3'],
   ['drainNodes', 'joinHosts'],
@@ -53,7 +53,7 @@ const withHistory = async () => {
 };
 
 const maybe = <T>(list: readonly T[]) => fc.option(fc.constantFrom(...list), { nil: null });
-const anyWanted: fc.Arbitrary<WantedRecords> = fc.record({
+const anyWanted: fc.Arbitrary<RecordQuery> = fc.record({
   filter: fc.record({
     cluster: maybe(clusters),
     actor: maybe(actors),
@@ -122,7 +122,7 @@ describe.skipIf(postgresLacks('EXPLAIN QUERY PLAN'))('a page is found by an inde
   ])('%s', async (_, filter, plan) => {
     const { db } = await temporaryDatabase();
     for (const below of [null, 500]) {
-      const { text, values } = queryOf({ ...all, filter, below });
+      const { text, values } = buildRecordQuery({ ...all, filter, below });
       const rows = await db.sql.all<{ detail: string }>(`EXPLAIN QUERY PLAN ${text}`, values);
       const steps = rows.map(({ detail }) => detail);
       if (below === null) expect(steps.join('\n')).toMatch(plan);

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { chainStart, hashOf } from '../../../server/audit/chain.ts';
+import { chainStart, hashRecord } from '../../../server/audit/chain.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { formatTimestamp } from '../../../server/platform/database/sqlite-queries.ts';
@@ -116,7 +116,7 @@ function* recordsOf(count: number) {
       const seq = first + index;
       if (seq > count) return;
       const content = { ...common, ...phase, seq, at: new Date(startMs + seq * 20_000), previousHash };
-      previousHash = hashOf(content);
+      previousHash = hashRecord(content);
       yield { row: { ...content, hash: previousHash }, nodes };
     }
   }

@@ -92,7 +92,7 @@ export const toLogQuery = (
   context: Context,
   args: SelectionArgs,
 ): { query: Omit<LogQuery, 'after' | 'tail' | 'follow'>; access: AuditedAccess } => {
-  const { clusters, scopeOf, requester, findNodes, holders } = context;
+  const { clusters, scopeOf, requester, findNodes, principals } = context;
   const { id: clusterId } = findCluster(clusters, args.cluster, scopeOf, requester);
   const { service, task, stack, node, contains } = args;
   const selectors = Object.entries({ service, task, stack, node }).filter(([, ref]) => ref != null);
@@ -103,7 +103,7 @@ export const toLogQuery = (
   const selection: LogSelection = {
     kind: kind.toUpperCase() as LogSelection['kind'],
     ref: kind === 'node' ? findNodes.singular(ref, clusterId, requester).node.id : ref,
-    stacks: holders.getStackScope(requester.actor),
+    stacks: principals.getStackScope(requester.actor),
   };
   return {
     query: {

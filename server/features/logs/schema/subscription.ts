@@ -33,7 +33,7 @@ async function* streamBatches(
   query: LogQuery,
   controller: AbortController,
 ): AsyncGenerator<Item> {
-  const { holders, requester } = context;
+  const { principals, requester } = context;
   let hasAccessEnded = false;
   const unsubscribe = onAccessEnd(context, context, () => {
     hasAccessEnded = true;
@@ -41,7 +41,7 @@ async function* streamBatches(
   });
   try {
     for await (const batch of context.readLogs(query, controller.signal)) {
-      if (!holders.authorize(requester.actor, 'log:read', query.clusterId))
+      if (!principals.authorize(requester.actor, 'log:read', query.clusterId))
         throw new Failure('FORBIDDEN', 'you no longer have the permission log:read', 'ask an admin');
       yield batch;
     }

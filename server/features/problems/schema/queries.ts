@@ -5,8 +5,8 @@ import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
 import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
 
-const listVisibleProblems = ({ problems, holders, requester }: Context): Problem[] =>
-  problems.list().filter(({ clusterId }) => holders.authorize(requester.actor, 'cluster:read', clusterId));
+const listVisibleProblems = ({ problems, principals, requester }: Context): Problem[] =>
+  problems.list().filter(({ clusterId }) => principals.authorize(requester.actor, 'cluster:read', clusterId));
 
 builder.queryField('problems', (t) =>
   t.field({

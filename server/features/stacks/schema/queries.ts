@@ -25,13 +25,13 @@ builder.queryFields((t) => ({
     ),
     extensions: { cost: 500 },
     args: { cluster: t.arg.id({ required: true }) },
-    resolve: async (_, { cluster }, { clusters, scopeOf, requester, services, holders }) => {
+    resolve: async (_, { cluster }, { clusters, scopeOf, requester, services, principals }) => {
       const found = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => id === String(cluster),
       );
       if (!found) return null;
       const allServices = await services.all(found.id);
-      const stackScope = holders.getStackScope(requester.actor);
+      const stackScope = principals.getStackScope(requester.actor);
       return groupByStack(
         allServices
           .filter((service) => isInStacks(stackScope, service))
@@ -49,11 +49,11 @@ builder.queryFields((t) => ({
     extensions: { cost: 1_000 },
     args: { input: t.arg({ type: PlanStackInput, required: true }) },
     resolve: async (_, { input }, context) => {
-      const { clusters, scopeOf, requester, holders } = context;
+      const { clusters, scopeOf, requester, principals } = context;
       const found = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => id === String(input.cluster),
       );
-      const stackScope = holders.getStackScope(requester.actor);
+      const stackScope = principals.getStackScope(requester.actor);
       if (!found || stackScope?.includes(input.stack) === false) return null;
       const parsed = sourceSchema.safeParse(input);
       if (!parsed.success)
@@ -61,10 +61,10 @@ builder.queryFields((t) => ({
           'BAD_USER_INPUT',
           parsed.error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
-      const deps = { ...context, authorize: holders.authorize };
+      const deps = { ...context, authorize: principals.authorize };
       const stack = await loadStack(deps, found.id, parsed.data.stack, parsed.data);
       const hasPermission = (permission: string): boolean =>
-        holders.authorize(requester.actor, permission, found.id);
+        principals.authorize(requester.actor, permission, found.id);
       const plan = await planStack(deps, found.id, stack, {
         prune: input.prune ?? false,
         mayWrite: getWritableKinds(hasPermission),

@@ -62,7 +62,10 @@ export const checkAddressIsLocal = (host: Host, address: string | null): Guard[]
  * @throws Failure if the host is not responding; JOIN_PENDING, SWARM_LOCKED, ALREADY_IN_SWARM,
  * ENGINE_UNSUPPORTED
  */
-export const requireFreeHost = (deps: { hosts: Hosts; links: AgentConnections }, id: string): Host => {
+export const requireFreeHost = (
+  deps: { hosts: Hosts; agentConnections: AgentConnections },
+  id: string,
+): Host => {
   const host = getReachableHost(deps, id);
   const swarm = host.report?.swarm;
   const leave = `run: skep swarm leave --host ${host.name}`;
@@ -96,12 +99,12 @@ export const requireFreeHost = (deps: { hosts: Hosts; links: AgentConnections },
 export const initClusterAction = ({
   clusters,
   hosts,
-  links,
+  agentConnections,
   commands,
   read,
   discover,
   scopeOf,
-}: SpecDeps & { hosts: Hosts; links: AgentConnections; discover: ClusterDiscovery }) =>
+}: SpecDeps & { hosts: Hosts; agentConnections: AgentConnections; discover: ClusterDiscovery }) =>
   defineAction({
     name: 'initCluster',
     permission: 'cluster:init',
@@ -123,9 +126,9 @@ export const initClusterAction = ({
         locks: [`host:${host.id}`, ...(input.name ? [`name:${input.name}`] : [])],
       };
     },
-    isReachable: async ({ host }) => links.get(host) !== null,
+    isReachable: async ({ host }) => agentConnections.get(host) !== null,
     validate: async (plan) => {
-      const host = requireFreeHost({ hosts, links }, plan.host);
+      const host = requireFreeHost({ hosts, agentConnections }, plan.host);
       if (clusters.list().some(({ name }) => name === plan.name)) throw nameTaken(plan.name, 'cluster');
       return {
         guards: checkAddressIsLocal(host, plan.advertiseAddr),

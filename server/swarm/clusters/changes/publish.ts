@@ -1,7 +1,7 @@
 // Publishes a read of a cluster: updates the projection, emits node and cluster events, and writes EXTERNAL
 // audit records.
 import { LRUCache } from 'lru-cache';
-import { external, system } from '../../../audit/actor.ts';
+import { externalActor, systemActor } from '../../../audit/actor.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
 import { type CaRotation, type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
@@ -327,7 +327,7 @@ export const createClusterPublisher = ({
     await audit.append(tx, emit, {
       phase: 'OBSERVED',
       action: 'caRotated',
-      actor: system,
+      actor: systemActor,
       clusterId: cluster.id,
       targets: [{ kind: 'CLUSTER', id: cluster.id, name: cluster.name }],
       changes: compareSwarm(cluster.swarm, observation).filter(isRotationChange),
@@ -349,7 +349,7 @@ export const createClusterPublisher = ({
     await audit.append(tx, emit, {
       phase: 'OBSERVED',
       action,
-      actor: external,
+      actor: externalActor,
       clusterId: cluster.id,
       targets: [target],
       changes,

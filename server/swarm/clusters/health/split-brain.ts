@@ -53,12 +53,12 @@ export type SplitWatcher = { stop(): void };
 export const createSplitWatcher = ({
   clusters,
   hosts,
-  links,
+  agentConnections,
   listCluster,
   read,
   clock,
   log,
-}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'links' | 'clock' | 'log'> & {
+}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'agentConnections' | 'clock' | 'log'> & {
   listCluster: ListCluster;
   read: ClusterReader;
 }): SplitWatcher => {
@@ -67,7 +67,11 @@ export const createSplitWatcher = ({
 
   const claimsToManage = (cluster: Cluster, host: Host): boolean => {
     const swarm = host.report?.swarm;
-    return links.get(host.id) !== null && swarm?.controlAvailable === true && swarm.clusterId === cluster.id;
+    return (
+      agentConnections.get(host.id) !== null &&
+      swarm?.controlAvailable === true &&
+      swarm.clusterId === cluster.id
+    );
   };
 
   /** Returns null unless the engine is, or follows, a leader that has a majority. */
@@ -91,7 +95,7 @@ export const createSplitWatcher = ({
   const hasLeftSplit = (cluster: Cluster, hostId: string): boolean => {
     const host = hosts.find(hostId);
     if (!host || host.revokedAt) return true;
-    const swarm = links.get(hostId) ? host.report?.swarm : null;
+    const swarm = agentConnections.get(hostId) ? host.report?.swarm : null;
     if (!swarm) return false;
     return !swarm.controlAvailable || (swarm.clusterId !== null && swarm.clusterId !== cluster.id);
   };

@@ -40,18 +40,18 @@ const isOnOtherSide = ({ split }: Cluster, { id }: Host): boolean =>
 
 export const createManagers = ({
   hosts,
-  links,
+  agentConnections,
   reconnects,
 }: {
   hosts: Hosts;
-  links: AgentConnections;
+  agentConnections: AgentConnections;
   reconnects: Reconnects;
 }) => {
   const avoided = new Map<string, number>();
   const listConnected = (cluster: Cluster): readonly Host[] => {
     const found = hosts.listManagers().filter((host) => {
       return (
-        links.get(host.id) !== null &&
+        agentConnections.get(host.id) !== null &&
         !host.revokedAt &&
         managesCluster(cluster, host) &&
         isTrusted(cluster, host) &&
@@ -92,7 +92,9 @@ export const createManagers = ({
       if (host) return host;
       const connected = hosts
         .list()
-        .filter(({ id, membership }) => membership?.clusterId === cluster.id && links.get(id) !== null);
+        .filter(
+          ({ id, membership }) => membership?.clusterId === cluster.id && agentConnections.get(id) !== null,
+        );
       const locked = connected.filter(({ report }) => report?.swarm?.localState === 'LOCKED');
       if (locked.length > 0)
         throw new Failure(

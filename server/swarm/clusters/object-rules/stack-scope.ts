@@ -15,7 +15,7 @@ export const isInStacks = (stacks: readonly string[] | null, service: Labelled):
 
 /** The caller and the cached services. Every resolver's context has these. */
 type VisibilityContext = {
-  holders: { stacksOf(actor: Actor): readonly string[] | null };
+  principals: { getStackScope(actor: Actor): readonly string[] | null };
   requester: { actor: Actor };
   state: { service(clusterId: string, id: string): Labelled | null | undefined };
 };
@@ -26,11 +26,11 @@ type ServiceDependency = { clusterId: string; services: readonly { id: string }[
  * objects, and only their services as users of each object.
  */
 export const filterByStackScope = <Item extends ServiceDependency>(
-  { holders, requester, state }: VisibilityContext,
+  { principals, requester, state }: VisibilityContext,
   items: readonly Item[],
   getLabels: (item: Item) => Readonly<Record<string, string>>,
 ): Item[] => {
-  const stacks = holders.stacksOf(requester.actor);
+  const stacks = principals.getStackScope(requester.actor);
   if (stacks === null) return [...items];
   return items
     .filter((item) => stacks.includes(getLabels(item)[namespaceLabel] ?? ''))

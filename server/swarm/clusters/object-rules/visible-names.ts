@@ -5,7 +5,7 @@ import { isInStacks } from './stack-scope.ts';
 type NamedService = { name: string; labels: readonly { key: string; value: string }[] };
 
 export type VisibilityDeps = {
-  holders: { stacksOf(actor: Actor): readonly string[] | null };
+  principals: { getStackScope(actor: Actor): readonly string[] | null };
   state: { services(clusterId: string): readonly NamedService[] };
 };
 
@@ -27,10 +27,10 @@ export const createNameFilter = (
 
 /** Lists services for a message of this operation, such as `shop_web, another service`. */
 export const listServiceNames = (
-  { holders, state }: VisibilityDeps,
+  { principals, state }: VisibilityDeps,
   { actor, clusterId }: { actor: Actor; clusterId: string | null },
   services: readonly { name: string }[],
 ): string => {
-  const visibleName = createNameFilter(holders.stacksOf(actor), state.services(clusterId ?? ''));
+  const visibleName = createNameFilter(principals.getStackScope(actor), state.services(clusterId ?? ''));
   return [...new Set(services.map(({ name }) => visibleName(name)))].join(', ');
 };

@@ -12,13 +12,13 @@ export type ListCluster = (hostId: string, timeoutMs?: number) => Promise<Observ
 
 export const createListCluster = ({
   commands,
-  links,
+  agentConnections,
 }: {
   commands: Commands;
-  links: AgentConnections;
+  agentConnections: AgentConnections;
 }): ListCluster => {
   const last = new Map<string, ListedCluster>();
-  links.onClose((hostId) => void last.delete(hostId));
+  agentConnections.onClose((hostId) => void last.delete(hostId));
   return async (hostId, timeoutMs) => {
     const before = last.get(hostId) ?? null;
     const body = { kind: 'ReadCluster', known: before?.state ?? null } as const;

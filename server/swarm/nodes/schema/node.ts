@@ -1,6 +1,6 @@
 // A node and its parts.
 
-import { AuditRecordRef, historyOf } from '../../../audit/schema/record.ts';
+import { AuditRecordRef, readTargetAuditRecords } from '../../../audit/schema/record.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { counted, followed } from '../../../graphql/pagination.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
@@ -166,7 +166,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
       ...guarded('audit:read', 'Audit records about the node, newest first.'),
       extensions: { cost: 200 },
       args: { first: t.arg.int({ defaultValue: 20 }) },
-      resolve: ({ id }, { first }, context) => historyOf(context, id, first),
+      resolve: ({ id }, { first }, context) => readTargetAuditRecords(context, id, first),
     }),
   }),
 });

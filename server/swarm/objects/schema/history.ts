@@ -1,6 +1,6 @@
 // What the history has of a service.
 
-import { AuditRecordRef, historyOf } from '../../../audit/schema/record.ts';
+import { AuditRecordRef, readTargetAuditRecords } from '../../../audit/schema/record.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { ServiceRef } from '../../services/schema/swarm-service.ts';
 
@@ -11,6 +11,6 @@ builder.objectField(ServiceRef, 'history', (t) =>
     ...guarded('audit:read', 'Its audit records, newest first.'),
     extensions: { cost: 200 },
     args: { first: t.arg.int({ defaultValue: 20 }) },
-    resolve: ({ id }, { first }, context) => historyOf(context, id, first),
+    resolve: ({ id }, { first }, context) => readTargetAuditRecords(context, id, first),
   }),
 );

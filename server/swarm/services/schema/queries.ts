@@ -56,8 +56,8 @@ const isEnough = (
 ): boolean =>
   services.isCurrent(clusterId) || (takesStale === true && state.readAt(clusterId).services !== null);
 
-const sees = ({ holders, requester }: Context, service: Pick<ServiceView, 'labels'>): boolean =>
-  isInStacks(holders.getStackScope(requester.actor), service);
+const sees = ({ principals, requester }: Context, service: Pick<ServiceView, 'labels'>): boolean =>
+  isInStacks(principals.getStackScope(requester.actor), service);
 
 /** The id of a cluster that the caller sees. */
 const visible = ({ clusters, scopeOf, requester }: Context, id: string): string | null =>

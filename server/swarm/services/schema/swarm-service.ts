@@ -234,8 +234,8 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
       description:
         'The service as `docker service inspect` prints it, read live. Without the permission service:write, environment variables and options of drivers have no values. Null if it is gone.',
       extensions: { cost: 500 },
-      resolve: ({ clusterId, id }, _, { services, holders, requester }) =>
-        services.docker(clusterId, id, holders.authorize(requester.actor, 'service:write', clusterId)),
+      resolve: ({ clusterId, id }, _, { services, principals, requester }) =>
+        services.docker(clusterId, id, principals.authorize(requester.actor, 'service:write', clusterId)),
     }),
     version: t.exposeInt('version', { description: 'Docker’s Version.Index.' }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),

@@ -43,11 +43,11 @@ builder.objectField(TaskRef, 'cause', (t) =>
     type: TaskCauseRef,
     nullable: true,
     description: 'Why the task does not run. Null if it runs or ended as it should.',
-    resolve: (task, _, { clusters, scopeOf, requester, state, explainTask, holders }) => {
+    resolve: (task, _, { clusters, scopeOf, requester, state, explainTask, principals }) => {
       const cluster = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => task.serviceId !== null && state.tasks(id, task.serviceId).length > 0,
       );
-      return cluster ? explainTask.of(cluster.id, task, holders.getStackScope(requester.actor)) : null;
+      return cluster ? explainTask.of(cluster.id, task, principals.getStackScope(requester.actor)) : null;
     },
   }),
 );

@@ -1,6 +1,6 @@
 // Records are counted when they are committed: one that was taken back is in no history.
 import { expect, it } from 'vitest';
-import { system } from '../../../../server/audit/actor.ts';
+import { systemActor } from '../../../../server/audit/actor.ts';
 import { createAudit } from '../../../../server/audit/record.ts';
 import { createMetricRecorders } from '../../../../server/features/metrics/counts.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
@@ -16,7 +16,7 @@ it('counts what was written, by phase, and nothing that was taken back', async (
   const audit = createAudit({ clock });
   const write = (phase: 'OBSERVED' | 'DENIED', failing = false): Promise<void> =>
     events.transact(async (tx, emit) => {
-      await audit.append(tx, emit, { phase, action: 'test', actor: system });
+      await audit.append(tx, emit, { phase, action: 'test', actor: systemActor });
       if (failing) throw new Error('no');
     });
   const samples = () => {

@@ -34,7 +34,7 @@ const agreed = (first: string, second: (string | null)[]) => {
   });
   let asked = 0;
   const listCluster = createListCluster({
-    links: { onShut: () => undefined },
+    agentConnections: { onClose: () => undefined },
     commands: {
       read: async (hostId: string) => {
         expect(hostId).toBe('host b');
@@ -93,7 +93,7 @@ it('a demotion some seconds ago is found behind a thousand other events, and wai
     db,
     clock,
     hosts: {},
-    links: {},
+    agentConnections: {},
   } as unknown as Parameters<typeof createRoleSettler>[0]);
   const told: string[] = [];
   const run = {
