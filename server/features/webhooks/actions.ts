@@ -20,7 +20,7 @@ import {
   webhookNameSchema,
 } from './input.ts';
 import type { Webhooks } from './registry.ts';
-import { newSecret, type Webhook } from './webhook.ts';
+import { generateWebhookSecret, type Webhook } from './webhook.ts';
 
 export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
   webhooks: Webhooks;
@@ -158,7 +158,7 @@ export const createWebhookAction = (deps: WebhookDeps) =>
           return null;
         }
         const url = unseal(deps, sealed, id);
-        const secret = newSecret();
+        const secret = generateWebhookSecret();
         await deps.webhooks.create({
           id,
           name,
@@ -266,7 +266,7 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
       ...resolveWebhookTarget(findWebhook(deps, input.id, requester), deps.scopeOf(requester)),
       // The secret is stored in the plan, so that a resumed operation does not generate another one and
       // displace the previous secret.
-      plan: { ...input, sealed: deps.seal.encrypt(newSecret(), `plan ${input.id}`) },
+      plan: { ...input, sealed: deps.seal.encrypt(generateWebhookSecret(), `plan ${input.id}`) },
     }),
     execute: (run, { id, overlapHours, sealed }) =>
       runSingleTarget<WebhookSecretResult>(run, async () => {

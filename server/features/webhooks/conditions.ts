@@ -8,7 +8,7 @@ import type { AlarmPayload, WebhookMessage } from './message.ts';
  * `id` identifies the alarm in its start and end messages. `subjectId` is a node, host, cluster or token.
  * `toldAt` is when it was reported, or null during the grace period.
  */
-export type AlarmCondition = Omit<Row, 'kind' | 'toldJson'> & { kind: AlarmKind; told: AlarmPayload };
+export type AlarmCondition = Omit<Row, 'kind' | 'toldJson'> & { kind: AlarmKind; payload: AlarmPayload };
 
 export type AlarmTransition =
   | {
@@ -17,15 +17,15 @@ export type AlarmTransition =
       subjectId: string;
       clusterId: string | null;
       since: Date;
-      told: AlarmPayload;
+      payload: AlarmPayload;
       /** The alarm's id, if it was sent before it could be stored. Defaults to a new id. */
       id?: string;
     }
-  | { do: 'end'; kind: AlarmKind; subjectId: string; told: AlarmPayload }
+  | { do: 'end'; kind: AlarmKind; subjectId: string; payload: AlarmPayload }
   /** Withdraws an alarm that has neither ended nor continues. */
   | { do: 'drop'; kind: AlarmKind; subjectId: string; reason: string }
   /** A one-time event rather than a lasting condition. */
-  | { do: 'once'; kind: AlarmKind; clusterId: string | null; at: Date; told: AlarmPayload };
+  | { do: 'once'; kind: AlarmKind; clusterId: string | null; at: Date; payload: AlarmPayload };
 
 export type AlarmConditions = ReadonlyMap<string, AlarmCondition>;
 export const getConditionKey = ({ kind, subjectId }: { kind: AlarmKind; subjectId: string }): string =>
@@ -36,13 +36,13 @@ export const toStartMessage = ({
   kind,
   clusterId,
   since,
-  told,
+  payload,
 }: Omit<AlarmCondition, 'subjectId' | 'toldAt'>): WebhookMessage => ({
   kind,
   type: alarms[kind].begins,
   clusterId,
   alarm: { id, since },
-  told,
+  payload,
 });
 
 /** @returns the conditions after the transitions, and the messages to send, in order. */
@@ -55,9 +55,9 @@ export const applyTransitions = (
   const messages: WebhookMessage[] = [];
   for (const step of steps) {
     if (step.do === 'once') {
-      const { kind, clusterId, at, told } = step;
+      const { kind, clusterId, at, payload } = step;
       const alarm = { id: uuidv7(), since: at };
-      messages.push({ kind, type: alarms[kind].begins, clusterId, alarm, told });
+      messages.push({ kind, type: alarms[kind].begins, clusterId, alarm, payload });
       continue;
     }
     const key = getConditionKey(step);
@@ -88,10 +88,10 @@ export const applyTransitions = (
         type: withdrawnMessageType,
         clusterId,
         alarm,
-        told: existing.told,
+        payload: existing.payload,
         reason: step.reason,
       });
-    else if (ends) messages.push({ kind, type: ends, clusterId, alarm, told: step.told });
+    else if (ends) messages.push({ kind, type: ends, clusterId, alarm, payload: step.payload });
   }
   return { after, messages };
 };
@@ -131,9 +131,9 @@ export const notifyDueConditions = (
 export const fromConditionRow = ({ toldJson, ...row }: Row): AlarmCondition => ({
   ...row,
   kind: row.kind as AlarmKind,
-  told: JSON.parse(toldJson),
+  payload: JSON.parse(toldJson),
 });
-export const toConditionRow = ({ told, ...condition }: AlarmCondition): Row => ({
+export const toConditionRow = ({ payload, ...condition }: AlarmCondition): Row => ({
   ...condition,
-  toldJson: JSON.stringify(told),
+  toldJson: JSON.stringify(payload),
 });

@@ -13,7 +13,7 @@ import { type Attempt, computeNextAttemptAt, type Delivery, isSuccessStatus } fr
 import type { WebhookMessage } from './message.ts';
 import type { Post, PostResult } from './post.ts';
 import type { Webhooks } from './registry.ts';
-import { type DisabledReason, isToldOf, signing, type Webhook } from './webhook.ts';
+import { type DisabledReason, getActiveSecrets, isSubscribedTo, type Webhook } from './webhook.ts';
 
 export type WebhookSender = ReturnType<typeof createWebhookSender>;
 
@@ -68,7 +68,7 @@ export const createWebhookSender = ({
     webhook: Webhook,
   ): Promise<AttemptResult> => {
     const at = clock.now();
-    const secrets = signing(webhook, at);
+    const secrets = getActiveSecrets(webhook, at);
     if (webhook.url === null || secrets.length === 0)
       return { at, durationMs: 0, status: null, error: 'KEY_CHANGED' };
     await failpoint('webhook.beforeSend');
@@ -258,7 +258,9 @@ export const createWebhookSender = ({
       const { kind, clusterId } = message;
       const at = clock.now();
       const subscribers =
-        kind === null ? [] : webhooks.list().filter((candidate) => isToldOf(candidate, kind, clusterId));
+        kind === null
+          ? []
+          : webhooks.list().filter((candidate) => isSubscribedTo(candidate, kind, clusterId));
       await Promise.all(
         subscribers.map((webhook) =>
           attempt({ id: createDeliveryId(), body: deliveries.buildBody(message, at) }, webhook),

@@ -9,7 +9,7 @@ import { testMessageType } from './alarms.ts';
 import { attemptsJson, type Delivery, type DeliveryState, fromDeliveryRow } from './delivery.ts';
 import { buildMessageBody, type WebhookMessage } from './message.ts';
 import type { Webhooks } from './registry.ts';
-import { isToldOf } from './webhook.ts';
+import { isSubscribedTo } from './webhook.ts';
 
 /** How long finished deliveries are retained, and how many per webhook. */
 export const deliveryRetention = { days: 30, perWebhook: 1_000 } as const;
@@ -80,7 +80,7 @@ export const createDeliveries = ({
     add: async (tx: Transaction, message: WebhookMessage): Promise<number> => {
       const { kind, clusterId } = message;
       if (kind === null) return 0;
-      const subscribers = webhooks.list().filter((webhook) => isToldOf(webhook, kind, clusterId));
+      const subscribers = webhooks.list().filter((webhook) => isSubscribedTo(webhook, kind, clusterId));
       for (const webhook of subscribers) {
         const row = toRow(createDeliveryId(), webhook.id, message, clock.now());
         tx.$sql.insert(

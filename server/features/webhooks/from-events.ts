@@ -48,7 +48,7 @@ export const getOperationTransitions = (
     to: state,
     page: `/operations/${id}`,
   };
-  return [{ do: 'once', kind: 'OPERATION_FAILED', clusterId, at, told: payload }];
+  return [{ do: 'once', kind: 'OPERATION_FAILED', clusterId, at, payload }];
 };
 
 /** @param event an event of {@link alarmEventTopic}. */

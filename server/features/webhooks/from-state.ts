@@ -148,7 +148,11 @@ const getProblemTransitions = async (
   for (const alarm of listed) {
     if (conditions.has(getConditionKey(alarm))) continue;
     const { kind, subjectId, clusterId } = alarm;
-    steps.push({ do: 'begin', ...alarm, told: await buildPayload(kind, subjectId, clusterId, true, deps) });
+    steps.push({
+      do: 'begin',
+      ...alarm,
+      payload: await buildPayload(kind, subjectId, clusterId, true, deps),
+    });
   }
   for (const condition of conditions.values()) {
     const { kind, subjectId, clusterId } = condition;
@@ -158,7 +162,7 @@ const getProblemTransitions = async (
       do: 'end',
       kind,
       subjectId,
-      told: await buildPayload(kind, subjectId, clusterId, false, deps),
+      payload: await buildPayload(kind, subjectId, clusterId, false, deps),
     });
   }
   return steps;
@@ -180,16 +184,16 @@ const getTokenTransitions = (
   });
   const starts = new Map(
     overdue.map(({ cluster, token }): [string, AlarmTransition] => {
-      const of = { kind: 'TOKEN_OVERDUE' as const, subjectId: `${cluster.id} ${token.role}` };
+      const subject = { kind: 'TOKEN_OVERDUE' as const, subjectId: `${cluster.id} ${token.role}` };
       const since = token.due;
       return [
-        getConditionKey(of),
+        getConditionKey(subject),
         {
           do: 'begin',
-          ...of,
+          ...subject,
           clusterId: cluster.id,
           since,
-          told: buildTokenPayload(cluster.id, { ...token }),
+          payload: buildTokenPayload(cluster.id, { ...token }),
         },
       ];
     }),
@@ -201,8 +205,8 @@ const getTokenTransitions = (
         ? [
             {
               do: 'end',
-              ...of(condition),
-              told: buildTokenPayload(condition.clusterId, getRoleDetail(condition)),
+              ...toSubject(condition),
+              payload: buildTokenPayload(condition.clusterId, getRoleDetail(condition)),
             },
           ]
         : [],
@@ -210,8 +214,10 @@ const getTokenTransitions = (
   ];
 };
 
-const of = ({ kind, subjectId }: AlarmCondition) => ({ kind, subjectId });
-const getRoleDetail = ({ told }: AlarmCondition): AlarmPayload['detail'] => ({ role: told.detail?.role });
+const toSubject = ({ kind, subjectId }: AlarmCondition) => ({ kind, subjectId });
+const getRoleDetail = ({ payload }: AlarmCondition): AlarmPayload['detail'] => ({
+  role: payload.detail?.role,
+});
 
 /** Returns why a condition must be withdrawn, or null if its subject still exists. */
 const getWithdrawalReason = (
@@ -243,7 +249,7 @@ export const getStateTransitions = async (
 ): Promise<AlarmTransition[]> => {
   const withdrawals = [...conditions.values()].flatMap((condition): AlarmTransition[] => {
     const reason = getWithdrawalReason(condition, deps);
-    return reason === null ? [] : [{ do: 'drop', ...of(condition), reason }];
+    return reason === null ? [] : [{ do: 'drop', ...toSubject(condition), reason }];
   });
   return [
     ...withdrawals,

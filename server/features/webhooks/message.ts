@@ -22,7 +22,7 @@ export type WebhookMessage = {
   clusterId: string | null;
   /** The alarm's id is the same in its start and end messages. */
   alarm: { id: string; since: Date } | null;
-  told: AlarmPayload;
+  payload: AlarmPayload;
   /** Why an alarm is withdrawn without having ended: its subject no longer exists. */
   reason?: string;
 };
@@ -31,7 +31,7 @@ const version = 1;
 
 /** @param consoleUrl null if the message should not link to the console. */
 export const buildMessageBody = (
-  { kind, type, alarm, told, reason }: WebhookMessage,
+  { kind, type, alarm, payload, reason }: WebhookMessage,
   at: Date,
   consoleUrl: string | null,
 ): string =>
@@ -41,14 +41,14 @@ export const buildMessageBody = (
     data: {
       version,
       alarm: kind && alarm && { kind, id: alarm.id, since: alarm.since.toISOString() },
-      cluster: told.cluster ?? null,
-      node: told.node ?? null,
-      host: told.host ?? null,
-      operation: told.operation ?? null,
-      from: told.from ?? null,
-      to: told.to ?? null,
-      detail: told.detail ?? null,
+      cluster: payload.cluster ?? null,
+      node: payload.node ?? null,
+      host: payload.host ?? null,
+      operation: payload.operation ?? null,
+      from: payload.from ?? null,
+      to: payload.to ?? null,
+      detail: payload.detail ?? null,
       reason: reason ?? null,
-      url: consoleUrl !== null && told.page ? `${consoleUrl}${told.page}` : null,
+      url: consoleUrl !== null && payload.page ? `${consoleUrl}${payload.page}` : null,
     },
   });

@@ -9,7 +9,7 @@ import { createDeliveries } from './deliveries.ts';
 import type { AlarmStateDeps } from './from-state.ts';
 import { createPost } from './post.ts';
 import { createWebhooks } from './registry.ts';
-import { createWatchAlarms, type WatchAlarms } from './watch.ts';
+import { type AlarmWatcher, createAlarmWatcher } from './watch.ts';
 
 /** The settings from `server/config/config.ts`. */
 export type WebhookSettings = {
@@ -48,7 +48,7 @@ export const openWebhooks = async ({
     clock,
     log,
   });
-  let alarmWatcher: WatchAlarms | null = null;
+  let alarmWatcher: AlarmWatcher | null = null;
   return {
     webhooks,
     deliveries,
@@ -60,11 +60,11 @@ export const openWebhooks = async ({
     /** Starts watching for alarms. */
     watch: async (sources: Omit<AlarmStateDeps, 'names' | 'sql'>): Promise<void> => {
       const graceMs = settings.webhookGraceSeconds * 1_000;
-      alarmWatcher = await createWatchAlarms({
+      alarmWatcher = await createAlarmWatcher({
         db,
         events,
         deliveries,
-        world: sources,
+        sources,
         graceMs,
         deliver,
         clock,

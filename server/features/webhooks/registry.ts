@@ -5,7 +5,7 @@ import type { Transaction } from '../../platform/database/database.ts';
 import type { Emit } from '../../platform/events/event.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Seal } from '../../platform/seal.ts';
-import { columnsOf, type Webhook, webhookOf } from './webhook.ts';
+import { fromWebhookRow, toWebhookColumns, type Webhook } from './webhook.ts';
 
 export type Webhooks = Awaited<ReturnType<typeof createWebhooks>>;
 
@@ -20,7 +20,7 @@ export const createWebhooks = async ({
   const webhooks = new Map<string, Webhook>();
   const listeners: (() => void)[] = [];
   for (const row of await db.read.webhook.findMany()) {
-    const webhook = webhookOf(row, seal);
+    const webhook = fromWebhookRow(row, seal);
     webhooks.set(row.id, webhook);
     if (webhook.url === null || webhook.secrets.length === 0)
       log.error(
@@ -39,7 +39,7 @@ export const createWebhooks = async ({
     findByName: (name: string): Webhook | null =>
       [...webhooks.values()].find((webhook) => webhook.name === name) ?? null,
     create: async (webhook: Webhook): Promise<void> => {
-      const columns = columnsOf(webhook.id, webhook, seal) as Omit<Row, 'id'>;
+      const columns = toWebhookColumns(webhook.id, webhook, seal) as Omit<Row, 'id'>;
       await events.transact(
         async (tx) => void (await tx.webhook.create({ data: { ...columns, id: webhook.id } })),
         () => void webhooks.set(webhook.id, webhook),
@@ -61,7 +61,7 @@ export const createWebhooks = async ({
           const next = before && change(before);
           if (!before || !next) return null;
           const after = { ...before, ...next };
-          const columns = columnsOf(id, next, seal);
+          const columns = toWebhookColumns(id, next, seal);
           tx.$sql.update('Webhook', id, columns);
           await writeRelated(tx, emit, after);
           return after;

@@ -29,7 +29,7 @@ export const testWebhookAction = (deps: WebhookDeps) =>
             type: testMessageType,
             clusterId: null,
             alarm: null,
-            told: { page: '/' },
+            payload: { page: '/' },
           });
         // If an earlier process sent and recorded the delivery, it is not sent again.
         const attempt = existing?.attempts.at(-1) ?? (await deps.deliver.sendOnce(delivery));

@@ -1,5 +1,5 @@
-// The watch of alarms: reads the events from a cursor that is kept with what came of them, so that a server that is killed
-// at any moment neither loses an alarm nor tells one by another id.
+// Watches for alarms. The event cursor is stored in the same transaction as the resulting alarms, so that a
+// server that is killed at any moment neither loses an alarm nor sends it with another id.
 
 import type { Transaction } from '../../platform/database/database.ts';
 import type { StoredEvent } from '../../platform/events/event.ts';
@@ -25,45 +25,46 @@ import { alarmEventTopic, getEventTransitions, type NameResolver } from './from-
 import { type AlarmStateDeps, getStateTransitions, listProblemAlarms } from './from-state.ts';
 import type { AlarmPayload } from './message.ts';
 
-export type WatchAlarms = Awaited<ReturnType<typeof createWatchAlarms>>;
+export type AlarmWatcher = Awaited<ReturnType<typeof createAlarmWatcher>>;
 
 const positionKey = 'webhooks.position';
-/** Events that led to nothing are read again after a restart; so many at most. */
-const keepPositionEvery = 500;
+/** The most events without an alarm that are read again after a restart. */
+const savePositionEvery = 500;
 /**
- * Events, steps and beginnings of one transaction. Each message is a row for each webhook, of which there may be a hundred:
- * all nodes of a fleet that go down together would hold up every other write, or never be done in time.
+ * Limits the events, transitions and started alarms per transaction. Each message is one row per webhook, and
+ * there may be a hundred webhooks. Without a limit, a whole fleet going down would block all other writes or
+ * time out.
  */
-const maxAtOnce = 50;
-/** Between two looks: events come in bursts, and one look answers them all. */
-const apartMs = 25;
-/** So long after a start the list of problems may lack what was wrong before. */
+const maxBatchSize = 50;
+/** The pause between passes. Events arrive in bursts, and one pass covers a whole burst. */
+const minIntervalMs = 25;
+/** For this long after a start, the list of problems may lack earlier problems. */
 const settleMs = 60_000;
-const stateEveryMs = 1_000;
-/** Tokens grow old without an event. */
-const restMs = 60_000;
-const againMs = 1_000;
+const stateCheckIntervalMs = 1_000;
+/** Tokens become overdue without an event. */
+const maxIdleMs = 60_000;
+const retryDelayMs = 1_000;
 
-export const createWatchAlarms = async ({
+export const createAlarmWatcher = async ({
   db,
   events,
   deliveries,
-  world,
+  sources,
   graceMs,
   deliver,
   clock,
   log,
 }: Platform & {
   deliveries: Deliveries;
-  world: Omit<AlarmStateDeps, 'names' | 'sql'>;
+  sources: Omit<AlarmStateDeps, 'names' | 'sql'>;
   graceMs: number;
   deliver: WebhookSender;
 }) => {
   const { reader } = events;
-  const { hosts, clusters } = world;
+  const { hosts, clusters } = sources;
   const { wake, wait } = createLatchedWakeSignal(clock);
   const stopping = new AbortController();
-  /** Or when the clock was set back to, if it was: a grace that began later than now would not end. */
+  /** Moves back if the clock is set back, because a grace period that starts in the future would not end. */
   let startedAt = clock.now();
   const names: NameResolver = {
     cluster: (id) => {
@@ -76,72 +77,76 @@ export const createWatchAlarms = async ({
     },
   };
 
-  const kept = await db.read.setting.findUnique({ where: { key: positionKey } });
-  let position = Math.min(kept ? Number(kept.value) : reader.head(), reader.head());
-  let keptPosition = position;
-  const keepPosition = (tx: Transaction, seq: number): void =>
+  const stored = await db.read.setting.findUnique({ where: { key: positionKey } });
+  let position = Math.min(stored ? Number(stored.value) : reader.head(), reader.head());
+  let savedPosition = position;
+  const savePosition = (tx: Transaction, seq: number): void =>
     void tx.$sql.run(
       'INSERT INTO "Setting" ("key", "value") VALUES (?, ?) ON CONFLICT ("key") DO UPDATE SET "value" = "excluded"."value"',
       [positionKey, String(seq)],
     );
-  // At once: a server that is killed before its first alarm would begin anew behind it.
-  if (!kept) await db.write(async (tx) => keepPosition(tx, position));
-  let holds: ReadonlyMap<string, AlarmCondition> = new Map(
+  // Store the position immediately. Otherwise a server that is killed before its first alarm would restart
+  // past that alarm.
+  if (!stored) await db.write(async (tx) => savePosition(tx, position));
+  let conditions: ReadonlyMap<string, AlarmCondition> = new Map(
     (await db.read.alarmCondition.findMany())
-      // One of a kind that a later version knew is left as it is.
+      // Conditions of a kind from a newer version are left untouched.
       .filter(({ kind }) => isAlarmKind(kind))
       .map(fromConditionRow)
-      .map((each) => [getConditionKey(each), each]),
+      .map((condition) => [getConditionKey(condition), condition]),
   );
-  let given: AlarmTransition[] = [];
-  let stateAt = Number.NEGATIVE_INFINITY;
-  /** It was looked at a moment ago, and something came since. */
-  let stateIsLate = false;
+  let queuedTransitions: AlarmTransition[] = [];
+  let stateCheckedAt = Number.NEGATIVE_INFINITY;
+  /** The state check was skipped because the last one was too recent, and must be made up. */
+  let isStateCheckDeferred = false;
 
-  /** What follows from the steps, with the position, in one transaction. */
+  /** Writes the result of the transitions and the new position in one transaction. */
   const write = async (steps: readonly AlarmTransition[], to: number): Promise<void> => {
     const now = clock.now();
     if (now < startedAt) startedAt = now;
-    const first = applyTransitions(holds, steps, now);
-    const { after, messages } = notifyDueConditions(first.after, now, startedAt, graceMs, maxAtOnce);
-    const all = [...first.messages, ...messages];
-    const gone = [...holds].filter(([key, { id }]) => after.get(key)?.id !== id);
-    const news = [...after].filter(([key, condition]) => holds.get(key) !== condition);
-    const isNothing = all.length + gone.length + news.length === 0;
-    if (isNothing && to - keptPosition < keepPositionEvery) {
+    const applied = applyTransitions(conditions, steps, now);
+    const { after, messages } = notifyDueConditions(applied.after, now, startedAt, graceMs, maxBatchSize);
+    const allMessages = [...applied.messages, ...messages];
+    const removed = [...conditions].filter(([key, { id }]) => after.get(key)?.id !== id);
+    const changed = [...after].filter(([key, condition]) => conditions.get(key) !== condition);
+    const hasNoChanges = allMessages.length + removed.length + changed.length === 0;
+    if (hasNoChanges && to - savedPosition < savePositionEvery) {
       position = to;
       return;
     }
     await failpoint('webhook.eventsRead');
-    if (all.length > 0) await failpoint('webhook.beforeAlarm');
-    const made = await db.write(async (tx) => {
-      for (const [, { id }] of gone) tx.$sql.run('DELETE FROM "AlarmCondition" WHERE "id" = ?', [id]);
-      for (const [key, condition] of news) {
+    if (allMessages.length > 0) await failpoint('webhook.beforeAlarm');
+    const deliveryCount = await db.write(async (tx) => {
+      for (const [, { id }] of removed) tx.$sql.run('DELETE FROM "AlarmCondition" WHERE "id" = ?', [id]);
+      for (const [key, condition] of changed) {
         const { id, ...columns } = toConditionRow(condition);
-        if (holds.get(key)?.id === id) tx.$sql.update('AlarmCondition', id, columns);
+        if (conditions.get(key)?.id === id) tx.$sql.update('AlarmCondition', id, columns);
         else tx.$sql.insert('AlarmCondition', { id, ...columns });
       }
       let count = 0;
-      for (const message of all) count += await deliveries.add(tx, message);
-      keepPosition(tx, to);
+      for (const message of allMessages) count += await deliveries.add(tx, message);
+      savePosition(tx, to);
       return count;
     });
-    holds = after;
+    conditions = after;
     position = to;
-    keptPosition = to;
-    if (made > 0) deliver.wake();
+    savedPosition = to;
+    if (deliveryCount > 0) deliver.wake();
   };
 
-  /** For what follows from what is, not from events: what is written of it before a kill does not follow again. */
-  const writeInParts = async (steps: readonly AlarmTransition[], to: number): Promise<void> => {
-    let at = 0;
-    for (; steps.length - at > maxAtOnce; at += maxAtOnce)
-      await write(steps.slice(at, at + maxAtOnce), position);
-    await write(steps.slice(at), to);
+  /**
+   * Only for transitions derived from the current state rather than from events: those written before a crash
+   * are not derived again.
+   */
+  const writeInBatches = async (steps: readonly AlarmTransition[], to: number): Promise<void> => {
+    let offset = 0;
+    for (; steps.length - offset > maxBatchSize; offset += maxBatchSize)
+      await write(steps.slice(offset, offset + maxBatchSize), position);
+    await write(steps.slice(offset), to);
   };
 
-  /** One that cannot be understood must not hold up all that come after it. */
-  const understood = (event: StoredEvent): AlarmTransition[] => {
+  /** A malformed event must not block the events after it. */
+  const tryGetTransitions = (event: StoredEvent): AlarmTransition[] => {
     try {
       return getEventTransitions(event, names);
     } catch (error) {
@@ -150,26 +155,29 @@ export const createWatchAlarms = async ({
     }
   };
 
-  const next = async (): Promise<{ steps: AlarmTransition[]; to: number }> => {
+  const readNextBatch = async (): Promise<{ steps: AlarmTransition[]; to: number }> => {
     const page = await reader.page(alarmEventTopic, position, reader.head());
-    const taken = page.events.slice(0, maxAtOnce);
-    const to = page.events.length > taken.length ? (taken.at(-1)?.seq ?? page.to) : page.to;
-    return { steps: taken.flatMap(understood), to };
+    const batch = page.events.slice(0, maxBatchSize);
+    const to = page.events.length > batch.length ? (batch.at(-1)?.seq ?? page.to) : page.to;
+    return { steps: batch.flatMap(tryGetTransitions), to };
   };
 
-  /** Alarms that this process has seen in the list of problems: only of these it is known at once that they are over. */
-  const seen = new Set<string>();
-  const stepsNow = async (): Promise<AlarmTransition[]> => {
+  /**
+   * The alarms that this process has observed in the list of problems. Only these can end before the settling
+   * time has passed.
+   */
+  const observedKeys = new Set<string>();
+  const readStateTransitions = async (): Promise<AlarmTransition[]> => {
     const now = clock.now();
     const isSettled = now.getTime() - startedAt.getTime() > settleMs;
-    for (const alarm of listProblemAlarms(world)) seen.add(getConditionKey(alarm));
-    const mayEnd = (key: string): boolean => isSettled || seen.has(key);
-    const steps = await getStateTransitions(holds, { ...world, names, sql: db.sql }, now, mayEnd);
-    for (const step of steps) if (step.do === 'end') seen.delete(getConditionKey(step));
+    for (const alarm of listProblemAlarms(sources)) observedKeys.add(getConditionKey(alarm));
+    const mayEnd = (key: string): boolean => isSettled || observedKeys.has(key);
+    const steps = await getStateTransitions(conditions, { ...sources, names, sql: db.sql }, now, mayEnd);
+    for (const step of steps) if (step.do === 'end') observedKeys.delete(getConditionKey(step));
     return steps;
   };
 
-  const pass = async (): Promise<void> => {
+  const runPass = async (): Promise<void> => {
     do {
       if (position < reader.floor()) {
         log.warn(
@@ -178,56 +186,63 @@ export const createWatchAlarms = async ({
         );
         await write([], reader.floor());
       }
-      const { steps, to } = await next();
-      const taken = given;
-      await write([...steps, ...taken], to);
-      given = given.slice(taken.length);
+      const { steps, to } = await readNextBatch();
+      const batch = queuedTransitions;
+      await write([...steps, ...batch], to);
+      queuedTransitions = queuedTransitions.slice(batch.length);
     } while (position < reader.head() && !stopping.signal.aborted);
-    stateIsLate = clock.monotonicMs() - stateAt < stateEveryMs;
-    if (stateIsLate) return;
-    stateAt = clock.monotonicMs();
-    await writeInParts(await stepsNow(), position);
+    isStateCheckDeferred = clock.monotonicMs() - stateCheckedAt < stateCheckIntervalMs;
+    if (isStateCheckDeferred) return;
+    stateCheckedAt = clock.monotonicMs();
+    await writeInBatches(await readStateTransitions(), position);
   };
 
   const waitMs = (): number => {
     const now = clock.now();
-    const due = [...holds.values()]
+    const due = [...conditions.values()]
       .filter(({ toldAt }) => toldAt === null)
       .map((condition) => getDueAt(condition, startedAt, graceMs).getTime() - now.getTime());
-    return Math.max(0, Math.min(restMs, ...due));
+    return Math.max(0, Math.min(maxIdleMs, ...due));
   };
 
   reader.onCommitted(wake);
-  world.problems.onChange(wake);
+  sources.problems.onChange(wake);
   const loop = (async () => {
     while (!stopping.signal.aborted) {
       let failed = false;
-      await pass().catch((error: unknown) => {
+      await runPass().catch((error: unknown) => {
         failed = true;
         if (!stopping.signal.aborted) log.error({ err: error }, 'alarms could not be looked for');
       });
-      if (failed) await clock.delay(againMs, stopping.signal);
-      else await wait(stateIsLate ? Math.min(stateEveryMs, waitMs()) : waitMs(), stopping.signal);
-      await clock.delay(apartMs, stopping.signal);
+      if (failed) await clock.delay(retryDelayMs, stopping.signal);
+      else
+        await wait(
+          isStateCheckDeferred ? Math.min(stateCheckIntervalMs, waitMs()) : waitMs(),
+          stopping.signal,
+        );
+      await clock.delay(minIntervalMs, stopping.signal);
     }
   })();
 
   return {
-    /** An act could not be put on record, or one could again. */
-    onAuditWrite: (could: boolean): void => {
-      const of = { kind: 'AUDIT_UNAVAILABLE' as const, subjectId: 'audit' };
-      const told: AlarmPayload = {
-        from: could ? 'UNAVAILABLE' : 'AVAILABLE',
-        to: could ? 'AVAILABLE' : 'UNAVAILABLE',
+    /** Reports whether the latest change could be written to the audit log. */
+    onAuditWrite: (succeeded: boolean): void => {
+      const subject = { kind: 'AUDIT_UNAVAILABLE' as const, subjectId: 'audit' };
+      const payload: AlarmPayload = {
+        from: succeeded ? 'UNAVAILABLE' : 'AVAILABLE',
+        to: succeeded ? 'AVAILABLE' : 'UNAVAILABLE',
         page: '/audit',
       };
-      const begin = { ...of, id: uuidv7(), clusterId: null, since: clock.now(), told };
-      given = [...given, could ? { do: 'end', ...of, told } : { do: 'begin', ...begin }];
-      // The database may take no alarm either, so it is posted as well before it is written.
-      if (!could) void deliver.sendUnrecorded(toStartMessage(begin));
+      const start = { ...subject, id: uuidv7(), clusterId: null, since: clock.now(), payload };
+      queuedTransitions = [
+        ...queuedTransitions,
+        succeeded ? { do: 'end', ...subject, payload } : { do: 'begin', ...start },
+      ];
+      // The database may reject the alarm too, so it is also posted before it is stored.
+      if (!succeeded) void deliver.sendUnrecorded(toStartMessage(start));
       wake();
     },
-    /** Resolves when nothing of it is under way any more. */
+    /** Resolves when the current pass has finished. */
     stop: async (): Promise<void> => {
       stopping.abort();
       await loop;

@@ -1,58 +1,70 @@
-// A webhook and its row: where alarms are posted, and what signs them.
+// The webhook model and its database row: where alarms are posted, and the secrets that sign them.
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { Webhook as Row } from '../../../prisma/generated/client.ts';
 import type { Seal } from '../../platform/seal.ts';
 import { type AlarmKind, isAlarmKind } from './alarms.ts';
 
-/** `until`: when it signs no longer; null: the one of now. */
-export type Secret = { text: string; until: Date | null };
+/** `until` is when the secret stops signing, or null for the current secret. */
+export type SigningSecret = { text: string; until: Date | null };
 
 export const disabledReasons = ['BY_OPERATOR', 'GONE', 'FAILING'] as const;
 export type DisabledReason = (typeof disabledReasons)[number];
 
-type Sealed = 'urlSealed' | 'secretsJson' | 'alarmsJson' | 'clustersJson' | 'disabledAt' | 'disabledReason';
-/** `host` is that of the address, all that logs and records show of it; `failingSince`: null when the last attempt succeeded. */
-export type Webhook = Omit<Row, Sealed> & {
-  /** It may hold a secret; null: it cannot be read, for the server's key is not the one that sealed it. */
+type EncodedColumn =
+  | 'urlSealed'
+  | 'secretsJson'
+  | 'alarmsJson'
+  | 'clustersJson'
+  | 'disabledAt'
+  | 'disabledReason';
+/**
+ * `host` is the only part of the URL that logs and audit records show. `failingSince` is null if the last
+ * attempt succeeded.
+ */
+export type Webhook = Omit<Row, EncodedColumn> & {
+  /**
+   * The URL may contain a secret. Null if it cannot be decrypted, because it was sealed with another server
+   * key.
+   */
   url: string | null;
-  /** The newest first; none: they cannot be read. */
-  secrets: readonly Secret[];
+  /** Newest first. Empty if they cannot be decrypted. */
+  secrets: readonly SigningSecret[];
   alarms: readonly AlarmKind[];
-  /** Cluster ids; null: all, and what is of no cluster. */
+  /** Cluster ids. Null means all clusters, and alarms that belong to none. */
   clusters: readonly string[] | null;
   disabled: { at: Date; reason: DisabledReason } | null;
 };
 
-/** As Standard Webhooks has it: 24 to 64 random bytes in base64 behind a prefix. */
-export const newSecret = (): string => `whsec_${randomBytes(32).toString('base64')}`;
+/** Uses the Standard Webhooks format: a prefix followed by 24 to 64 random bytes in base64. */
+export const generateWebhookSecret = (): string => `whsec_${randomBytes(32).toString('base64')}`;
 
-const sealedSecrets = z.array(z.object({ sealed: z.string(), until: z.coerce.date().nullable() }));
-const texts = z.array(z.string());
+const sealedSecretsSchema = z.array(z.object({ sealed: z.string(), until: z.coerce.date().nullable() }));
+const stringListSchema = z.array(z.string());
 
-export const webhookOf = (
+export const fromWebhookRow = (
   { urlSealed, secretsJson, alarmsJson, clustersJson, disabledAt, disabledReason, ...row }: Row,
   seal: Seal,
 ): Webhook => ({
   ...row,
   url: seal.decrypt(urlSealed, `url ${row.id}`),
-  secrets: sealedSecrets.parse(JSON.parse(secretsJson)).flatMap(({ sealed, until }) => {
+  secrets: sealedSecretsSchema.parse(JSON.parse(secretsJson)).flatMap(({ sealed, until }) => {
     const text = seal.decrypt(sealed, `secret ${row.id}`);
     return text === null ? [] : [{ text, until }];
   }),
-  // One that a later version knew is not told by this one.
-  alarms: texts.parse(JSON.parse(alarmsJson)).filter(isAlarmKind),
-  clusters: clustersJson === null ? null : texts.parse(JSON.parse(clustersJson)),
+  // Alarm kinds from a newer version are ignored.
+  alarms: stringListSchema.parse(JSON.parse(alarmsJson)).filter(isAlarmKind),
+  clusters: clustersJson === null ? null : stringListSchema.parse(JSON.parse(clustersJson)),
   disabled: disabledAt && { at: disabledAt, reason: (disabledReason ?? 'BY_OPERATOR') as DisabledReason },
 });
 
-/** The columns of what is given. */
-export const columnsOf = (
+/** Converts the fields that are set to their columns. */
+export const toWebhookColumns = (
   id: string,
-  { url, secrets, alarms, clusters, disabled, ...same }: Partial<Webhook>,
+  { url, secrets, alarms, clusters, disabled, ...plainColumns }: Partial<Webhook>,
   seal: Seal,
 ): Partial<Row> => ({
-  ...same,
+  ...plainColumns,
   ...(typeof url === 'string' && { urlSealed: seal.encrypt(url, `url ${id}`) }),
   ...(secrets && {
     secretsJson: JSON.stringify(
@@ -67,12 +79,15 @@ export const columnsOf = (
   }),
 });
 
-/** Whether it is told of this. @param clusterId null: of no cluster. */
-export const isToldOf = (webhook: Webhook, kind: AlarmKind, clusterId: string | null): boolean =>
+/**
+ * Whether the webhook receives this alarm.
+ * @param clusterId null if the alarm belongs to no cluster.
+ */
+export const isSubscribedTo = (webhook: Webhook, kind: AlarmKind, clusterId: string | null): boolean =>
   webhook.disabled === null &&
   webhook.alarms.includes(kind) &&
   (webhook.clusters === null || (clusterId !== null && webhook.clusters.includes(clusterId)));
 
-/** Those that sign now. */
-export const signing = ({ secrets }: Webhook, now: Date): string[] =>
+/** Returns the secrets that currently sign messages. */
+export const getActiveSecrets = ({ secrets }: Webhook, now: Date): string[] =>
   secrets.filter(({ until }) => until === null || until > now).map(({ text }) => text);

@@ -1,4 +1,4 @@
-// A delivery, and what was tried of it.
+// GraphQL types for a delivery and its attempts.
 import { builder } from '../../../graphql/builder.ts';
 import type { Attempt, Delivery } from '../delivery.ts';
 import { WebhookDeliveryErrorEnum, WebhookDeliveryStateEnum } from './enums.ts';

@@ -1,17 +1,17 @@
-// Enums of webhooks.
+// GraphQL enums for webhooks.
 import { builder, described } from '../../../graphql/builder.ts';
 import { type AlarmKind, alarmKinds, alarms } from '../alarms.ts';
 import type { DeliveryState } from '../delivery.ts';
 import { postErrors } from '../post.ts';
 import type { DisabledReason } from '../webhook.ts';
 
-const typesOf = (kind: AlarmKind): string =>
+const formatMessageTypes = (kind: AlarmKind): string =>
   [alarms[kind].begins, alarms[kind].ends].flatMap((type) => (type === null ? [] : `\`${type}\``)).join(', ');
 
 export const AlarmKindEnum = builder.enumType('AlarmKind', {
   description: 'What a webhook can report, with the types of its messages. More values may be added.',
   values: Object.fromEntries(
-    alarmKinds.map((kind) => [kind, { description: `${alarms[kind].means} ${typesOf(kind)}.` }]),
+    alarmKinds.map((kind) => [kind, { description: `${alarms[kind].means} ${formatMessageTypes(kind)}.` }]),
   ) as Record<AlarmKind, { description: string }>,
 });
 

@@ -1,4 +1,4 @@
-// Mutations of webhooks and their deliveries.
+// GraphQL mutations for webhooks and their deliveries.
 
 import type { builder } from '../../../graphql/builder.ts';
 import {
@@ -16,7 +16,7 @@ type PayloadFields = PothosSchemaTypes.ObjectFieldBuilder<
   MutationResult<WebhookSecretResult>
 >;
 
-const shown = (t: PayloadFields) => ({
+const secretPayloadFields = (t: PayloadFields) => ({
   webhook: t.field({
     type: WebhookRef,
     nullable: true,
@@ -44,7 +44,7 @@ payloadMutation<WebhookSecretResult>('createWebhook', {
     alarms: t.field({ type: [AlarmKindEnum], required: true }),
     clusters: t.idList({ description: 'Cluster ids. Null: all clusters, and alarms that belong to none.' }),
   }),
-  payload: shown,
+  payload: secretPayloadFields,
 });
 
 operationMutation('updateWebhook', {
@@ -74,7 +74,7 @@ payloadMutation<WebhookSecretResult>('rotateWebhookSecret', {
       description: 'How long messages are also signed with the old secrets: 0 to 720. Default 24.',
     }),
   }),
-  payload: shown,
+  payload: secretPayloadFields,
 });
 
 operationMutation('deleteWebhook', {

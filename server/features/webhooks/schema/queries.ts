@@ -1,4 +1,4 @@
-// Queries of webhooks.
+// GraphQL queries for webhooks.
 import { isWithinScope } from '../../../access/rights.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { WebhookRef } from './webhook-ref.ts';

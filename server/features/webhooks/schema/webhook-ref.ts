@@ -1,4 +1,4 @@
-// The type's name: a webhook and its deliveries lead to each other.
+// Declared separately, because the types of a webhook and its deliveries reference each other.
 import { builder } from '../../../graphql/builder.ts';
 import type { Webhook } from '../webhook.ts';
 

@@ -1,4 +1,4 @@
-// A webhook, and what was delivered to it.
+// The GraphQL type for a webhook, with its deliveries.
 import { builder, keysetArgs } from '../../../graphql/builder.ts';
 import { keysetPage } from '../../../graphql/pagination.ts';
 import type { Delivery } from '../delivery.ts';

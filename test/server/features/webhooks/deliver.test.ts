@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { createWebhookSender, type WebhookSender } from '../../../../server/features/webhooks/deliver.ts';
 import type { Post } from '../../../../server/features/webhooks/post.ts';
-import { newSecret } from '../../../../server/features/webhooks/webhook.ts';
+import { generateWebhookSecret } from '../../../../server/features/webhooks/webhook.ts';
 import { createLog } from '../../../../server/platform/log.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { until } from '../../../support/until.ts';
@@ -14,7 +14,7 @@ const startDeliver = (due: () => Promise<object[]>, post: Post, changes: object[
   const webhook = {
     id: 'w',
     url: 'https://x',
-    secrets: [{ text: newSecret(), until: null }],
+    secrets: [{ text: generateWebhookSecret(), until: null }],
     disabled: null,
     clusters: null,
   };

@@ -78,8 +78,8 @@ it.each([
 });
 
 const of = { kind: 'NODE_DOWN' as const, subjectId: 'n' };
-const begin: AlarmTransition = { do: 'begin', ...of, clusterId: 'c', since: now, told: { to: 'DOWN' } };
-const end: AlarmTransition = { do: 'end', ...of, told: { to: 'READY' } };
+const begin: AlarmTransition = { do: 'begin', ...of, clusterId: 'c', since: now, payload: { to: 'DOWN' } };
+const end: AlarmTransition = { do: 'end', ...of, payload: { to: 'READY' } };
 const later = (ms: number): Date => new Date(now.getTime() + ms);
 const typesOf = (messages: readonly WebhookMessage[]): string[] => messages.map(({ type }) => type);
 

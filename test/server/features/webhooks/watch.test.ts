@@ -2,7 +2,7 @@
 // parsed, a clock that is set back, an alarm of a later version. What is wrong comes from the list of problems.
 import { expect, it, onTestFinished } from 'vitest';
 import type { WebhookMessage } from '../../../../server/features/webhooks/message.ts';
-import { createWatchAlarms } from '../../../../server/features/webhooks/watch.ts';
+import { createAlarmWatcher } from '../../../../server/features/webhooks/watch.ts';
 import type { Topic } from '../../../../server/platform/events/event.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createLog } from '../../../../server/platform/log.ts';
@@ -73,7 +73,7 @@ const world = {
   },
   clusters: { find: (id: string) => (id === 'c' ? cluster : null), list: () => [cluster] },
   declarations: { find: () => declared, list: () => [declared] },
-} as unknown as Parameters<typeof createWatchAlarms>[0]['world'];
+} as unknown as Parameters<typeof createAlarmWatcher>[0]['sources'];
 
 const opened = async () => {
   problems = [];
@@ -82,22 +82,22 @@ const opened = async () => {
   let offsetMs = 0;
   const clock = { ...createClock(), now: () => new Date(Date.now() + offsetMs) };
   const events = await createEvents({ db, clock, generation: 'g' });
-  const told: WebhookMessage[] = [];
+  const payload: WebhookMessage[] = [];
   /** Messages of each transaction. */
   const written = new Map<unknown, number>();
   /** @param read as after a restart, when nothing is in memory. */
   const watch = async (read = events): Promise<void> => {
-    const made = await createWatchAlarms({
+    const made = await createAlarmWatcher({
       db,
       events: read,
-      world,
+      sources: world,
       graceMs,
       clock,
       log: createLog({ level: 'silent' }),
       deliveries: {
         add: async (tx: unknown, message: WebhookMessage) => {
           written.set(tx, (written.get(tx) ?? 0) + 1);
-          return told.push(message);
+          return payload.push(message);
         },
       } as never,
       deliver: { wake: () => undefined, unwritten: async () => undefined } as never,
@@ -121,7 +121,7 @@ const opened = async () => {
     db,
     clock,
     events,
-    told,
+    payload,
     written,
     watch,
     emit,
@@ -134,10 +134,10 @@ const opened = async () => {
   };
 };
 const typesOf = (messages: readonly WebhookMessage[]): string[] =>
-  messages.map(({ type, told }) => `${type} ${told.node?.id ?? told.cluster?.id}`).sort();
+  messages.map(({ type, payload }) => `${type} ${payload.node?.id ?? payload.cluster?.id}`).sort();
 
 it('tells what is so when the events were deleted before they were read', async () => {
-  const { db, events, told, watch, emit } = await opened();
+  const { db, events, payload, watch, emit } = await opened();
   await db.write(
     async (tx) => void (await tx.setting.create({ data: { key: 'webhooks.position', value: '0' } })),
   );
@@ -152,14 +152,14 @@ it('tells what is so when the events were deleted before they were read', async 
     problem('CRASH_LOOP', 's'),
   );
   await watch();
-  await until(() => told.length >= 4, 'all is told');
-  expect(typesOf(told)).toEqual(['fleet.drift c', 'node.down m3', 'node.down w1', 'quorum.at_risk c']);
+  await until(() => payload.length >= 4, 'all is told');
+  expect(typesOf(payload)).toEqual(['fleet.drift c', 'node.down m3', 'node.down w1', 'quorum.at_risk c']);
   const position = await db.read.setting.findUniqueOrThrow({ where: { key: 'webhooks.position' } });
   expect(position.value).toBe('5');
 });
 
 it('passes over an event that cannot be parsed, and tells of the next', async () => {
-  const { db, clock, told, watch, fails } = await opened();
+  const { db, clock, payload, watch, fails } = await opened();
   await db.write(
     async (tx) => void (await tx.setting.create({ data: { key: 'webhooks.position', value: '0' } })),
   );
@@ -167,33 +167,33 @@ it('passes over an event that cannot be parsed, and tells of the next', async ()
   await db.write(async (tx) => void (await tx.$executeRawUnsafe(`UPDATE "Event" SET "afterJson" = 'x'`)));
   await fails('o2');
   await watch(await createEvents({ db, clock, generation: 'g' }));
-  await until(() => told.length > 0, 'it is told');
-  expect(told.map(({ type, told: { operation } }) => [type, operation?.id])).toEqual([
+  await until(() => payload.length > 0, 'it is told');
+  expect(payload.map(({ type, payload: { operation } }) => [type, operation?.id])).toEqual([
     ['operation.failed', 'o2'],
   ]);
 });
 
 it('tells within the grace when the clock was set back by an hour', async () => {
-  const { told, watch, goesDown, setBack } = await opened();
+  const { payload, watch, goesDown, setBack } = await opened();
   await watch();
   setBack(hourMs);
   goesDown('w1');
-  await until(() => told.length > 0, 'it is told', 5_000);
-  expect(typesOf(told)).toEqual(['node.down w1']);
+  await until(() => payload.length > 0, 'it is told', 5_000);
+  expect(typesOf(payload)).toEqual(['node.down w1']);
 });
 
 it('tells of what began before the clock was set back', async () => {
-  const { told, watch, goesDown, emit, setBack } = await opened();
+  const { payload, watch, goesDown, emit, setBack } = await opened();
   await watch();
   goesDown('w1');
   setBack(hourMs);
   await emit('NETWORK', null, {});
-  await until(() => told.length > 0, 'it is told', 5_000);
-  expect(told[0]?.alarm?.since.getTime()).toBeLessThan(Date.now() - hourMs / 2);
+  await until(() => payload.length > 0, 'it is told', 5_000);
+  expect(payload[0]?.alarm?.since.getTime()).toBeLessThan(Date.now() - hourMs / 2);
 });
 
 it('leaves an alarm of a later version as it is, and tells of the others', async () => {
-  const { db, told, watch, goesDown } = await opened();
+  const { db, payload, watch, goesDown } = await opened();
   const later = { id: 'a', kind: 'OF_A_LATER_VERSION', subjectId: 's', clusterId: 'c', toldJson: '{}' };
   await db.write(
     async (tx) =>
@@ -201,13 +201,13 @@ it('leaves an alarm of a later version as it is, and tells of the others', async
   );
   await watch();
   goesDown('w1');
-  await until(() => told.length > 0, 'it is told', 5_000);
-  expect(typesOf(told)).toEqual(['node.down w1']);
+  await until(() => payload.length > 0, 'it is told', 5_000);
+  expect(typesOf(payload)).toEqual(['node.down w1']);
   expect(await db.read.alarmCondition.count({ where: { kind: later.kind } })).toBe(1);
 });
 
 it('writes what comes all at once in many transactions, and all of it once', async () => {
-  const { told, written, watch, goesDown } = await opened();
+  const { payload, written, watch, goesDown } = await opened();
   onTestFinished(() => hosts.clear());
   const names = Array.from({ length: 300 }, (_, index) => `n${index}`);
   const all = async (status: string, to: string): Promise<void> => {
@@ -223,13 +223,13 @@ it('writes what comes all at once in many transactions, and all of it once', asy
   };
   await watch();
   await all('DISCONNECTED', 'DOWN');
-  await until(() => told.length >= 600, 'all are told');
+  await until(() => payload.length >= 600, 'all are told');
   await all('CONNECTED', 'READY');
-  await until(() => told.length >= 1_200, 'their ends are told');
+  await until(() => payload.length >= 1_200, 'their ends are told');
   // One more: what was told twice would be there by now.
   goesDown('w1');
-  await until(() => told.some(({ told: { node: of } }) => of?.id === 'w1'), 'the last is told');
-  const count = (type: string) => told.filter((each) => each.type === type).length;
+  await until(() => payload.some(({ payload: { node: of } }) => of?.id === 'w1'), 'the last is told');
+  const count = (type: string) => payload.filter((each) => each.type === type).length;
   expect(['node.down', 'node.up', 'agent.silent', 'agent.back'].map(count)).toEqual([301, 300, 300, 300]);
   expect(Math.max(...written.values())).toBeLessThanOrEqual(100);
 });
