@@ -8,14 +8,14 @@ import { createServiceRules } from './commands/service-rules.ts';
 import type { AgentConfig } from './config.ts';
 import { createEngine } from './engine/engine.ts';
 import { createEngineTrace } from './engine/engine-trace.ts';
-import { createLastRead, type LastRead } from './engine/last-read.ts';
+import { createNodeCache, type NodeCache } from './engine/last-read.ts';
 import { lockFolder } from './folder-lock.ts';
 import { createRecordStatus } from './link/connection-status.ts';
-import type { Dialled } from './link/dial.ts';
-import { openHeads } from './link/history-heads.ts';
+import type { PendingConnection } from './link/dial.ts';
+import { openAuditHeadStore } from './link/history-heads.ts';
 import { createWitness } from './link/history-witness.ts';
 import { openIdentity } from './link/identity.ts';
-import { runLink, type Session } from './link/link.ts';
+import { maintainConnection, type Session } from './link/link.ts';
 import type { Log } from './log.ts';
 import { createObserve } from './observe/observe.ts';
 import { createReporter } from './observe/report.ts';
@@ -45,25 +45,25 @@ export async function startAgent({
   log,
   dialled,
   clock = createClockFromSpec(config.clockSpeed, log),
-  lastRead = createLastRead(),
+  lastRead = createNodeCache(),
 }: {
   config: AgentConfig;
   version: string;
   log: Log;
-  dialled?: Dialled | undefined;
+  dialled?: PendingConnection | undefined;
   clock?: Clock;
-  lastRead?: LastRead;
+  lastRead?: NodeCache;
 }): Promise<Agent> {
   const lock = await lockFolder(config.stateFolder);
   const identity = openIdentity(config.stateFolder);
   const journal = openJournal({ folder: config.stateFolder, now: () => clock.now().getTime() });
-  const heads = openHeads({
+  const heads = openAuditHeadStore({
     folder: config.stateFolder,
     serverKey: () => identity.membership()?.serverKey,
   });
   const witness = createWitness({ heads, log });
   const engineTrace = createEngineTrace();
-  const engine = createEngine({ socketPath: config.dockerSocket, called: engineTrace.called });
+  const engine = createEngine({ socketPath: config.dockerSocket, called: engineTrace.recordCall });
   const observe = createObserve({
     engine,
     agentVersion: version,
@@ -93,7 +93,7 @@ export async function startAgent({
     journal,
     execute: createExecute({ engine, lastRead, serviceRules, update: createUpdateAgent(config) }),
     allow: config.allow,
-    traced: engineTrace.during,
+    traced: engineTrace.trace,
     clock,
     log,
     onEffect: (isOfNode) => (isOfNode ? reporter.lookSoon() : reporter.look()),
@@ -112,7 +112,7 @@ export async function startAgent({
   const stopping = new AbortController();
   let session: Session | undefined;
 
-  const connectionLoop = runLink({
+  const connectionLoop = maintainConnection({
     servers: config.servers,
     identity,
     enrolment: config.enrolment,
@@ -126,7 +126,7 @@ export async function startAgent({
       return { hostname: report.hostname, bootId: report.bootId, engineId: report.engine?.id ?? null };
     },
     newestHead: () => heads.all().at(-1) ?? null,
-    remembered: () => journal.all(),
+    listJournaled: () => journal.all(),
     onAttached: async (next) => {
       session = next;
       for (const component of components) await component.attached(next);

@@ -5,7 +5,7 @@ import * as z from 'zod/mini';
 import packageJson from '../package.json' with { type: 'json' };
 import type { Agent } from './agent.ts';
 import { type AgentConfig, ConfigError, readConfig } from './config.ts';
-import { type Dialled, dial } from './link/dial.ts';
+import { dial, type PendingConnection } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
 import { getHelpOrVersion } from './usage.ts';
 
@@ -19,7 +19,11 @@ z.config({ ...en(), jitless: true });
 
 // Opens the connection early. `startAgent` checks that the state folder is valid and unlocked; until then,
 // nothing is sent that the server would act on.
-function dialEarly({ servers: [server], stateFolder, enrolment }: AgentConfig): Dialled | undefined {
+function dialEarly({
+  servers: [server],
+  stateFolder,
+  enrolment,
+}: AgentConfig): PendingConnection | undefined {
   try {
     const host = readMembership(stateFolder)?.host ?? '';
     const isUnknown = host === '' && enrolment === undefined;
@@ -43,7 +47,7 @@ async function main(): Promise<void> {
     const dialled = dialEarly(config);
     // The rest of the agent is loaded once the first frame is sent.
     const loadTimeout = new Promise((resolve) => setTimeout(resolve, maxLoadDelayMs).unref());
-    await Promise.race([dialled?.isUnderWay, loadTimeout]);
+    await Promise.race([dialled?.helloSent, loadTimeout]);
     const { runAgent } = await import('./run.ts');
     agent = await runAgent({ config, version, dialled });
   } catch (error) {

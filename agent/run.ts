@@ -2,7 +2,7 @@
 import { type Agent, startAgent } from './agent.ts';
 import type { AgentConfig } from './config.ts';
 import { armFailpoints } from './failpoints.ts';
-import type { Dialled } from './link/dial.ts';
+import type { PendingConnection } from './link/dial.ts';
 import { createLog } from './log.ts';
 
 /** Starts this process's agent. Rejects if `startAgent` does, or if a failpoint is unknown. */
@@ -13,7 +13,7 @@ export const runAgent = async ({
 }: {
   config: AgentConfig;
   version: string;
-  dialled: Dialled | undefined;
+  dialled: PendingConnection | undefined;
 }): Promise<Agent> => {
   // The reader of the log can disappear. Without a listener, the error event would end the agent.
   process.stdout.on('error', () => {});

@@ -4,8 +4,8 @@
 import { setImmediate } from 'node:timers/promises';
 import type * as z from 'zod/mini';
 import type { Engine } from '../engine/engine.ts';
-import type { networkShape } from '../engine/engine-shapes.ts';
-import type { networksShape } from '../engine/network-shapes.ts';
+import type { networkSchema } from '../engine/engine-shapes.ts';
+import type { networksSchema } from '../engine/network-shapes.ts';
 import { CommandFailure } from './failure.ts';
 
 /** A slower read may have timed out waiting for a leader, even if there is one again now. */
@@ -16,7 +16,7 @@ const maxReads = 5;
  * Returns all networks of the swarm.
  * @throws CommandFailure, such as NO_LEADER, if they could not be read
  */
-export async function readSwarmNetworks(engine: Engine): Promise<z.infer<typeof networksShape>> {
+export async function readSwarmNetworks(engine: Engine): Promise<z.infer<typeof networksSchema>> {
   let previousIds: string | null = null;
   for (let reads = 0; reads < maxReads; reads++) {
     const startedAt = performance.now();
@@ -35,7 +35,7 @@ export async function readSwarmNetworks(engine: Engine): Promise<z.infer<typeof 
   throw new CommandFailure('FAILED', 'NO_LEADER', 'two reads of the networks gave different lists');
 }
 
-type Network = z.infer<typeof networkShape>;
+type Network = z.infer<typeof networkSchema>;
 
 interface NetworkCache {
   /**

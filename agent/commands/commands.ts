@@ -10,7 +10,7 @@ import {
 import type { Clock } from '../../shared/clock.ts';
 import type { EngineTrace } from '../engine/engine-trace.ts';
 import { failpoint } from '../failpoints.ts';
-import type { Envelope, Session } from '../link/link.ts';
+import type { CommandEnvelope, Session } from '../link/link.ts';
 import type { Log } from '../log.ts';
 import type { Completion, CompletionReport } from './completion.ts';
 import type { Execute } from './executors.ts';
@@ -23,7 +23,7 @@ const resendDelayMs = 1_000;
 /** Receives commands from the connection, executes them and reports their results. */
 export interface Commands {
   /** Handles a new or repeated command. */
-  receive(command: Envelope): void;
+  receive(command: CommandEnvelope): void;
   /** Called when the connection is attached. It resends unconfirmed results. */
   attached(session: Session): void;
   detached(): void;

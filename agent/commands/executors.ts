@@ -3,8 +3,8 @@
 import type { CommandBody, CommandBodyOf, CommandName } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
-import { createLastRead, type LastRead } from '../engine/last-read.ts';
-import { createLastServices } from '../engine/last-services.ts';
+import { createNodeCache, type NodeCache } from '../engine/last-read.ts';
+import { createServiceCache } from '../engine/last-services.ts';
 import type { UpdateAgent } from '../update.ts';
 import { createNodeDiffer } from './changed-nodes.ts';
 import { readCluster, readJoinToken, readUnlockKey, rotateJoinToken } from './cluster.ts';
@@ -57,26 +57,26 @@ export type Execute = (body: CommandBody) => Promise<ExecutionResult>;
  */
 export function createExecute({
   engine,
-  lastRead = createLastRead(),
+  lastRead = createNodeCache(),
   serviceRules = createServiceRules({ allowsPrivileged: false, agentPaths: [] }),
   update = async () => {
     throw new CommandFailure('FAILED', 'ENGINE_ERROR', 'this agent has no program of its own');
   },
 }: {
   engine: Engine;
-  lastRead?: LastRead;
+  lastRead?: NodeCache;
   serviceRules?: ServiceRules;
   update?: UpdateAgent;
 }): Execute {
   const listener = createProbeListener();
   const readDiskOnce = createDiskReader(engine);
   const diffNodes = createNodeDiffer();
-  const lastServices = createLastServices();
+  const lastServices = createServiceCache();
   const readClusterChanges = async ({
     known = null,
   }: CommandBodyOf<'ReadCluster'>): Promise<Required<ResultOf<'ReadCluster'>>> => {
     const { nodes, ...cluster } = await readCluster(engine);
-    lastRead.list(nodes);
+    lastRead.replaceAll(nodes);
     return { ...cluster, ...diffNodes(nodes, known) };
   };
   const executors: Executors = {

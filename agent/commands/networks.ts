@@ -5,13 +5,13 @@ import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { AttachedService, Network } from '../../protocol/results/networks.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { attachedServicesShape, networksShape } from '../engine/network-shapes.ts';
+import type { attachedServicesSchema, networksSchema } from '../engine/network-shapes.ts';
 import { readSwarmNetworks } from './certain-networks.ts';
 import { hasCode } from './failure.ts';
 import type { ServiceRules } from './service-rules.ts';
 
-type EngineNetwork = z.infer<typeof networksShape>[number];
-type EngineService = z.infer<typeof attachedServicesShape>[number];
+type EngineNetwork = z.infer<typeof networksSchema>[number];
+type EngineService = z.infer<typeof attachedServicesSchema>[number];
 
 /** Lists the swarm's networks, and the networks that each service is attached to. */
 export async function readNetworks(

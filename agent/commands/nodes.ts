@@ -3,8 +3,8 @@
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, EngineNode } from '../engine/engine.ts';
-import type { LastRead } from '../engine/last-read.ts';
-import { writeAgain } from '../engine/write-again.ts';
+import type { NodeCache } from '../engine/last-read.ts';
+import { retryOnConflict } from '../engine/write-again.ts';
 import type { ExecutionResult } from './completion.ts';
 import { CommandFailure, removeIfExists } from './failure.ts';
 
@@ -17,17 +17,17 @@ import { CommandFailure, removeIfExists } from './failure.ts';
 export async function updateNode(
   engine: Engine,
   body: CommandBodyOf<'UpdateNode'>,
-  lastRead: LastRead,
+  lastRead: NodeCache,
 ): Promise<ExecutionResult<'UpdateNode'>> {
   const cached = lastRead.take(body.node);
   let firstAttemptNode = cached && body.role == null && buildDesiredSpec(cached, body) ? cached : undefined;
-  return await writeAgain(async (attempts) => {
+  return await retryOnConflict(async (attempts) => {
     const node = firstAttemptNode ?? (await readNodeById(engine, body.node));
     firstAttemptNode = undefined;
     const version = node.Version.Index;
     const spec = buildDesiredSpec(node, body);
     if (spec === undefined) return { result: { changed: false, version, attempts }, seen: node };
-    lastRead.writes(node.ID);
+    lastRead.expectOwnEvent(node.ID);
     try {
       await engine.updateNode(node.ID, version, spec);
       // The write succeeded even if this read fails. The server then reads the node itself.
@@ -35,7 +35,7 @@ export async function updateNode(
       if (observed) lastRead.singular(observed, true);
       return { result: { changed: true, version, attempts }, seen: observed };
     } catch (error) {
-      lastRead.isOwnEvent(node.ID);
+      lastRead.consumeOwnEvent(node.ID);
       throw error;
     }
   });
@@ -56,7 +56,7 @@ export async function readTasks(
   engine: Engine,
   body: CommandBodyOf<'ReadTasks'>,
 ): Promise<ResultOf<'ReadTasks'>> {
-  return { tasks: await engine.tasksOf(body.node) };
+  return { tasks: await engine.nodeTasks(body.node) };
 }
 
 // The engine also accepts a hostname or a prefix as an id, which could match a different node.

@@ -2,18 +2,18 @@
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
-import type { Engine, Kept } from '../engine/engine.ts';
+import type { Engine, SecretOrConfigKind } from '../engine/engine.ts';
 import { CommandFailure, removeIfExists } from './failure.ts';
 
 /** Lists secrets or configs without their values, and the ones that each service uses. */
 export async function readSecretsOrConfigs(
   engine: Engine,
-  kind: Kept,
+  kind: SecretOrConfigKind,
   { withoutServices }: CommandBodyOf<'ReadSecrets'> | CommandBodyOf<'ReadConfigs'>,
 ): Promise<ResultOf<'ReadSecrets' | 'ReadConfigs'>> {
   const [objects, services] = await Promise.all([
-    engine.kept(kind),
-    withoutServices ? [] : engine.usingServices(),
+    engine.listSecretsOrConfigs(kind),
+    withoutServices ? [] : engine.serviceReferences(),
   ]);
   return {
     kept: objects.map(({ ID, Version, CreatedAt, UpdatedAt, Spec }) => ({
@@ -38,10 +38,10 @@ export async function readSecretsOrConfigs(
 /** POST /secrets/create or POST /configs/create. The value goes to the engine and nowhere else. */
 export async function createSecretOrConfig(
   engine: Engine,
-  kind: Kept,
+  kind: SecretOrConfigKind,
   body: CommandBodyOf<'CreateSecret'> | CommandBodyOf<'CreateConfig'>,
 ): Promise<ResultOf<'CreateSecret' | 'CreateConfig'>> {
-  const { ID } = await engine.createKept(kind, {
+  const { ID } = await engine.createSecretOrConfig(kind, {
     Name: body.name,
     Data: body.value,
     Labels: Object.fromEntries(body.labels.map(({ key, value }) => [key, value])),
@@ -53,12 +53,12 @@ export async function createSecretOrConfig(
 /** POST /secrets/{id}/update or POST /configs/{id}/update. The engine refuses a changed value. */
 export async function updateSecretOrConfig(
   engine: Engine,
-  kind: Kept,
+  kind: SecretOrConfigKind,
   body: CommandBodyOf<'UpdateSecret'> | CommandBodyOf<'UpdateConfig'>,
 ): Promise<ResultOf<'UpdateSecret' | 'UpdateConfig'>> {
-  const found = (await engine.kept(kind)).find(({ ID }) => ID === body.id);
+  const found = (await engine.listSecretsOrConfigs(kind)).find(({ ID }) => ID === body.id);
   if (!found) throw new CommandFailure('FAILED', 'NOT_FOUND', `${kind.slice(0, -1)} ${body.id} not found`);
-  await engine.updateKept(kind, found.ID, found.Version.Index, { ...body.spec, Data: body.value });
+  await engine.updateSecretOrConfig(kind, found.ID, found.Version.Index, { ...body.spec, Data: body.value });
   return { changed: true };
 }
 
@@ -69,11 +69,11 @@ export async function updateSecretOrConfig(
  */
 export async function compareSecretOrConfig(
   engine: Engine,
-  kind: Kept,
+  kind: SecretOrConfigKind,
   { id, spec, value }: CommandBodyOf<'CompareSecret'> | CommandBodyOf<'CompareConfig'>,
 ): Promise<ResultOf<'CompareSecret' | 'CompareConfig'>> {
   try {
-    await engine.updateKept(kind, id, 0, { ...spec, Data: value });
+    await engine.updateSecretOrConfig(kind, id, 0, { ...spec, Data: value });
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
     if (error.message.includes('only updates to Labels are allowed')) return { isSame: false };
@@ -85,8 +85,8 @@ export async function compareSecretOrConfig(
 /** DELETE /secrets/{id} or DELETE /configs/{id}. An object that is already gone counts as success. */
 export async function removeSecretOrConfig(
   engine: Engine,
-  kind: Kept,
+  kind: SecretOrConfigKind,
   id: string,
 ): Promise<ResultOf<'RemoveSecret' | 'RemoveConfig'>> {
-  return await removeIfExists('NOT_FOUND', async () => engine.removeKept(kind, id));
+  return await removeIfExists('NOT_FOUND', async () => engine.removeSecretOrConfig(kind, id));
 }

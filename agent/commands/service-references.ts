@@ -88,7 +88,7 @@ async function findSecretOrConfig(
   ref: string,
 ): Promise<{ id: string; name: string } | null> {
   try {
-    const { ID: id, Spec } = await engine.fileObject(kind, ref);
+    const { ID: id, Spec } = await engine.inspectSecretOrConfig(kind, ref);
     return id === ref || Spec.Name === ref ? { id, name: Spec.Name } : null;
   } catch (error) {
     if (isNotFound(error)) return null;

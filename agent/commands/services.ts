@@ -10,8 +10,8 @@ import { applyEnvChanges, applySpecDifference } from '../../shared/spec-policy/a
 import { changesHostAccess, listSpecNetworks } from '../../shared/spec-policy/classify.ts';
 import { hasPlacement, needsPlacementFirst, withPlacement } from '../../shared/spec-policy/placement.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
-import type { LastServices } from '../engine/last-services.ts';
-import { writeAgain } from '../engine/write-again.ts';
+import type { ServiceCache } from '../engine/last-services.ts';
+import { retryOnConflict } from '../engine/write-again.ts';
 import { findNetworkDriver } from './certain-networks.ts';
 import { CommandFailure, removeIfExists } from './failure.ts';
 import { findChangedServices } from './service-changes.ts';
@@ -26,7 +26,7 @@ export async function readServices(
   engine: Engine,
   body: CommandBodyOf<'ReadServices'>,
   rules: ServiceRules,
-  lastServices: LastServices,
+  lastServices: ServiceCache,
 ): Promise<Required<ResultOf<'ReadServices'>>> {
   const ref = body.ofService ?? null;
   const filters =
@@ -36,7 +36,7 @@ export async function readServices(
   const listed =
     ref === null ? await engine.serviceList(filters ?? null) : await findServiceByRef(engine, ref);
   // A deployment reads its stack and then writes these services, so they are cached.
-  if (body.ofStack != null) lastServices.keep(listed);
+  if (body.ofStack != null) lastServices.setAll(listed);
   const { services: changedServices, ...changes } = findChangedServices(listed, body);
   const [first] = changedServices;
   const withTasks = ref !== null && first !== undefined;
@@ -151,7 +151,7 @@ export async function replaceService(
   engine: Engine,
   body: CommandBodyOf<'ReplaceService'>,
   rules: ServiceRules,
-  lastServices: LastServices,
+  lastServices: ServiceCache,
 ): Promise<ServiceWriteResult> {
   const desired = await resolveReferences(engine, withEnv(normalizeService(body.spec), body.env));
   const write = async (service: EngineService, attempts: number): Promise<ServiceWriteResult> => {
@@ -252,7 +252,7 @@ async function writeWithRetry(
   write: (service: EngineService, attempts: number) => Promise<ServiceWriteResult>,
   cached?: EngineService,
 ): Promise<ServiceWriteResult> {
-  return await writeAgain(async (attempts) => {
+  return await retryOnConflict(async (attempts) => {
     const service = attempts === 1 ? cached : undefined;
     return await write(service ?? (await readServiceById(engine, id)), attempts);
   });

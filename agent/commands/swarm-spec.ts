@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
-import { partOf, type SwarmWrite, writeSwarm } from '../engine/write-swarm.ts';
+import { getSpecSection, type SwarmWrite, writeSwarm } from '../engine/write-swarm.ts';
 import { readUnlockKeyDigest } from './cluster.ts';
 import { afterWrite } from './failure.ts';
 
@@ -21,12 +21,12 @@ export async function updateSwarm(
   let changes: ResultOf<'UpdateSwarm'>['changes'] = [];
   const attempts = await writeSwarm(engine, ({ Spec }): SwarmWrite | null => {
     const changedSettings = listDesiredSettings(body).filter(([section, name, value]) => {
-      const old = partOf(Spec, section)[name];
+      const old = getSpecSection(Spec, section)[name];
       return name === 'ForceRotate' ? Number(old ?? 0) < Number(value) : !isDeepStrictEqual(old, value);
     });
     changes = changedSettings.map(([section, name, value]) => ({
       path: `${section}.${name}`,
-      old: partOf(Spec, section)[name] ?? null,
+      old: getSpecSection(Spec, section)[name] ?? null,
       new: value,
     }));
     if (changedSettings.length === 0 && !body.rotateUnlockKey) return null;
@@ -65,7 +65,7 @@ function listDesiredSettings(body: CommandBodyOf<'UpdateSwarm'>): SpecSetting[] 
 }
 
 function applySetting(spec: object, [section, name, value]: SpecSetting): object {
-  const sectionValues: Record<string, unknown> = { ...partOf(spec, section), [name]: value };
+  const sectionValues: Record<string, unknown> = { ...getSpecSection(spec, section), [name]: value };
   // As with `docker swarm ca --rotate`, the engine generates the new root itself, even if one was supplied
   // earlier.
   if (name === 'ForceRotate') {

@@ -6,7 +6,7 @@ import { parseJson } from '../../shared/json.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import { failpoint } from '../failpoints.ts';
 import type { DockerCall, DockerClient, DockerResult, SendOptions } from './docker-client.ts';
-import { engineRefusal } from './engine-failures.ts';
+import { toEngineFailure } from './engine-failures.ts';
 import { errorSchema } from './engine-shapes.ts';
 import type { EngineTrace } from './engine-trace.ts';
 
@@ -110,7 +110,7 @@ export function createEngineCall({
     if (isVersionRejected && !isRetry && apiVersion !== (await negotiateVersion(active)))
       return execute(call, active, true);
     if (active.contactsRegistry) throw new CommandFailure('FAILED', 'ENGINE_ERROR', message);
-    throw engineRefusal(active.kind, result.status, message);
+    throw toEngineFailure(active.kind, result.status, message);
   };
 
   const withTimeout = async <T>(
@@ -174,7 +174,7 @@ export function createEngineCall({
           status = statusCode;
         },
       }).catch((error: unknown) => {
-        throw notStarted(errorText(error));
+        throw notStarted(getErrorMessage(error));
       });
       if (result.ok && result.value instanceof Duplex) return result.value;
       throw notStarted(`the engine answered ${status}`);
@@ -189,7 +189,7 @@ function lowerApiVersion(left: string, right: string): string {
   return leftMajor < rightMajor || (leftMajor === rightMajor && leftMinor < rightMinor) ? left : right;
 }
 
-function errorText(error: unknown): string {
+function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
@@ -207,7 +207,7 @@ function toConnectionFailure(error: unknown, active: ActiveCall): CommandFailure
       `the engine did not answer within ${active.timeoutMs} ms`,
     );
   }
-  const message = errorText(error);
+  const message = getErrorMessage(error);
   if (error instanceof Error && 'syscall' in error && error.syscall === 'connect') {
     return new CommandFailure(
       'FAILED',

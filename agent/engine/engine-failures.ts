@@ -58,7 +58,7 @@ const leaderNotDialled = /Error while dialing/;
  *
  * @param call - `write` for everything but GET; for `join`, network errors refer to the manager that was contacted
  */
-export function engineRefusal(
+export function toEngineFailure(
   call: 'read' | 'write' | 'join',
   status: number,
   message: string,

@@ -3,7 +3,7 @@ import * as z from 'zod/mini';
 
 // zod's record leaves out a key named __proto__, which swarm takes as a label like any other: writing the spec back
 // without it would delete it.
-const labels = z.pipe(
+const labelsSchema = z.pipe(
   z.custom<Record<string, string> | null | undefined>(
     (value) =>
       value === null ||
@@ -59,7 +59,7 @@ export const versionSchema = z.object({
 export const nodeSchema = z.looseObject({
   ID: z.string(),
   Version: z.object({ Index: z.number() }),
-  Spec: z.looseObject({ Role: z.string(), Availability: z.string(), Labels: labels }),
+  Spec: z.looseObject({ Role: z.string(), Availability: z.string(), Labels: labelsSchema }),
   ManagerStatus: z.nullish(z.looseObject({ Addr: text })),
 });
 
@@ -92,7 +92,7 @@ export const serviceTasksSchema = z.array(
   }),
 );
 
-const reservations = z.nullish(
+const reservationsSchema = z.nullish(
   z.object({
     Reservations: z.nullish(
       z.object({ NanoCPUs: z.nullish(z.number()), MemoryBytes: z.nullish(z.number()) }),
@@ -108,7 +108,7 @@ export const workloadTasksSchema = z.array(
     NodeID: text,
     Slot: z.nullish(z.number()),
     Status: z.object({ State: z.string() }),
-    Spec: z.nullish(z.object({ Resources: reservations })),
+    Spec: z.nullish(z.object({ Resources: reservationsSchema })),
   }),
 );
 
@@ -127,7 +127,7 @@ export const servicesSchema = z.array(
             Platforms: z.nullish(z.array(z.object({ Architecture: text, OS: text }))),
           }),
         ),
-        Resources: reservations,
+        Resources: reservationsSchema,
       }),
     }),
   }),
@@ -169,11 +169,11 @@ export const updatedServiceSchema = z.object({ Warnings: z.nullish(z.array(z.str
 export const secretOrConfigNameSchema = z.object({ ID: z.string(), Spec: z.object({ Name: z.string() }) });
 
 /** GET /networks/{id}. */
-export const networkShape = z.object({ Id: z.string(), Driver: z.string(), Scope: z.string() });
+export const networkSchema = z.object({ Id: z.string(), Driver: z.string(), Scope: z.string() });
 
 /** GET /containers/json. */
 export const containersSchema = z.array(
-  z.object({ Id: z.string(), Names: z.nullish(z.array(z.string())), Labels: labels }),
+  z.object({ Id: z.string(), Names: z.nullish(z.array(z.string())), Labels: labelsSchema }),
 );
 
 /** GET /containers/{id}/json, reduced to the reasons why it may have stopped. */
@@ -228,11 +228,11 @@ export const unlockKeySchema = z.object({ UnlockKey: z.nullish(z.string()) });
 export const initSchema = z.string().check(z.minLength(1));
 
 /** One line of GET /events. */
-export const eventShape = z.object({
+export const eventSchema = z.object({
   Type: z.string(),
   Action: z.string(),
   scope: text,
-  Actor: z.object({ ID: z.string(), Attributes: labels }),
+  Actor: z.object({ ID: z.string(), Attributes: labelsSchema }),
 });
 
 /** The body of an error response. */

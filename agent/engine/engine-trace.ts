@@ -4,9 +4,9 @@ import type { EngineTimes } from '../../protocol/messages.ts';
 
 export interface EngineTrace {
   /** Runs `work` and adds its engine calls to the result. */
-  during<T extends object>(work: () => Promise<T>): Promise<T & { readonly engine: EngineTimes }>;
+  trace<T extends object>(work: () => Promise<T>): Promise<T & { readonly engine: EngineTimes }>;
   /** Records a call that has ended. `startedAt` is a value of `performance.now()`. */
-  called(call: { method: string; path: string; status: number | null; startedAt: number }): void;
+  recordCall(call: { method: string; path: string; status: number | null; startedAt: number }): void;
 }
 
 interface Recording {
@@ -21,7 +21,7 @@ export function createEngineTrace(): EngineTrace {
   /** Created for the first traced command, because most agents never get one. */
   let current: AsyncLocalStorage<Recording> | undefined;
   return {
-    during: async (work) => {
+    trace: async (work) => {
       current ??= new (process.getBuiltinModule('node:async_hooks').AsyncLocalStorage)();
       const recording: Recording = { startedAt: performance.now(), calls: [] };
       const result = await current.run(recording, work);
@@ -30,7 +30,7 @@ export function createEngineTrace(): EngineTrace {
         engine: { tookMs: performance.now() - recording.startedAt, calls: recording.calls },
       };
     },
-    called: ({ method, path, status, startedAt }) => {
+    recordCall: ({ method, path, status, startedAt }) => {
       const recording = current?.getStore();
       if (recording === undefined || recording.calls.length >= maxCalls) return;
       recording.calls.push({

@@ -9,7 +9,7 @@ import { dial, withBody, withoutBody, withRegistryAuth } from './docker-options.
 import { type CallOptions, createEngineCall } from './engine-call.ts';
 import * as schemas from './engine-shapes.ts';
 import type { EngineTrace } from './engine-trace.ts';
-import { attachedServicesShape, createdNetworkSchema, networksShape } from './network-shapes.ts';
+import { attachedServicesSchema, createdNetworkSchema, networksSchema } from './network-shapes.ts';
 import {
   createdSecretOrConfigSchema,
   secretsOrConfigsSchema,
@@ -49,7 +49,7 @@ const eventFilters: Docker.GetEventsOptions['filters'] = {
 export type Engine = ReturnType<typeof createEngine>;
 
 /** Secrets and configs have the same API under two names. */
-export type Kept = 'secrets' | 'configs';
+export type SecretOrConfigKind = 'secrets' | 'configs';
 
 export type EngineNode = z.infer<typeof schemas.nodeSchema>;
 
@@ -61,7 +61,11 @@ export type EngineService = z.infer<typeof schemas.serviceSchema>;
  */
 const encode = (id: string): string => encodeURIComponent(Buffer.from(id).toString());
 
-const getSecretOrConfig = (docker: Docker, kind: Kept, id: string): Docker.Secret | Docker.Config =>
+const getSecretOrConfig = (
+  docker: Docker,
+  kind: SecretOrConfigKind,
+  id: string,
+): Docker.Secret | Docker.Config =>
   kind === 'secrets' ? docker.getSecret(encode(id)) : docker.getConfig(encode(id));
 
 /** The engine treats any text but "", 0, no, false and none as true, so `false` omits the parameter. */
@@ -78,7 +82,7 @@ export function createEngine({
   deadlines = {},
 }: {
   socketPath: string;
-  called?: EngineTrace['called'];
+  called?: EngineTrace['recordCall'];
   deadlines?: Partial<EngineTimeouts>;
 }) {
   const { json, run, stream, hijack } = createEngineCall({ socketPath, onCallEnd: called });
@@ -159,7 +163,7 @@ export function createEngine({
     removeNode: (id: string, force: boolean) =>
       run((docker) => docker.getNode(encode(id)).remove(forceQuery(force)), write),
 
-    tasksOf: (node: string) => listTasks(schemas.tasksSchema, { node: [node] }),
+    nodeTasks: (node: string) => listTasks(schemas.tasksSchema, { node: [node] }),
     /** The tasks of all nodes whose desired state is running. */
     runningTasks: () => listTasks(schemas.workloadTasksSchema, { 'desired-state': ['running'] }),
     /** @param isUpToDate - only the tasks that match the service's current spec */
@@ -170,8 +174,8 @@ export function createEngine({
       }),
 
     services: () => listServices(schemas.servicesSchema),
-    attachedServices: () => listServices(attachedServicesShape),
-    usingServices: () => listServices(serviceReferencesSchema),
+    attachedServices: () => listServices(attachedServicesSchema),
+    serviceReferences: () => listServices(serviceReferencesSchema),
     /**
      * Includes the running and desired task counts.
      *
@@ -212,10 +216,10 @@ export function createEngine({
 
     /** All managers list the same networks, but one that is active on this node has the local engine's details. */
     swarmNetworks: () =>
-      json((docker) => docker.listNetworks({ filters: { scope: ['swarm'] } }), networksShape, clusterRead),
+      json((docker) => docker.listNetworks({ filters: { scope: ['swarm'] } }), networksSchema, clusterRead),
     /** Finds a network by id, name or id prefix, as a service spec can refer to one. */
     network: (ref: string) =>
-      json((docker) => docker.getNetwork(encode(ref)).inspect(), schemas.networkShape, clusterRead),
+      json((docker) => docker.getNetwork(encode(ref)).inspect(), schemas.networkSchema, clusterRead),
     /** Returns before the swarm allocates the network's addresses, which can still fail. */
     createNetwork: (body: object) =>
       json(
@@ -226,28 +230,28 @@ export function createEngine({
     removeNetwork: (id: string) => run((docker) => docker.getNetwork(encode(id)).remove(), write),
 
     /** Lists secrets or configs. The engine includes the data of configs, and the schema removes it. */
-    kept: (kind: Kept) =>
+    listSecretsOrConfigs: (kind: SecretOrConfigKind) =>
       json(
         (docker) => (kind === 'secrets' ? docker.listSecrets() : docker.listConfigs()),
         secretsOrConfigsSchema,
         clusterRead,
       ),
     /** Finds a secret or config by id, name or id prefix, without its data. */
-    fileObject: (kind: 'Secret' | 'Config', ref: string) =>
+    inspectSecretOrConfig: (kind: 'Secret' | 'Config', ref: string) =>
       json(
         (docker) => getSecretOrConfig(docker, kind === 'Secret' ? 'secrets' : 'configs', ref).inspect(),
         schemas.secretOrConfigNameSchema,
         clusterRead,
       ),
-    createKept: (kind: Kept, body: object) => {
+    createSecretOrConfig: (kind: SecretOrConfigKind, body: object) => {
       const create = (docker: Docker): Promise<Docker.Secret | Docker.Config> =>
         kind === 'secrets' ? docker.createSecret(withBody(body)) : docker.createConfig(withBody(body));
       return json(async (docker) => ({ ID: (await create(docker)).id }), createdSecretOrConfigSchema, write);
     },
     /** Replaces the labels. The engine rejects different data. */
-    updateKept: (kind: Kept, id: string, version: number, spec: object) =>
+    updateSecretOrConfig: (kind: SecretOrConfigKind, id: string, version: number, spec: object) =>
       run((docker) => getSecretOrConfig(docker, kind, id).update(withBody<object>(spec, { version })), write),
-    removeKept: (kind: Kept, id: string) =>
+    removeSecretOrConfig: (kind: SecretOrConfigKind, id: string) =>
       run((docker) => getSecretOrConfig(docker, kind, id).remove(), write),
 
     /** The engine fetches the manifest from the image's registry. */
@@ -276,8 +280,8 @@ export function createEngine({
       );
     },
     container: (id: string) => inspectContainer(id, schemas.containerSchema),
-    wholeContainer: (id: string) => inspectContainer(id, schemas.containerDetailsSchema),
-    loggedContainer: (id: string) => inspectContainer(id, schemas.containerLogConfigSchema),
+    containerDetails: (id: string) => inspectContainer(id, schemas.containerDetailsSchema),
+    containerLogConfig: (id: string) => inspectContainer(id, schemas.containerLogConfigSchema),
     /** The log with timestamps. It ends when `signal` aborts, at its last line, or with `follow` when the container stops. */
     logs: (id: string, options: Record<string, string>, signal: AbortSignal): Promise<IncomingMessage> => {
       const path = `/containers/${encode(id)}/logs`;

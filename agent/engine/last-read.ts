@@ -3,12 +3,12 @@ import type { EngineNode } from './engine.ts';
 import { nodeSchema } from './engine-shapes.ts';
 
 /** Stale entries are harmless, because the engine rejects an update that names an old version. */
-export type LastRead = ReturnType<typeof createLastRead>;
+export type NodeCache = ReturnType<typeof createNodeCache>;
 
 const defaultTtlMs = 1000;
 
 /** @param keptMs - how long entries are cached; older ones have probably changed */
-export function createLastRead({ keptMs = defaultTtlMs }: { keptMs?: number } = {}) {
+export function createNodeCache({ keptMs = defaultTtlMs }: { keptMs?: number } = {}) {
   let cache = new Map<string, unknown>();
   /** The version of each node that the server received in a command result. */
   const reported = new Map<string, number>();
@@ -25,7 +25,7 @@ export function createLastRead({ keptMs = defaultTtlMs }: { keptMs?: number } = 
   };
   return {
     /** Replaces the cache with a fresh list of all nodes. */
-    list: (nodes: readonly { readonly ID: string }[]): void => {
+    replaceAll: (nodes: readonly { readonly ID: string }[]): void => {
       cache = new Map(nodes.map((node) => [node.ID, node]));
       scheduleExpiry();
     },
@@ -39,12 +39,12 @@ export function createLastRead({ keptMs = defaultTtlMs }: { keptMs?: number } = 
     /** Whether the server receives this version of the node in a command result. */
     isReported: ({ ID, Version }: EngineNode): boolean => reported.get(ID) === Version.Index,
     /** Notes that the agent is about to update this node and read it back. */
-    writes: (id: string): void => {
+    expectOwnEvent: (id: string): void => {
       if (cache.size + reported.size + ownEvents.size === 0) scheduleExpiry();
       ownEvents.set(id, (ownEvents.get(id) ?? 0) + 1);
     },
     /** Consumes one expected event. Call it once for each event of the node, and once for a failed update. */
-    isOwnEvent: (id: string): boolean => {
+    consumeOwnEvent: (id: string): boolean => {
       const pending = ownEvents.get(id) ?? 0;
       ownEvents.set(id, Math.max(0, pending - 1));
       return pending > 0;

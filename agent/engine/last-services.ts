@@ -2,15 +2,15 @@
 import type { EngineService } from './engine.ts';
 
 /** Stale entries are harmless, because the engine rejects an update that names an old version. */
-export type LastServices = ReturnType<typeof createLastServices>;
+export type ServiceCache = ReturnType<typeof createServiceCache>;
 
 const ttlMs = 1000;
 
-export function createLastServices() {
+export function createServiceCache() {
   const cache = new Map<string, EngineService>();
   let timer: NodeJS.Timeout | undefined;
   return {
-    keep: (services: readonly EngineService[]): void => {
+    setAll: (services: readonly EngineService[]): void => {
       for (const service of services) cache.set(service.ID, service);
       clearTimeout(timer);
       timer = setTimeout(() => cache.clear(), ttlMs).unref();

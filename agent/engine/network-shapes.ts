@@ -4,7 +4,7 @@ import * as z from 'zod/mini';
 const text = z.nullish(z.string());
 
 /** GET /networks. A network whose addresses are not allocated yet has neither a driver nor a configuration. */
-export const networksShape = z.array(
+export const networksSchema = z.array(
   z.object({
     Id: z.string(),
     Name: z.string(),
@@ -25,16 +25,18 @@ export const networksShape = z.array(
   }),
 );
 
-const targets = z.nullish(z.array(z.object({ Target: z.string(), Aliases: z.nullish(z.array(z.string())) })));
+const attachmentsSchema = z.nullish(
+  z.array(z.object({ Target: z.string(), Aliases: z.nullish(z.array(z.string())) })),
+);
 
 /** GET /services, reduced to network attachments and aliases. */
-export const attachedServicesShape = z.array(
+export const attachedServicesSchema = z.array(
   z.object({
     ID: z.string(),
     Spec: z.object({
       Name: z.string(),
-      Networks: targets,
-      TaskTemplate: z.nullish(z.object({ Networks: targets })),
+      Networks: attachmentsSchema,
+      TaskTemplate: z.nullish(z.object({ Networks: attachmentsSchema })),
       EndpointSpec: z.nullish(z.object({ Mode: text })),
     }),
     Endpoint: z.nullish(

@@ -12,7 +12,7 @@ export const secretsOrConfigsSchema = z.array(
   }),
 );
 
-const file = z.nullish(z.object({ Name: z.string() }));
+const fileSchema = z.nullish(z.object({ Name: z.string() }));
 
 /** GET /services, reduced to the secrets and configs that they use. */
 export const serviceReferencesSchema = z.array(
@@ -24,8 +24,8 @@ export const serviceReferencesSchema = z.array(
         z.object({
           ContainerSpec: z.nullish(
             z.object({
-              Secrets: z.nullish(z.array(z.object({ SecretID: z.string(), File: file }))),
-              Configs: z.nullish(z.array(z.object({ ConfigID: z.string(), File: file }))),
+              Secrets: z.nullish(z.array(z.object({ SecretID: z.string(), File: fileSchema }))),
+              Configs: z.nullish(z.array(z.object({ ConfigID: z.string(), File: fileSchema }))),
             }),
           ),
         }),

@@ -6,7 +6,7 @@ const maxAttempts = 8;
 const backoffStepMs = 20;
 
 /** @param write - reads, then writes; it is called again after OUT_OF_SEQUENCE, which changed nothing */
-export async function writeAgain<T>(write: (attempts: number) => Promise<T>): Promise<T> {
+export async function retryOnConflict<T>(write: (attempts: number) => Promise<T>): Promise<T> {
   for (let attempts = 1; ; attempts++) {
     try {
       return await write(attempts);

@@ -1,6 +1,6 @@
 // Updates the swarm's spec by read-modify-write, and retries after a conflict.
 import type { Engine } from './engine.ts';
-import { writeAgain } from './write-again.ts';
+import { retryOnConflict } from './write-again.ts';
 
 /** The response of GET /swarm. */
 export type EngineSwarm = Awaited<ReturnType<Engine['swarm']>>;
@@ -18,7 +18,7 @@ export async function writeSwarm(
   engine: Engine,
   change: (swarm: EngineSwarm) => SwarmWrite | null,
 ): Promise<number> {
-  return await writeAgain(async (attempts) => {
+  return await retryOnConflict(async (attempts) => {
     const current = await engine.swarm();
     const update = change(current);
     if (update === null) return 0;
@@ -29,11 +29,11 @@ export async function writeSwarm(
 
 /** `EncryptionConfig.AutoLockManagers` of a spec. */
 export function isAutolocked(spec: object): boolean {
-  return partOf(spec, 'EncryptionConfig').AutoLockManagers === true;
+  return getSpecSection(spec, 'EncryptionConfig').AutoLockManagers === true;
 }
 
 /** A copy of a section of a spec, or an empty object if it is missing. */
-export function partOf(spec: object, section: string): Record<string, unknown> {
-  const part: unknown = Object.entries(spec).find(([key]) => key === section)?.[1];
-  return typeof part === 'object' && part !== null ? { ...part } : {};
+export function getSpecSection(spec: object, section: string): Record<string, unknown> {
+  const value: unknown = Object.entries(spec).find(([key]) => key === section)?.[1];
+  return typeof value === 'object' && value !== null ? { ...value } : {};
 }

@@ -1,4 +1,5 @@
-// One connection to the server: asks with a deadline, what the server tells by itself, heartbeats; never reconnects.
+// A single connection to the server, with requests that time out, server pushes and heartbeats. It never
+// reconnects.
 
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -20,13 +21,13 @@ import { parseJson } from '../../shared/json.ts';
 import { findProxy } from '../../shared/proxy.ts';
 import { loadTunnelAgent } from './tunnel.ts';
 
-const answerWithinMs = 20_000;
+const requestTimeoutMs = 20_000;
 const connectTimeoutMs = 10_000;
-/** The largest is a config in base64: 1.4 MB. */
-const maximumMessageBytes = 2 * 1024 * 1024;
+/** The largest message is a config in base64, at 1.4 MB. */
+const maxMessageBytes = 2 * 1024 * 1024;
 
-/** The connection ended, or never began. `code`: the WebSocket close code where there was one. */
-export class ConnectionLost extends Error {
+/** The connection closed or could not be opened. `code` is the WebSocket close code, if any. */
+export class ConnectionLostError extends Error {
   readonly code: number | undefined;
   constructor(message: string, code?: number) {
     super(message);
@@ -34,8 +35,8 @@ export class ConnectionLost extends Error {
   }
 }
 
-/** The server refused what was asked. */
-export class ServerRefusal extends Error {
+/** The server refused a request. */
+export class ServerRefusalError extends Error {
   readonly code: string | undefined;
   constructor(message: string, code: string | undefined) {
     super(message);
@@ -43,14 +44,15 @@ export class ServerRefusal extends Error {
   }
 }
 
-type FromServer = z.infer<typeof serverMessageSchema>;
-/** What the server says without being asked. */
-export type Told = Exclude<FromServer, { welcome: unknown } | { id: number }>;
+type ServerMessage = z.infer<typeof serverMessageSchema>;
+/** A message that the server sends without a request. */
+export type ServerPush = Exclude<ServerMessage, { welcome: unknown } | { id: number }>;
 
-/** One connection. */
 export type Connection = Awaited<ReturnType<typeof connect>>;
 
-// No roots where the certificate is not looked at: Node would load its own. Before TLS 1.3 the exporter is unique only with an extension that Node does not tell of (RFC 9266, 3).
+// `ca` is empty where the certificate is not checked, so that Node does not load its root certificates. TLS
+// 1.3 is required because in earlier versions the exporter is unique only with an extension that Node does
+// not expose (RFC 9266, section 3).
 const tlsOptions: Readonly<Record<Binding, ClientOptions>> = {
   'tls-exporter': { rejectUnauthorized: false, ca: [], minVersion: 'TLSv1.3' },
   none: { rejectUnauthorized: true, minVersion: 'TLSv1.2' },
@@ -61,18 +63,18 @@ function monotonicMs(): number {
   return Number(process.hrtime.bigint() / 1_000_000n);
 }
 
-function exporterOf(socket: Socket | undefined): string | null {
+function readTlsExporter(socket: Socket | undefined): string | null {
   if (!isTls(socket)) return null;
   return socket.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)).toString('base64url');
 }
 
-// Not by its class: to name that would load Node's TLS where there is none.
+// Avoids `instanceof`, because importing the class would load Node's TLS module even without TLS.
 function isTls(socket: Socket | undefined): socket is TLSSocket {
   return socket !== undefined && 'exportKeyingMaterial' in socket;
 }
 
 function explainSocketError(message: string): string {
-  // ws says so of a server that speaks only the protocol of earlier agents.
+  // ws reports this for a server that supports only the protocol of earlier agents.
   if (/subprotocol/.test(message)) return 'the server is older than this agent; update the server first';
   if (message.endsWith('response: 426'))
     return 'a proxy in front of the server does not forward WebSockets; make it forward the headers Upgrade and Connection';
@@ -80,101 +82,106 @@ function explainSocketError(message: string): string {
 }
 
 /**
- * Opens a connection and waits for the server's welcome. Rejects with ConnectionLost.
+ * Opens a connection and waits for the server's welcome. Rejects with ConnectionLostError.
  *
- * @param onOpen - called when `hello` is about to be sent, in the same turn
+ * @param onOpen - called synchronously after `hello` is queued for sending
  * @param ca - see `ServerAddress`
  */
 export async function connect(url: string, hello: Hello, onOpen: () => void = () => {}, ca?: string[]) {
   const proxy = findProxy(new URL(url));
   const socket = new WebSocket(url, protocolName, {
     ...(proxy && { agent: await loadTunnelAgent(new URL(url), proxy) }),
-    maxPayload: maximumMessageBytes,
+    maxPayload: maxMessageBytes,
     perMessageDeflate: false,
     handshakeTimeout: connectTimeoutMs,
     ca,
     ...tlsOptions[hello.binding],
   });
-  let underneath: Socket | undefined;
-  let lastHeard = monotonicMs();
-  let heart: NodeJS.Timeout | undefined;
-  let ended: ConnectionLost | undefined;
-  let asked = 0;
-  let hear: (told: Told, size: number) => void = () => {};
-  const waiting = new Map<number, { take: (answer: unknown) => void; lose: (error: Error) => void }>();
+  let rawSocket: Socket | undefined;
+  let lastReceivedAt = monotonicMs();
+  let heartbeatTimer: NodeJS.Timeout | undefined;
+  let closeError: ConnectionLostError | undefined;
+  let lastRequestId = 0;
+  let onPush: (message: ServerPush, size: number) => void = () => {};
+  const pendingRequests = new Map<
+    number,
+    { onResponse: (response: unknown) => void; onError: (error: Error) => void }
+  >();
   let fail: (error: Error) => void = () => {};
   const lost = new Promise<never>((_, reject) => {
     fail = reject;
   });
   lost.catch(() => {});
 
-  const end = (error: ConnectionLost): void => {
-    clearInterval(heart);
-    ended ??= error;
-    fail(ended);
-    for (const { lose } of waiting.values()) lose(ended);
+  const end = (error: ConnectionLostError): void => {
+    clearInterval(heartbeatTimer);
+    closeError ??= error;
+    fail(closeError);
+    for (const { onError } of pendingRequests.values()) onError(closeError);
     socket.terminate();
   };
 
   const welcomed = new Promise<Welcome>((resolve) => {
     socket.on('message', (data) => {
-      lastHeard = monotonicMs();
+      lastReceivedAt = monotonicMs();
       const text = String(data);
       const message = serverMessageSchema.safeParse(parseJson(text)).data;
-      // A newer server may say more.
+      // Unknown messages are ignored, because a newer server may send more types.
       if (message === undefined) return;
       if ('welcome' in message) return resolve(message.welcome);
-      if (!('id' in message)) return hear(message, text.length);
+      if (!('id' in message)) return onPush(message, text.length);
       if ('failure' in message)
-        return waiting
+        return pendingRequests
           .get(message.id)
-          ?.lose(new ServerRefusal(message.failure.message, message.failure.code));
-      waiting.get(message.id)?.take(message.answer);
+          ?.onError(new ServerRefusalError(message.failure.message, message.failure.code));
+      pendingRequests.get(message.id)?.onResponse(message.answer);
     });
   });
   socket.once('upgrade', (response) => {
-    underneath = response.socket;
+    rawSocket = response.socket;
   });
   socket.once('open', () => {
     socket.send(JSON.stringify({ hello }));
     onOpen();
   });
   socket.on('pong', () => {
-    lastHeard = monotonicMs();
+    lastReceivedAt = monotonicMs();
   });
-  socket.on('error', ({ message }) => end(new ConnectionLost(explainSocketError(message))));
-  socket.on('close', (code, reason) => end(new ConnectionLost(`closed: ${code} ${reason}`, code)));
-  const late = setTimeout(
-    () => end(new ConnectionLost('the server did not answer in time')),
+  socket.on('error', ({ message }) => end(new ConnectionLostError(explainSocketError(message))));
+  socket.on('close', (code, reason) => end(new ConnectionLostError(`closed: ${code} ${reason}`, code)));
+  const welcomeTimer = setTimeout(
+    () => end(new ConnectionLostError('the server did not answer in time')),
     2 * connectTimeoutMs,
   );
-  const welcome = await Promise.race([welcomed, lost]).finally(() => clearTimeout(late));
+  const welcome = await Promise.race([welcomed, lost]).finally(() => clearTimeout(welcomeTimer));
 
   return {
     welcome,
-    /** The TLS exporter of RFC 9266 in base64url; null without TLS. */
-    channel: exporterOf(underneath),
-    /** Rejects with ServerRefusal, or with ConnectionLost when no answer came. */
+    /** The TLS exporter of RFC 9266 in base64url, or null without TLS. */
+    channel: readTlsExporter(rawSocket),
+    /**
+     * Sends a request. Rejects with ServerRefusalError, or with ConnectionLostError if no response arrives.
+     */
     ask: <Name extends RequestName>(name: Name, input: RequestInput<Name>): Promise<RequestResult<Name>> =>
       new Promise((resolve, reject) => {
-        if (ended !== undefined) return reject(ended);
-        asked += 1;
-        const id = asked;
+        if (closeError !== undefined) return reject(closeError);
+        lastRequestId += 1;
+        const id = lastRequestId;
         const timer = setTimeout(
-          () => end(new ConnectionLost('the server did not answer in time')),
-          answerWithinMs,
+          () => end(new ConnectionLostError('the server did not answer in time')),
+          requestTimeoutMs,
         );
-        const settle = (act: () => void): void => {
+        const settle = (callback: () => void): void => {
           clearTimeout(timer);
-          waiting.delete(id);
-          act();
+          pendingRequests.delete(id);
+          callback();
         };
-        waiting.set(id, {
-          lose: (error) => settle(() => reject(error)),
-          take: (answer) => {
-            const { data } = agentRequests[name].answer.safeParse(answer);
+        pendingRequests.set(id, {
+          onError: (error) => settle(() => reject(error)),
+          onResponse: (response) => {
+            const { data } = agentRequests[name].answer.safeParse(response);
             if (data === undefined)
-              settle(() => reject(new ServerRefusal('an answer of another form', undefined)));
+              settle(() => reject(new ServerRefusalError('an answer of another form', undefined)));
             else settle(() => resolve(data as RequestResult<typeof name>));
           },
         });
@@ -186,20 +193,23 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
         if (socket.readyState === WebSocket.OPEN) socket.send(text, () => resolve());
         else resolve();
       }),
-    /** Hears what the server tells from now on. Rejects when the connection ends, as it always does. */
-    listen: (listener: (told: Told, size: number) => void): Promise<never> => {
-      hear = listener;
+    /**
+     * Passes server pushes to the listener from now on. The promise never resolves, and rejects when the
+     * connection ends.
+     */
+    listen: (listener: (message: ServerPush, size: number) => void): Promise<never> => {
+      onPush = listener;
       return lost;
     },
-    /** Pings this often from now on; a connection that stays silent is closed. */
-    beat: (intervalMs: number): void => {
-      clearInterval(heart);
-      heart = setInterval(() => {
-        if (monotonicMs() - lastHeard > maxSilentHeartbeats * intervalMs)
-          end(new ConnectionLost('the server fell silent'));
+    /** Pings at this interval from now on, and closes the connection if it stays silent. */
+    startHeartbeat: (intervalMs: number): void => {
+      clearInterval(heartbeatTimer);
+      heartbeatTimer = setInterval(() => {
+        if (monotonicMs() - lastReceivedAt > maxSilentHeartbeats * intervalMs)
+          end(new ConnectionLostError('the server fell silent'));
         else if (socket.readyState === WebSocket.OPEN) socket.ping();
       }, intervalMs);
     },
-    close: (): void => end(new ConnectionLost('closed by the agent')),
+    close: (): void => end(new ConnectionLostError('closed by the agent')),
   };
 }

@@ -1,4 +1,4 @@
-// The heads of the server's history that this agent keeps, so that a history that is rewritten later is found out.
+// Stores signed heads of the server's audit log, so that a later rewrite of the log is detected.
 
 import { appendFileSync, closeSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,83 +9,92 @@ import { verifySignature } from '../../shared/signature.ts';
 import { syncPath } from '../../shared/sync-path.ts';
 import { replaceFile } from '../durable-file.ts';
 
-/** What became of a head: `refused` says which kept one contradicts it, null when its signature is not the server's. */
-export type Received =
+/**
+ * The result of receiving a head. For a refused head, `by` is the stored head that contradicts it, or null if
+ * the signature is not the server's.
+ */
+export type ReceiveResult =
   | { readonly kept: SignedHead }
   | { readonly refused: SignedHead; readonly by: SignedHead | null };
 
-/** The kept heads. */
-export type KeptHeads = ReturnType<typeof openHeads>;
+export type AuditHeadStore = ReturnType<typeof openAuditHeadStore>;
 
-const recentKept = 300;
-const daysKept = 366;
-const refusedKept = 100;
+const maxRecentHeads = 300;
+const maxDailyHeads = 366;
+const maxRefusedHeads = 100;
 
 /**
- * Opens `heads.jsonl` of a state folder, one head a line; what was refused stands in `heads-refused.jsonl`. Kept are the
- * newest 300, the newest of each generation, and the first of each day for a year.
+ * Opens `heads.jsonl` in a state folder, which has one head per line. Refused heads go to
+ * `heads-refused.jsonl`. The store retains the newest 300 heads, the newest of each generation, and the first
+ * of each day for a year.
  *
- * @param serverKey - the key that this agent trusts: Ed25519, SPKI DER in base64url; undefined before enrolment
+ * @param serverKey - the trusted key (Ed25519, SPKI DER in base64url), or undefined before enrolment
  */
-export function openHeads({ folder, serverKey }: { folder: string; serverKey: () => string | undefined }) {
+export function openAuditHeadStore({
+  folder,
+  serverKey,
+}: {
+  folder: string;
+  serverKey: () => string | undefined;
+}) {
   const path = join(folder, 'heads.jsonl');
-  let heads = worthKeeping(readHeads(path));
+  let heads = selectRetained(readHeads(path));
   rewrite();
 
   function rewrite(): void {
-    heads = worthKeeping(heads);
+    heads = selectRetained(heads);
     const content = heads.map((head) => `${JSON.stringify(head)}\n`).join('');
-    // Most starts find it as it should be, and wait for no disk.
+    // On most starts the file is already correct, so no write is needed.
     if (!existsSync(path) || readFileSync(path, 'utf8') !== content) replaceFile(path, content);
   }
 
   return {
     /** Oldest first. */
     all: (): readonly SignedHead[] => heads,
-    /** On the disk when it returns; throws when the disk refuses. */
-    receive: (head: SignedHead): Received => {
+    /** The head is durable when this returns. It throws if the write fails. */
+    receive: (head: SignedHead): ReceiveResult => {
       if (!verifySignature(serverKey() ?? '', formatAuditHead(head), head.signature))
         return { refused: head, by: null };
-      const own = heads.filter(({ generation }) => generation === head.generation);
-      const same = own.find(({ seq }) => seq === head.seq);
-      if (same?.hash === head.hash) return { kept: same };
-      // The history only grows: a head below the newest one is of a history that was cut.
-      const by = same ?? own.findLast(({ seq }) => seq > head.seq);
+      const sameGeneration = heads.filter(({ generation }) => generation === head.generation);
+      const sameSeq = sameGeneration.find(({ seq }) => seq === head.seq);
+      if (sameSeq?.hash === head.hash) return { kept: sameSeq };
+      // The audit log only grows, so a head below the newest one comes from a truncated log.
+      const by = sameSeq ?? sameGeneration.findLast(({ seq }) => seq > head.seq);
       if (by !== undefined) {
-        remember(folder, head, by);
+        recordRefusal(folder, head, by);
         return { refused: head, by };
       }
       heads = [...heads, head];
       try {
         append(path, head);
       } catch (error) {
-        // Half a line must not stand before the next one.
+        // Remove the partial line, so that the next one is not appended to it.
         heads = heads.slice(0, -1);
         rewrite();
         throw error;
       }
-      if (heads.length > 2 * recentKept + daysKept) rewrite();
+      if (heads.length > 2 * maxRecentHeads + maxDailyHeads) rewrite();
       return { kept: head };
     },
   };
 }
 
-function worthKeeping(heads: readonly SignedHead[]): SignedHead[] {
-  const days = new Map<string, SignedHead>();
-  const newest = new Map<string, SignedHead>();
+function selectRetained(heads: readonly SignedHead[]): SignedHead[] {
+  const firstByDay = new Map<string, SignedHead>();
+  const newestByGeneration = new Map<string, SignedHead>();
   for (const head of heads) {
-    if (!days.has(head.at.slice(0, 10))) days.set(head.at.slice(0, 10), head);
-    newest.set(head.generation, head);
+    if (!firstByDay.has(head.at.slice(0, 10))) firstByDay.set(head.at.slice(0, 10), head);
+    newestByGeneration.set(head.generation, head);
   }
-  const kept = new Set([
-    ...heads.slice(-recentKept),
-    ...[...days.values()].slice(-daysKept),
-    ...newest.values(),
+  const retained = new Set([
+    ...heads.slice(-maxRecentHeads),
+    ...[...firstByDay.values()].slice(-maxDailyHeads),
+    ...newestByGeneration.values(),
   ]);
-  return heads.filter((head) => kept.has(head));
+  return heads.filter((head) => retained.has(head));
 }
 
-// A last line that was torn by a crash was never confirmed: it is left out.
+// Skips a last line that a crash left incomplete. That head was never confirmed.
 function readHeads(path: string): SignedHead[] {
   if (!existsSync(path)) return [];
   return readFileSync(path, 'utf8')
@@ -106,11 +115,11 @@ function append(path: string, head: SignedHead): void {
   }
 }
 
-function remember(folder: string, refused: SignedHead, by: SignedHead): void {
+function recordRefusal(folder: string, refused: SignedHead, by: SignedHead): void {
   const path = join(folder, 'heads-refused.jsonl');
   const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
   const line = JSON.stringify({ refused, by });
-  if (lines.includes(line) || lines.length > refusedKept) return;
+  if (lines.includes(line) || lines.length > maxRefusedHeads) return;
   appendFileSync(path, `${line}\n`, { mode: 0o600, flush: true });
   syncPath(dirname(path));
 }

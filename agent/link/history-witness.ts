@@ -1,31 +1,30 @@
-// Keeps the heads that the server sends, and says to it what is kept.
+// Stores the audit log heads that the server sends, and reports the stored heads back to it.
 import type { HeadNotice, ParsedRequest, SignedHead } from '../../protocol/messages.ts';
 import type { Log } from '../log.ts';
-import type { KeptHeads } from './history-heads.ts';
+import type { AuditHeadStore } from './history-heads.ts';
 import type { Session } from './link.ts';
 
 type Statement = ParsedRequest<'witness'>;
 
-/** The agent as a witness of the server's history. */
+/** The agent's role as a witness of the server's audit log. */
 export type Witness = ReturnType<typeof createWitness>;
 
-/** Said without being asked: enough for the server to find that it is another history. */
-const saidUnasked = 20;
+/** This many heads are enough for the server to detect that its audit log differs. */
+const headsSentOnAttach = 20;
 
-/** @param heads - those that are kept */
-export function createWitness({ heads, log }: { heads: KeptHeads; log: Log }) {
+export function createWitness({ heads, log }: { heads: AuditHeadStore; log: Log }) {
   let session: Session | undefined;
 
-  const say = (statement: Statement): void => {
-    // Lost without a connection: what is kept is said again at the next one.
+  const sendStatement = (statement: Statement): void => {
+    // Without a connection the statement is dropped. The stored heads are sent again on reconnect.
     session?.ask('witness', statement).catch(() => {});
   };
 
-  const keep = (head: SignedHead): Statement => {
-    const before = heads.all().at(-1);
+  const storeHead = (head: SignedHead): Statement => {
+    const previous = heads.all().at(-1);
     const received = heads.receive(head);
     if ('kept' in received) {
-      const kept = before === undefined || before === received.kept ? [] : [before];
+      const kept = previous === undefined || previous === received.kept ? [] : [previous];
       return { ask: null, heads: [...kept, received.kept], refused: null };
     }
     log.error(
@@ -38,25 +37,25 @@ export function createWitness({ heads, log }: { heads: KeptHeads; log: Log }) {
   };
 
   return {
-    /** Says at once what was kept before: the server holds it against its history. */
+    /** Immediately sends the recent stored heads, which the server compares with its audit log. */
     attached: (next: Session): void => {
       session = next;
-      const kept = heads.all().slice(-saidUnasked);
-      if (kept.length > 0) say({ ask: null, heads: kept, refused: null });
+      const kept = heads.all().slice(-headsSentOnAttach);
+      if (kept.length > 0) sendStatement({ ask: null, heads: kept, refused: null });
     },
     detached: (): void => {
       session = undefined;
     },
     receive: ({ head, ask }: HeadNotice): void => {
       try {
-        if (head !== null) say(keep(head));
+        if (head !== null) sendStatement(storeHead(head));
       } catch (error) {
         log.error(
           { error: error instanceof Error ? error.message : String(error) },
           'a head of the history could not be kept',
         );
       }
-      if (ask !== null) say({ ask, heads: heads.all(), refused: null });
+      if (ask !== null) sendStatement({ ask, heads: heads.all(), refused: null });
     },
   };
 }

@@ -1,4 +1,4 @@
-// Who this agent is: its key pair, and after enrolment the host id and the server key that it trusts.
+// The agent's identity: its key pair and, after enrolment, its host id and the trusted server key.
 import { createPrivateKey, generateKeyPairSync, sign } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,24 +7,24 @@ import { createFolder } from '../../shared/make-folder.ts';
 import { exportPublicKey } from '../../shared/signature.ts';
 import { replaceFile } from '../durable-file.ts';
 
-const membershipShape = z.object({
+const membershipSchema = z.object({
   host: z.string().check(z.minLength(1)),
   serverKey: z.string().check(z.minLength(1)),
-  /** The highest term of a server that this agent has seen; see `termOf`. */
+  /** The highest server term that this agent has seen. See `verifyTerm`. */
   term: z.optional(z.number()),
 });
 
-/** What enrolment gave: this host's id and the server's Ed25519 public key (SPKI DER, base64url). */
-export type Membership = z.infer<typeof membershipShape>;
+/** The result of enrolment: this host's id and the server's Ed25519 public key (SPKI DER, base64url). */
+export type Membership = z.infer<typeof membershipSchema>;
 
-/** The agent's identity, kept in its state folder. */
+/** The agent's identity, stored in its state folder. */
 export type Identity = ReturnType<typeof openIdentity>;
 
 /**
- * Opens the identity in a folder. The key pair is made at the first start, before any enrolment, so a crash between
- * the two loses nothing; it never leaves the folder.
+ * Opens the identity in a folder. The key pair is generated on the first start, before enrolment, so a crash
+ * between the two loses nothing. The private key never leaves the folder.
  *
- * @throws Error when a file there is not what this agent wrote
+ * @throws Error if a file in the folder is invalid
  */
 export function openIdentity(folder: string) {
   createFolder(folder);
@@ -44,27 +44,27 @@ export function openIdentity(folder: string) {
     sign: (text: string): string => sign(null, Buffer.from(text), privateKey).toString('base64url'),
     /** Undefined until enrolled. */
     membership: (): Membership | undefined => membership,
-    /** Durable when it returns. */
-    keep: (next: Membership): void => {
-      replaceFile(membershipPathOf(folder), `${JSON.stringify(next)}\n`);
+    /** The membership is durable when this returns. */
+    saveMembership: (next: Membership): void => {
+      replaceFile(getMembershipPath(folder), `${JSON.stringify(next)}\n`);
       membership = next;
     },
   };
 }
 
 /**
- * What an enrolment left in the folder; undefined before one.
+ * Reads the stored membership, or returns undefined before enrolment.
  *
- * @throws Error when the file is not what this agent wrote
+ * @throws Error if the file is invalid
  */
 export function readMembership(folder: string): Membership | undefined {
-  const path = membershipPathOf(folder);
+  const path = getMembershipPath(folder);
   if (!existsSync(path)) return undefined;
-  const parsed = membershipShape.safeParse(JSON.parse(readFileSync(path, 'utf8')));
+  const parsed = membershipSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
   if (!parsed.success) throw new Error(`${path} is not valid; delete it to enrol again`);
   return parsed.data;
 }
 
-function membershipPathOf(folder: string): string {
+function getMembershipPath(folder: string): string {
   return join(folder, 'membership.json');
 }

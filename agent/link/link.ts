@@ -1,4 +1,5 @@
-// The agent's way to its server: connect, prove, enrol or attach, listen for commands, and begin again when it breaks.
+// Maintains the agent's connection to its server: it connects, authenticates, enrols or attaches, listens for
+// commands, and reconnects after a failure.
 import {
   formatAgentProof,
   type HandshakeContext,
@@ -11,27 +12,27 @@ import type { Clock } from '../../shared/clock.ts';
 import type { RecalledCommand } from '../commands/journal.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Log } from '../log.ts';
-import { type Connection, ConnectionLost, ServerRefusal, type Told } from './connection.ts';
+import { type Connection, ConnectionLostError, type ServerPush, ServerRefusalError } from './connection.ts';
 import type { RecordStatus } from './connection-status.ts';
-import { type Dialled, dial, type ServerAddress } from './dial.ts';
+import { dial, type PendingConnection, type ServerAddress } from './dial.ts';
 import type { Identity } from './identity.ts';
-import { termOf, UntrustedServer, verifyServer } from './trusted-server.ts';
+import { UntrustedServerError, verifyServer, verifyTerm } from './trusted-server.ts';
 
 /** An attached connection. */
 export type Session = Pick<Connection, 'ask'>;
-/** The same connection, for what is no ask. */
+/** The same connection, for messages that are not requests. */
 export type Sender = Pick<Connection, 'send'>;
 /** A command as it arrives. */
-export type Envelope = Extract<Told, { command: unknown }>['command'];
+export type CommandEnvelope = Extract<ServerPush, { command: unknown }>['command'];
 
-/** Opens a channel, or comes over one. */
-export type ChannelTold = Exclude<Told, { command: unknown } | { head: unknown }>;
+/** A server message that opens a channel or belongs to one. */
+export type ChannelPush = Exclude<ServerPush, { command: unknown } | { head: unknown }>;
 
-/** What the agent tells of its host when it enrols or attaches. */
+/** What the agent reports about its host when it enrols or attaches. */
 export interface HostDescription {
   readonly hostname: string;
   readonly bootId: string;
-  /** Null while the engine does not answer. */
+  /** Null while the engine does not respond. */
   readonly engineId: string | null;
 }
 
@@ -41,25 +42,28 @@ export interface Enrolment {
   readonly pin: string;
 }
 
-/** Between two tries, twice as long after each failure. */
-const shortestMs = 200;
-/** After the server refused this identity, or proved another than the trusted one: trying fast would not help. */
-const refusedMs = 10_000;
+/** The initial retry delay. It doubles after each failure. */
+const minRetryDelayMs = 200;
+/**
+ * The delay after the server refused this identity or was not the trusted one. Retrying sooner would not
+ * help.
+ */
+const refusedRetryDelayMs = 10_000;
 const firstHeartbeatMs = 10_000;
 
-const recalledMost = 500;
+const maxRecalledCommands = 500;
 
 /**
- * Keeps the agent connected until `signal` aborts; then resolves.
+ * Keeps the agent connected until `signal` aborts, then resolves.
  *
- * @param servers - tried in turn
- * @param dialled - a connection to the first server that was opened before
- * @param describe - what enrolment and attachment tell of the host
- * @param newestHead - of the server's history, as far as this agent knows it
- * @param remembered - effects that the journal holds, oldest first
- * @param onAttached - ends before the first command is asked for
+ * @param servers - tried in order
+ * @param dialled - a connection to the first server that was opened early
+ * @param describe - returns the host details for enrolling and attaching
+ * @param newestHead - returns the newest stored audit log head
+ * @param listJournaled - returns the journaled effects, oldest first
+ * @param onAttached - awaited before the agent listens for commands
  */
-export async function runLink({
+export async function maintainConnection({
   servers,
   identity,
   enrolment,
@@ -67,7 +71,7 @@ export async function runLink({
   dialled,
   describe,
   newestHead,
-  remembered,
+  listJournaled,
   onAttached,
   onCommand,
   onHead,
@@ -82,15 +86,15 @@ export async function runLink({
   identity: Identity;
   enrolment: Enrolment | undefined;
   version: string;
-  dialled?: Dialled | undefined;
+  dialled?: PendingConnection | undefined;
   describe: () => Promise<HostDescription>;
   newestHead: () => SignedHead | null;
-  remembered: () => readonly RecalledCommand[];
+  listJournaled: () => readonly RecalledCommand[];
   onAttached: (session: Session & Sender) => Promise<void>;
-  onCommand: (command: Envelope) => void;
+  onCommand: (command: CommandEnvelope) => void;
   onHead: (notice: HeadNotice) => void;
-  /** @param size of the message, in characters */
-  onChannel: (told: ChannelTold, size: number) => void;
+  /** @param size the length of the message in characters */
+  onChannel: (message: ChannelPush, size: number) => void;
   onDetached: () => void;
   recordStatus: RecordStatus;
   log: Log;
@@ -98,30 +102,30 @@ export async function runLink({
   clock: Clock;
 }): Promise<void> {
   let failures = 0;
-  let waiting = dialled;
-  let next = 0;
+  let earlyConnection = dialled;
+  let serverIndex = 0;
 
   const attach = async (connection: Connection, opening: HandshakeContext, url: string): Promise<never> => {
     const { bootId, engineId } = await describe();
     const signature = identity.sign(formatAgentProof(opening, { bootId, engineId }));
-    const answer = await connection.ask('attach', { signature, bootId, engineId, head: newestHead() });
-    connection.beat(answer.heartbeatSeconds * 1000);
+    const response = await connection.ask('attach', { signature, bootId, engineId, head: newestHead() });
+    connection.startHeartbeat(response.heartbeatSeconds * 1000);
     failures = 0;
     log.info({ host: opening.host }, 'attached to the server');
     await failpoint('link.attached');
-    if (answer.recall) {
+    if (response.recall) {
       log.warn('the server was restored: it is told what was carried out since');
-      await connection.ask('recall', { commands: remembered().slice(-recalledMost) });
+      await connection.ask('recall', { commands: listJournaled().slice(-maxRecalledCommands) });
     }
     await onAttached(connection);
-    const over = connection.listen((told, size) => {
-      if ('command' in told) onCommand(told.command);
-      else if ('head' in told) onHead(told.head);
-      else onChannel(told, size);
+    const closed = connection.listen((message, size) => {
+      if ('command' in message) onCommand(message.command);
+      else if ('head' in message) onHead(message.head);
+      else onChannel(message, size);
     });
     await connection.ask('listen', {});
     recordStatus(url, { state: engineId === null ? 'no-engine' : 'connected' });
-    return await over;
+    return await closed;
   };
 
   const enrol = async (connection: Connection, { secret }: Enrolment, serverKey: string): Promise<void> => {
@@ -134,15 +138,16 @@ export async function runLink({
       engineId,
     });
     await failpoint('link.enrolled');
-    identity.keep({ host, serverKey });
+    identity.saveMembership({ host, serverKey });
     await failpoint('link.identityKept');
     log.info({ host, name }, 'enrolled');
   };
 
-  // Another agent may have enrolled here since: then it was dialled under the wrong name.
-  const takeDialled = (host: string): Dialled | undefined => {
-    const taken = waiting;
-    waiting = undefined;
+  // Discards the early connection if another agent has enrolled in this folder since, because it then has the
+  // wrong host id.
+  const takeDialled = (host: string): PendingConnection | undefined => {
+    const taken = earlyConnection;
+    earlyConnection = undefined;
     if (taken === undefined || taken.host === host) return taken;
     taken.connection.then((connection) => connection.close()).catch(() => {});
     return undefined;
@@ -152,7 +157,8 @@ export async function runLink({
     const membership = identity.membership();
     const host = membership?.host ?? '';
     const trusted = membership ?? enrolment;
-    if (trusted === undefined) throw new UntrustedServer('not enrolled, and no enrolment secret was given');
+    if (trusted === undefined)
+      throw new UntrustedServerError('not enrolled, and no enrolment secret was given');
     const { nonce, connection: opening } = takeDialled(host) ?? dial({ ...server, version, host });
     const connection = await opening;
     const close = (): void => connection.close();
@@ -160,18 +166,19 @@ export async function runLink({
     try {
       // The agent was stopped while it connected: close the new connection, or it stays open.
       signal.throwIfAborted();
-      connection.beat(firstHeartbeatMs);
+      connection.startHeartbeat(firstHeartbeatMs);
       const { welcome } = connection;
-      const known = {
+      const handshake = {
         host,
         nonce,
         serverNonce: welcome.nonce,
-        channel: channelOf(connection.channel, welcome, server.binding),
+        channel: getChannelBinding(connection.channel, welcome, server.binding),
       };
-      verifyServer(welcome, trusted, known);
-      const term = termOf(welcome, membership?.term ?? 0, known);
-      if (membership !== undefined && term !== (membership.term ?? 0)) identity.keep({ ...membership, term });
-      if (membership !== undefined) await attach(connection, known, server.url);
+      verifyServer(welcome, trusted, handshake);
+      const term = verifyTerm(welcome, membership?.term ?? 0, handshake);
+      if (membership !== undefined && term !== (membership.term ?? 0))
+        identity.saveMembership({ ...membership, term });
+      if (membership !== undefined) await attach(connection, handshake, server.url);
       else if (enrolment !== undefined) await enrol(connection, enrolment, welcome.publicKey);
     } finally {
       signal.removeEventListener('abort', close);
@@ -181,53 +188,57 @@ export async function runLink({
   };
 
   while (!signal.aborted) {
-    const server = servers[next];
+    const server = servers[serverIndex];
     if (server === undefined) throw new Error('there is no server address');
     try {
       await connectOnce(server);
     } catch (error) {
       if (signal.aborted) break;
-      next = (next + 1) % servers.length;
+      serverIndex = (serverIndex + 1) % servers.length;
       failures += 1;
-      const waitMs = waitAfter(error, failures, servers.length);
+      const waitMs = computeRetryDelay(error, failures, servers.length);
       const message = error instanceof Error ? error.message : String(error);
       recordStatus(server.url, { state: 'failed', error: message });
-      const text = { error: message, server: server.url, waitMs };
-      if (isRefusal(error)) log.error(text, 'the server refuses this agent, or is not the trusted one');
-      else log.warn(text, 'no connection to the server');
+      const logFields = { error: message, server: server.url, waitMs };
+      if (isRefusal(error)) log.error(logFields, 'the server refuses this agent, or is not the trusted one');
+      else log.warn(logFields, 'no connection to the server');
       await clock.delay(waitMs, signal);
     }
   }
 }
 
-// Never what the server wishes: what this agent was told to insist on.
-function channelOf(own: string | null, welcome: Welcome, binding: ServerAddress['binding']): string {
+// The agent's configuration decides the binding, never the server.
+function getChannelBinding(
+  exporter: string | null,
+  welcome: Welcome,
+  binding: ServerAddress['binding'],
+): string {
   if (welcome.binding !== binding) {
-    throw new UntrustedServer(
+    throw new UntrustedServerError(
       'the server binds its proof otherwise than this agent asks: SKEP_AGENT_BINDING=none is for a proxy that ends the TLS',
     );
   }
   if (binding === 'none') return 'none';
-  if (own === null) throw new UntrustedServer('there is no TLS connection to bind a proof to');
-  return own;
+  if (exporter === null) throw new UntrustedServerError('there is no TLS connection to bind a proof to');
+  return exporter;
 }
 
 // The next address may work, so the long waits come after the last one.
-function waitAfter(error: unknown, failures: number, servers: number): number {
-  if (failures % servers !== 0) return backOff(0);
-  return isRefusal(error) ? refusedMs : backOff(failures / servers - 1);
+function computeRetryDelay(error: unknown, failures: number, servers: number): number {
+  if (failures % servers !== 0) return computeBackoff(0);
+  return isRefusal(error) ? refusedRetryDelayMs : computeBackoff(failures / servers - 1);
 }
 
-// Full jitter would let some agents hammer: half of each wait is fixed.
-function backOff(failures: number): number {
-  const ceiling = Math.min(maxReconnectDelayMs, shortestMs * 2 ** failures);
+// Half of each delay is fixed, because full jitter would let some agents retry almost immediately.
+function computeBackoff(failures: number): number {
+  const ceiling = Math.min(maxReconnectDelayMs, minRetryDelayMs * 2 ** failures);
   return Math.round(ceiling * (0.5 + Math.random() / 2));
 }
 
 function isRefusal(error: unknown): boolean {
   return (
-    error instanceof UntrustedServer ||
-    error instanceof ServerRefusal ||
-    (error instanceof ConnectionLost && (error.code === 4401 || error.code === 4403))
+    error instanceof UntrustedServerError ||
+    error instanceof ServerRefusalError ||
+    (error instanceof ConnectionLostError && (error.code === 4401 || error.code === 4403))
   );
 }

@@ -1,4 +1,4 @@
-// The agent's way through a proxy, loaded only on hosts that have one, because it brings Node's TLS along.
+// Loads the proxy tunnel lazily, because it pulls in Node's TLS module and most hosts have no proxy.
 import type { Agent } from 'node:http';
 
 export async function loadTunnelAgent(url: URL, proxy: URL): Promise<Agent> {

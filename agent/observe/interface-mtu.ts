@@ -4,18 +4,18 @@ import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { InterfaceMtu } from '../../protocol/results/probes.ts';
 
-// /proc/sys/net is of the network namespace that asks, /sys of the one that it was mounted in: they differ for an agent
-// that was put into another one. The first is absent where IPv6 is turned off.
-const places = (name: string): readonly string[] => [
+// /proc/sys/net reflects the reader's network namespace, and /sys the one in which it was mounted. They
+// differ for an agent that was moved into another namespace. The first path is absent if IPv6 is disabled.
+const listMtuPaths = (name: string): readonly string[] => [
   `/proc/sys/net/ipv6/conf/${name}/mtu`,
   `/sys/class/net/${name}/mtu`,
 ];
 
-/** Those that have an address; one whose MTU cannot be read is left out. */
+/** Lists the interfaces that have an address, omitting those whose MTU cannot be read. */
 export function readInterfaceMtus(): InterfaceMtu[] {
   return Object.keys(networkInterfaces()).flatMap((name) => {
-    for (const place of places(name)) {
-      const mtu = readNumber(place);
+    for (const path of listMtuPaths(name)) {
+      const mtu = readNumber(path);
       if (mtu !== undefined) return [{ name, mtu }];
     }
     return [];

@@ -6,8 +6,8 @@ import type { Clock } from '../../shared/clock.ts';
 import { parseJson } from '../../shared/json.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
-import { eventShape } from '../engine/engine-shapes.ts';
-import type { LastRead } from '../engine/last-read.ts';
+import { eventSchema } from '../engine/engine-shapes.ts';
+import type { NodeCache } from '../engine/last-read.ts';
 import type { Log } from '../log.ts';
 import { taskEventOf } from './task-container.ts';
 
@@ -41,7 +41,7 @@ export async function watchEvents({
   clock,
 }: {
   engine: Engine;
-  lastRead: LastRead;
+  lastRead: NodeCache;
   onNotice: (notice: RequestInput<'notice'>) => Promise<void>;
   onBreak?: () => void;
   log: Log;
@@ -101,11 +101,11 @@ export async function watchEvents({
     }
   };
   const gather = (line: string): void => {
-    const event = eventShape.safeParse(parseJson(line));
+    const event = eventSchema.safeParse(parseJson(line));
     if (!event.success) return;
     const { Type: type, Actor: actor, scope } = event.data;
     if (type === 'node') {
-      if (!lastRead.isOwnEvent(actor.ID)) hear(actor.ID);
+      if (!lastRead.consumeOwnEvent(actor.ID)) hear(actor.ID);
       return;
     }
     const happened = type === 'container' ? taskEventOf(event.data) : null;

@@ -7,17 +7,17 @@ import {
   type StreamName,
 } from '../../protocol/streams.ts';
 import { toFailedCompletion } from '../commands/failure.ts';
-import type { ChannelTold, Sender } from '../link/link.ts';
+import type { ChannelPush, Sender } from '../link/link.ts';
 import type { Log } from '../log.ts';
 
 /** Serves one channel until it ends; what it throws is the channel's failure. */
 export type Serve = (body: StreamBody, channel: AgentChannel<StreamName>) => Promise<void>;
 
-type Opening = Extract<ChannelTold, { open: unknown }>['open'];
+type Opening = Extract<ChannelPush, { open: unknown }>['open'];
 
 export interface Channels {
   /** @param size of the message, in characters */
-  receive(told: ChannelTold, size: number): void;
+  receive(told: ChannelPush, size: number): void;
   attached(session: Sender): void;
   /** Ends all that are open: the server opens them anew. */
   detached(): void;

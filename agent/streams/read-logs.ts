@@ -30,7 +30,7 @@ export async function readLogs(
   if (container === undefined)
     throw new CommandFailure('FAILED', 'NOT_FOUND', `task ${asked.task} has no container on this host`);
   const { since = null, until = null, tail = null } = asked;
-  const { Config, HostConfig } = await engine.loggedContainer(container.Id);
+  const { Config, HostConfig } = await engine.containerLogConfig(container.Id);
   const driver = HostConfig?.LogConfig?.Type;
   if (driver === 'none')
     throw new CommandFailure(
@@ -87,7 +87,7 @@ export async function readLogs(
 
   const burst = burstOf(HostConfig?.LogConfig);
   for (;;) {
-    const { State } = await engine.loggedContainer(container.Id);
+    const { State } = await engine.containerLogConfig(container.Id);
     if (asked.follow && State.Status === 'created') {
       isLive = true;
       if (!(await send([]))) return;

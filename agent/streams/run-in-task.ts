@@ -34,7 +34,7 @@ export async function runInTask(
   channel: AgentChannel<'RunInTask'>,
 ): Promise<void> {
   const [found] = await engine.containersOfTask(asked.task);
-  const container = found && (await engine.wholeContainer(found.Id));
+  const container = found && (await engine.containerDetails(found.Id));
   if (found === undefined || !container?.State.Running)
     throw new CommandFailure('REFUSED', 'NOT_FOUND', `task ${asked.task} does not run on this host`);
   check(container, serviceRules, asked);
@@ -72,7 +72,7 @@ export async function runInTask(
 
 /** @throws CommandFailure NOT_ALLOWED */
 function check(
-  { Config, HostConfig }: Awaited<ReturnType<Engine['wholeContainer']>>,
+  { Config, HostConfig }: Awaited<ReturnType<Engine['containerDetails']>>,
   serviceRules: ServiceRules,
   may: HostAccessPermissions,
 ): void {

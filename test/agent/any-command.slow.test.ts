@@ -34,13 +34,13 @@ beforeAll(async () => {
   const socketPath = join(folder, 'engine.sock');
   await world.addEngine({ hostname: 'one', address: '10.0.0.1', socketPath });
   const trace = createEngineTrace();
-  engine = createEngine({ socketPath, called: trace.called });
+  engine = createEngine({ socketPath, called: trace.recordCall });
   journal = openJournal({ folder, now: Date.now });
   commands = createCommands({
     journal,
     execute: createExecute({ engine }),
     allow: new Set(commandNames),
-    traced: trace.during,
+    traced: trace.trace,
     log: createLog({ level: 'silent' }),
     onEffect: () => {},
     clock: createClock(),

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Agent, startAgent } from '../../agent/agent.ts';
 import { readConfig } from '../../agent/config.ts';
-import { createLastRead } from '../../agent/engine/last-read.ts';
+import { createNodeCache } from '../../agent/engine/last-read.ts';
 import { createLog } from '../../agent/log.ts';
 import { createClock } from '../../shared/clock.ts';
 import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
@@ -51,7 +51,7 @@ async function start(environment: Record<string, string> = {}): Promise<Agent> {
     log: createLog({ level: 'trace', write: (line) => lines.push(line) }),
     clock: createClock({ speed: 50 }),
     // By default it expires after a second, which a busy machine can need between two commands.
-    lastRead: createLastRead({ keptMs: 600_000 }),
+    lastRead: createNodeCache({ keptMs: 600_000 }),
   });
   agents.push(agent);
   return agent;

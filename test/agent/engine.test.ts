@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { createEngine, type Engine } from '../../agent/engine/engine.ts';
-import { engineRefusal } from '../../agent/engine/engine-failures.ts';
+import { toEngineFailure } from '../../agent/engine/engine-failures.ts';
 import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
 import { until } from './until.ts';
 
@@ -228,11 +228,11 @@ describe('request bodies', () => {
     createNetwork: [{ url: '/networks/create', send: () => engine.createNetwork(body) }],
     createKept: (['secrets', 'configs'] as const).map((kind) => ({
       url: `/${kind}/create`,
-      send: () => engine.createKept(kind, body),
+      send: () => engine.createSecretOrConfig(kind, body),
     })),
     updateKept: (['secrets', 'configs'] as const).map((kind) => ({
       url: `/${kind}/k/update?version=0`,
-      send: () => engine.updateKept(kind, 'k', 0, body),
+      send: () => engine.updateSecretOrConfig(kind, 'k', 0, body),
     })),
     logIn: [{ url: '/auth', send: () => engine.logIn(login), expected: login }],
     createExec: [{ url: '/containers/c/exec', send: () => engine.createExec('c', body) }],
@@ -513,5 +513,5 @@ test.each([
   ],
   ['write', 500, 'something new', 'FAILED', 'ENGINE_ERROR'],
 ] as const)('%s %i «%s»', (call, status, message, outcome, code) => {
-  expect(engineRefusal(call, status, message)).toMatchObject({ outcome, code });
+  expect(toEngineFailure(call, status, message)).toMatchObject({ outcome, code });
 });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Agent, startAgent } from '../../agent/agent.ts';
 import { readConfig } from '../../agent/config.ts';
-import { type Dialled, dial } from '../../agent/link/dial.ts';
+import { dial, type PendingConnection } from '../../agent/link/dial.ts';
 import { createLog } from '../../agent/log.ts';
 import { createClock } from '../../shared/clock.ts';
 import { type EngineDouble, startEngineDouble } from './fake-engine.ts';
@@ -34,7 +34,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-async function start(environment: Record<string, string> = {}, dialled?: Dialled): Promise<Agent> {
+async function start(environment: Record<string, string> = {}, dialled?: PendingConnection): Promise<Agent> {
   const config = readConfig({
     args: [],
     environment: {

@@ -1,6 +1,6 @@
 // The Raft group when managers are lost: a new leader, no leader, and reinitialization.
 import { expect, test } from 'vitest';
-import { engineRefusal } from '../../../agent/engine/engine-failures.ts';
+import { toEngineFailure } from '../../../agent/engine/engine-failures.ts';
 import { describeContract } from './describe-contract.ts';
 import { idOf, init, join, until } from './swarm-steps.ts';
 
@@ -69,7 +69,7 @@ describeContract('quorum', (lab) => {
       return answer;
     }, LIMIT_MS);
     // By gRPC's words, and they differ by where the call was when time was up: what the agent makes of them is what counts.
-    expect(engineRefusal('read', waited.status, waited.message).code, waited.message).toBe('NO_LEADER');
+    expect(toEngineFailure('read', waited.status, waited.message).code, waited.message).toBe('NO_LEADER');
     await until(async () => {
       expect(await third.api.call('GET', '/nodes')).toMatchObject({ status: 500, message: NO_LEADER });
     }, LIMIT_MS);
