@@ -1,4 +1,4 @@
-// What is no good backup is refused with a sentence, and a backup or a restore that is broken off leaves nothing half.
+// An invalid backup is refused with a message, and an interrupted backup or restore leaves no partial state.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -111,11 +111,11 @@ describeFile('skep-server backup', () => {
     [['restore']],
     [['start', 'now']],
     [['begin']],
-  ])('%s is wrong use', async (args) => {
+  ])('%s is a usage error', async (args) => {
     expect(await runServerCommand(args)).toMatchObject({ code: 64, text: expect.stringContaining('help') });
   });
 
-  it.runIf(isRoot)('says who may not read what, or write where', async () => {
+  it.runIf(isRoot)('reports which user cannot read or write which path', async () => {
     const mine = join(folder, 'mine');
     mkdirSync(mine, { mode: 0o700 });
     for (const path of [dir, folder]) execFileSync('chmod', ['a+rx', path]);
@@ -128,7 +128,7 @@ describeFile('skep-server backup', () => {
     expect(contentOf(folder)).toEqual(['mine']);
   });
 
-  it.runIf(isRoot)('says that the disk is full, and keeps nothing', async () => {
+  it.runIf(isRoot)('reports a full disk, and leaves nothing behind', async () => {
     execFileSync('tar', ['xzf', good, '-C', folder, 'skep.db']);
     const { size } = statSync(join(folder, 'skep.db'));
     // Too small for the copy of the database; and for that, but not for what is packed of it.
@@ -154,7 +154,7 @@ describeFile('skep-server backup', () => {
     }
   });
 
-  it('follows no link and waits for no pipe that is called a key', async () => {
+  it('follows no symlink and does not block on a pipe in place of a key file', async () => {
     const file = join(folder, 'b.tar.gz');
     const elsewhere = join(folder, 'elsewhere');
     const stranger = join(data(), 'other.key');
@@ -184,19 +184,22 @@ describeFile('skep-server backup', () => {
     rmSync(stranger);
   });
 
-  it.each(['backup.staged', 'backup.packed'])('killed at %s leaves no file of its name', async (point) => {
-    const file = join(folder, 'b.tar.gz');
-    const killed = await runServerCommand(['backup', '--data', data(), '--to', file], {
-      env: { SKEP_FAILPOINTS: `${point}=kill` },
-    });
-    expect(killed.signal).toBe('SIGKILL');
-    expect(existsSync(file)).toBe(false);
-    // And the next one takes away what is left.
-    expect(await backup('--to', file)).toMatchObject({ code: 0 });
-    expect(contentOf(folder)).toEqual(['b.tar.gz']);
-  });
+  it.each(['backup.staged', 'backup.packed'])(
+    'killed at %s leaves no file with the target name',
+    async (point) => {
+      const file = join(folder, 'b.tar.gz');
+      const killed = await runServerCommand(['backup', '--data', data(), '--to', file], {
+        env: { SKEP_FAILPOINTS: `${point}=kill` },
+      });
+      expect(killed.signal).toBe('SIGKILL');
+      expect(existsSync(file)).toBe(false);
+      // And the next one takes away what is left.
+      expect(await backup('--to', file)).toMatchObject({ code: 0 });
+      expect(contentOf(folder)).toEqual(['b.tar.gz']);
+    },
+  );
 
-  it('is one at a time in a folder', async () => {
+  it('runs one at a time per directory', async () => {
     const busy = join(folder, '.skep-backup.part');
     mkdirSync(busy);
     const lock = lockFile(join(busy, 'one'));
@@ -216,7 +219,7 @@ describeFile('skep-server backup', () => {
     expect(await verify(file)).toMatchObject({ code: 0, text: expect.stringContaining('is a valid backup') });
   });
 
-  it('knows every file that a server has in its folder', async () => {
+  it('covers every file in a server’s data directory', async () => {
     expect((await backup('--to', folder)).text).not.toContain('note:');
     writeFileSync(join(data(), 'notes.txt'), 'mine');
     expect((await backup('--to', join(folder, 'b'))).text).toContain('note: notes.txt in the data folder');
@@ -239,7 +242,7 @@ describeFile('what is no good backup', () => {
     expect(contentOf(to).filter((name) => !name.startsWith('skep.db.lock'))).toEqual([]);
   };
 
-  it('is cut off, flipped, or something else', async () => {
+  it('is truncated, corrupted, or not a backup', async () => {
     const { size } = statSync(good);
     for (const length of repetitions([0, size - 1], [10, Math.floor(size / 2)]))
       await isRefused(
@@ -358,7 +361,7 @@ describeFile('what is no good backup', () => {
 });
 
 describeFile('skep-server restore', () => {
-  it('is refused where a server runs, and where something is', async () => {
+  it('is refused if a server is running or the directory is not empty', async () => {
     expect(await restore(good, data(), '--force')).toMatchObject({
       code: 2,
       text: expect.stringContaining(`a server is running on ${data()}; stop it first`),
@@ -372,7 +375,7 @@ describeFile('skep-server restore', () => {
     expect(await restore(join(folder, 'none'), join(folder, 'data'))).toMatchObject({ code: 2 });
   });
 
-  it('moves aside what was there, when told, and gives it to its owner', async () => {
+  it('moves existing data aside on request, and preserves its owner', async () => {
     writeFileSync(join(folder, 'mine'), 'kept');
     if (isRoot) execFileSync('chown', [`${nobody}:${nobody}`, folder]);
     const { code, text } = await restore(good, folder, '--force');
@@ -397,7 +400,7 @@ describeFile('skep-server restore', () => {
     }
   };
 
-  it.runIf(isRoot)('by root makes and gives away nothing outside the folder', async () => {
+  it.runIf(isRoot)('as root creates and chowns nothing outside the directory', async () => {
     const elsewhere = join(folder, 'elsewhere');
     const to = join(folder, 'data');
     mkdirSync(elsewhere);
@@ -414,7 +417,7 @@ describeFile('skep-server restore', () => {
     expect(contentOf(elsewhere)).not.toContain('made');
   });
 
-  it('killed before it is whole leaves the folder as it was', async () => {
+  it('killed before it is complete leaves the directory unchanged', async () => {
     await restore(good, folder);
     const before = contentOf(folder).filter((name) => !name.startsWith('skep.db.lock'));
     const killed = await runServerCommand(['restore', '--from', good, '--to', folder, '--force'], {
@@ -467,7 +470,7 @@ describeFile('the other sub-commands', () => {
     }
   });
 
-  it('verify a history as the file of its own does', async () => {
+  it('verify an audit log as the standalone verifier does', async () => {
     expect(await runServerCommand(['verify-audit', join(data(), 'skep.db')])).toMatchObject({
       code: 0,
       text: expect.stringContaining('OK: nothing was changed'),

@@ -1,4 +1,5 @@
-// A backup that is made while the server is at work comes back in another folder: whole up to its head, and nothing sent twice.
+// A backup of a busy server is restored in another directory. It is complete up to its head, and no command
+// is sent twice.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -52,7 +53,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
     const generationOf = (text: string): string =>
       Buffer.from(text, 'base64url').toString().split(':')[0] ?? '';
 
-    it('brings back a server that was at work', async () => {
+    it('restores a server that was busy', async () => {
       await label('kept');
       const { sealAudit } = await system.graphql(
         'mutation($before: DateTime!) { sealAudit(input: { before: $before, reason: "test", waitSeconds: 60 }) { state } }',
@@ -130,7 +131,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       expect(await label('new')).toMatchObject({ state: 'SUCCEEDED' });
     });
 
-    it('brings the same back over what came of it, and agents follow', async () => {
+    it('restores the same backup over the later state, and agents follow', async () => {
       const second = generationOf(await cursor());
       await until(async () => {
         const { hosts } = await system.graphql(

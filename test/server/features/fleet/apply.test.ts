@@ -1,5 +1,5 @@
-// applyFleet through the front door: refused first, then three hosts to a swarm in one call, nothing the second time, drift
-// when somebody changes it without Skep, and a server that is killed in the middle.
+// Tests applyFleet through the API: refusals, three hosts to a swarm in one call, no change the second time,
+// drift after an external change, and a server that is killed midway.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker, changeNode, docker } from '../../../support/docker.ts';
@@ -84,7 +84,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     await system?.stop();
   });
 
-  it('is refused where the document is wrong, names what is not there, or holds a secret', async () => {
+  it('is refused if the document is invalid, names something unknown, or contains a secret', async () => {
     await expect(apply({ nodes: [{ host: nameOf(0), role: 'boss' }] })).rejects.toThrow(/BAD_USER_INPUT/);
     await expect(
       apply({
@@ -103,7 +103,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     });
   });
 
-  it('shows beforehand what it would do, and does nothing of it', async () => {
+  it('previews what it would do, and changes nothing', async () => {
     const dry = await apply({}, { dryRun: true });
     expect(dry).toMatchObject({ state: 'SUCCEEDED' });
     expect(dry.targets.map(({ name }: any) => name.split(' ')[0])).toEqual([
@@ -180,7 +180,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     expect(JSON.stringify(await versions())).toBe(before);
   });
 
-  it('tells what somebody changes without Skep as drift, reverts nothing, and that it is as declared again', async () => {
+  it('reports an external change as drift, reverts nothing, and reports when it is in sync again', async () => {
     const nodes = await createEngineApi(manager()).nodes();
     const { ID } = nodes[nameOf(2)];
     // An agent of the simulated engine has no CLI.
@@ -217,14 +217,14 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     expect(await declared()).toMatchObject({ drift: [], driftSince: null, operation: { id: mended.id } });
   });
 
-  it('is refused what Docker never changes in place, with what to do', async () => {
+  it('refuses what Docker never changes in place, with what to do', async () => {
     expect(await apply({ networks: [{ name: 'backend', attachable: false }] })).toMatchObject({
       state: 'REFUSED',
       failure: { code: 'FLEET_UNCHANGEABLE', message: expect.stringContaining('backend attachable') },
     });
   });
 
-  it('is refused by the guards of its steps, before anything is begun', async () => {
+  it('is refused by the guards of its steps, before anything starts', async () => {
     const nodes = [0, 1, 2].map((index) => ({
       host: nameOf(index),
       role: index === 0 ? 'manager' : 'worker',
@@ -234,7 +234,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     expect(await childrenOf(refused.id)).toEqual([]);
   });
 
-  it('stops at the first step that fails, and goes on there when it is applied again', async () => {
+  it('stops at the first step that fails, and resumes there when it is applied again', async () => {
     const services = [
       {
         name: 'broken',
@@ -259,7 +259,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     await callDocker(manager(), 'DELETE', '/services/broken');
   });
 
-  it('goes on after the server was killed, and does nothing twice', async () => {
+  it('resumes after the server was killed, and does nothing twice', async () => {
     const services = ['one', 'two', 'three'].map((name) => ({
       name,
       image: 'bb:1',
@@ -293,7 +293,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     expect(made.map(({ targets }) => targets[0]?.name)).toEqual(['one', 'two', 'three']);
   });
 
-  it('is forgotten when somebody says so, and the cluster stays as it is', async () => {
+  it('is forgotten on request, and the cluster is unchanged', async () => {
     const forgotten = await perform('forgetFleet', { cluster });
     expect(forgotten).toMatchObject({ state: 'SUCCEEDED' });
     expect(await declared()).toBeNull();

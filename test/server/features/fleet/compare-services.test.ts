@@ -1,4 +1,5 @@
-// A service made from any document shows no difference, whatever the agent and Docker make of it; and what is changed does.
+// A service created from any document shows no difference, however the agent and Docker normalize it, and a
+// changed one does.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { resolveReferences } from '../../../../agent/commands/service-references.ts';
@@ -124,7 +125,7 @@ const service = fc.record({
 });
 
 describe('services against their document', () => {
-  it('show no difference when they are made from it, whatever it says', async () => {
+  it('show no difference when they are created from it, whatever it contains', async () => {
     await fc.assert(
       fc.asyncProperty(service, async (declared) => {
         const entry = entryOf(declared);
@@ -207,7 +208,7 @@ describe('services against their document', () => {
     expect(pathsOf(entryOf({}), made)).toEqual([]);
   });
 
-  it('match files and ports that say little after those that say more', async () => {
+  it('match less specific files and ports after more specific ones', async () => {
     const some = {
       secrets: [{ ref: 's' }, { ref: 's', fileName: 'b', mode: 0o400 }],
       ports: [{ target: 80 }, { target: 80, published: 8_080 }],
@@ -230,7 +231,7 @@ describe('services against their document', () => {
     ['docker.io/somebody/a:1', 'somebody/a:1'],
   ])('%s is %s', (image, plain) => expect(normalizeImage(image, false)).toBe(plain));
 
-  it('have constraints of one form', () => {
+  it('have normalized constraints', () => {
     expect(normalizeConstraint(' node.labels.a==b == c ')).toBe('node.labels.a == b == c');
   });
 });

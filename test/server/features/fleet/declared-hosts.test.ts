@@ -1,4 +1,5 @@
-// Which host is declared how: patterns, labels of engines, entries by host before those by match.
+// How entries select hosts: patterns, engine labels, and the precedence of entries by host over entries by
+// match.
 import { describe, expect, it } from 'vitest';
 import { matchesPattern, resolveDeclaredHosts } from '../../../../server/features/fleet/declared-hosts.ts';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
@@ -46,7 +47,7 @@ describe('patterns', () => {
 });
 
 describe('declared hosts', () => {
-  it('are those that have all that an entry matches, by name', () => {
+  it('are those that meet all conditions of an entry, ordered by name', () => {
     expect(declaredOf({ match: { name: 'web-*', engineLabels: { rack: 'r1' } }, role: 'worker' })).toEqual([
       'alpha MANAGER',
       'web-1 WORKER',
@@ -54,7 +55,7 @@ describe('declared hosts', () => {
     ]);
   });
 
-  it('have what several entries say together', () => {
+  it('combine the settings of several entries', () => {
     expect(
       declaredOf(
         { match: { name: 'web-*' }, role: 'worker', labels: { a: '1' } },
@@ -63,7 +64,7 @@ describe('declared hosts', () => {
     ).toEqual(['alpha MANAGER', 'web-1 WORKER a=1', 'web-2 WORKER a=1 b=2', 'web-3 WORKER a=1']);
   });
 
-  it('have their own entry alone, wherever it stands', () => {
+  it('use only their own entry, wherever it appears', () => {
     expect(
       declaredOf(
         { match: { name: 'web-*' }, role: 'worker', labels: { a: '1' } },
@@ -78,7 +79,7 @@ describe('declared hosts', () => {
     [{ role: 'worker', labels: { a: '2' } }, 'differ in labels.a'],
     [{ role: 'worker', labels: { a: null } }, 'differ in labels.a'],
     [{ role: 'worker', listenAddr: '10.0.0.1' }, 'differ in listenAddr'],
-  ])('that two entries contradict are refused: %j', (other, message) => {
+  ])('with two conflicting entries are refused: %j', (other, message) => {
     const entry = { match: { name: 'web-*' }, role: 'worker', labels: { a: '1' } };
     expect(() => declaredOf(entry, { match: { name: '*-1' }, ...other })).toThrow(message);
     expect(() => declaredOf({ match: { name: '*-1' }, ...other }, entry)).toThrow(`both match host web-1`);

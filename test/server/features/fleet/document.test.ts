@@ -1,4 +1,4 @@
-// The fleet document: what it may say, what it may not with the line and what is allowed, and its published schema.
+// The fleet document: what is valid, errors with the line and the allowed values, and its published schema.
 import { describe, expect, it } from 'vitest';
 import { buildPublishedJsonSchema } from '../../../../server/features/fleet/document-shape.ts';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
@@ -147,7 +147,7 @@ describe('a fleet document', () => {
     expect(refusalOf(text)).toMatch(message);
   });
 
-  it('is read: words of any case, labels as a map, defaults of nodes', () => {
+  it('is parsed with keywords in any case, labels as a map, and node defaults', () => {
     const { nodes, networks, services, cluster } = parseDocument(good);
     expect(cluster).toBe('production');
     expect(nodes).toMatchObject([
@@ -176,13 +176,13 @@ describe('a fleet document', () => {
     expect(services[0]?.desired).toMatchObject({ mode: null, command: null, replicas: 2 });
   });
 
-  it('may be JSON, and says the same', () => {
+  it('may be JSON, with the same result', () => {
     const yaml = parseDocument('skepFleet: 1\ncluster: a\nnodes:\n  - { host: b, role: manager }\n');
     const json = parseDocument('{"skepFleet":1,"cluster":"a","nodes":[{"host":"b","role":"MANAGER"}]}');
     expect(json).toEqual({ ...yaml, nodes: yaml.nodes.map((node) => ({ ...node, line: 1 })) });
   });
 
-  it('has a schema that is published (vitest -u writes it anew)', async () => {
+  it('has a published schema (vitest -u regenerates it)', async () => {
     await expect(`${JSON.stringify(buildPublishedJsonSchema(), null, 2)}\n`).toMatchFileSnapshot(
       '../../../../docs/fleet.schema.json',
     );

@@ -1,4 +1,4 @@
-// planFleet through the front door: before there is a cluster, when all is as declared, and after changes behind its back.
+// Tests planFleet through the API: before there is a cluster, when it is in sync, and after external changes.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
 import { at } from '../../../support/at.ts';
@@ -137,7 +137,7 @@ describe(`planFleet, on ${enginesLabel}`, () => {
       });
   });
 
-  it('says that a cluster is made by nobody where no host fits a manager', async () => {
+  it('reports that the cluster cannot be created if no host matches a manager entry', async () => {
     const planned = await plan({
       ...declared(),
       nodes: [{ match: { name: 'nosuch-*' }, role: 'manager' }],
@@ -146,7 +146,7 @@ describe(`planFleet, on ${enginesLabel}`, () => {
     expect(planned.differences[0]).toMatchObject({ kind: 'CLUSTER', name: 'fleet', changeable: false });
   });
 
-  it('is in sync once all was done, by what Docker shows of it', async () => {
+  it('is in sync once all steps are done, according to Docker’s state', async () => {
     const [first, ...others] = system.members;
     const made = await perform('initCluster', {
       host: first?.hostId,
@@ -189,7 +189,7 @@ describe(`planFleet, on ${enginesLabel}`, () => {
     });
   });
 
-  it('shows what was changed behind its back, and the steps in their order', async () => {
+  it('shows external changes, and the steps in their order', async () => {
     const api = createEngineApi(at(system.members, 0).host);
     const change = async (path: string, edit: (spec: any) => void): Promise<void> => {
       const { ID, Version, Spec } = await api.get(path);
@@ -241,7 +241,7 @@ describe(`planFleet, on ${enginesLabel}`, () => {
     expect(planned.undeclared).toEqual([{ kind: 'SERVICE', id: ID, name: 'by-hand' }]);
   });
 
-  it('scales where replicas alone differ, drains last, and says what cannot be changed', async () => {
+  it('scales if only replicas differ, drains last, and reports what cannot be changed', async () => {
     const { nodes, networks, services, ...rest } = declared();
     const [whole, everywhere] = services;
     const planned = await plan({

@@ -1,4 +1,4 @@
-// Stacks in a fleet document: planned, applied, and found missing when somebody removes them without Skep.
+// Stacks in a fleet document are planned, applied, and reported as missing after an external removal.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
@@ -67,7 +67,7 @@ describe('stacks of a fleet document', () => {
     expect((await engine.get('/services/shop_web')).Spec.Mode.Replicated.Replicas).toBe(2);
   });
 
-  it('are asked for with their files', async () => {
+  it('must be requested with their files', async () => {
     expect(await perform.error('applyFleet', { document })).toMatchObject({
       code: 'BAD_USER_INPUT',
       message: 'line 4: the files of the stack shop were not sent',

@@ -1,4 +1,4 @@
-// Logs and programs in tasks through the command line, on real engines: large, strange and broken ones.
+// Logs and programs in tasks through the CLI, on real engines: large, unusual and broken ones.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
@@ -52,7 +52,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
       60_000,
     );
 
-  it('100,000 lines come whole and in order, also while and after somebody else does not read', async () => {
+  it('100,000 lines arrive complete and in order, also while and after another client stalls', async () => {
     await ending('many', '100000');
     const late: string[] = [];
     const slow = await subscribeByHand(
@@ -95,7 +95,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
     });
   });
 
-  it('tasks that take the place of others are followed, though they wait before they start', async () => {
+  it('replacement tasks are followed, although they wait before they start', async () => {
     const RestartPolicy = { Condition: 'any', Delay: 2e9 };
     await make('again', 'echo here; sleep 1', { template: { RestartPolicy } });
     await ending('again', 'here');
@@ -111,7 +111,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
   execStories({ system: () => system, skep: () => skep });
   consoleStories({ system: () => system, cluster: () => cluster });
 
-  it('a node that dies while its logs are followed is named, and the others go on', async () => {
+  it('a node that dies while its logs are followed is named, and the others continue', async () => {
     const [first, second] = [at(system.members, 0), at(system.members, 1)];
     const following = skep.start('service logs --follow --tail 1 pair');
     const told = { out: '', err: '' };

@@ -1,4 +1,5 @@
-// Logs through the front door: of a service whose tasks run on several hosts, as pages and as they are written.
+// Reads the logs of a service whose tasks run on several hosts through the API, as pages and as a live
+// stream.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -69,7 +70,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     expect(text.indexOf('Trouble')).toBeLessThan(text.indexOf('tick'));
   });
 
-  it('come from all hosts, in the order of their times, a page at a time', async () => {
+  it('come from all hosts, ordered by time, a page at a time', async () => {
     const all = await until(async () => {
       const found = await page('last: 1000, contains: "TROUBLE"');
       return found.lines.length === 2 ? found : undefined;
@@ -93,7 +94,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     expect(upToEnd(paged)).toEqual(upToEnd(whole.lines));
   });
 
-  it('go on where a subscriber stopped', async () => {
+  it('resume where a subscriber stopped', async () => {
     const texts: string[] = [];
     let after = '';
     for (let round = 0; round < 3; round += 1)
@@ -114,7 +115,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     }
   });
 
-  it('go on without a gap over restarts of an agent and of the server', async () => {
+  it('continue without a gap across restarts of an agent and of the server', async () => {
     const seen: string[] = [];
     const restarts = [
       async () => {
@@ -146,7 +147,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     }
   });
 
-  it.skipIf(engines.kind === 'real')('are shown also behind a damaged line, where Docker ends', async () => {
+  it.skipIf(engines.kind === 'real')('continue after a corrupt log line, where Docker stops', async () => {
     await createService(at(system.members, 0).host, {
       name: 'damaged',
       command: ['sh', '-c', 'seq 500; echo DAMAGED; seq 300; while true; do sleep 1; echo tick; done'],
@@ -176,7 +177,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     expect(await read(3)).toMatchObject({ notices: [] });
   });
 
-  it('are those of a node or of a stack, also of tasks that have ended', async () => {
+  it('can be read for a node or a stack, including tasks that have ended', async () => {
     const { host } = at(system.members, 0);
     await callDocker(host, 'POST', '/services/create', {
       Name: 'shop_once',
@@ -203,7 +204,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     expect(new Set(names)).toEqual(new Set([host.hostname]));
   });
 
-  it('add one entry to the history for each reading', async () => {
+  it('add one audit record for each read', async () => {
     const { auditLog } = await system.graphql(
       '{ auditLog(first: 50, filter: { phase: [ACCESS] }) { edges { node { action targets { kind name } } } } }',
     );

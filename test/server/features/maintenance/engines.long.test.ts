@@ -1,4 +1,5 @@
-// rollMaintenance over five hosts whose engines are stopped and started: quorum is kept, and never more than two are away.
+// Runs rollMaintenance over five hosts whose engines are stopped and started. Quorum holds, and at most two
+// are offline at once.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callEngine } from '../../../../lab/engines/engine-http.ts';
@@ -175,7 +176,7 @@ describe.each(everyEngine)(
       expect(await readExternalChanges(system.graphql)).toEqual([]);
     };
 
-    it('let go on by an operator: keeps quorum and never has more than two away', {
+    it('released by an operator: keeps quorum and never has more than two offline', {
       timeout: 450_000,
     }, async () => {
       const watch = await carriedThrough('GO_AHEAD', async (id, node) => {
@@ -200,7 +201,7 @@ describe.each(everyEngine)(
       await allIsWell();
     });
 
-    it('by itself when the engine was restarted: the same', { timeout: 450_000 }, async () => {
+    it('released automatically after an engine restart: the same', { timeout: 450_000 }, async () => {
       const watch = await carriedThrough('RESTART', async (_, node) => restart(memberOf(node)));
       console.log(`looks ${watch.looks}, most away ${watch.most}`);
       expect(watch.lost).toEqual([]);

@@ -1,4 +1,4 @@
-// Hooks in the server's configuration: which are taken, and that a refusal names no address.
+// Which hooks the server's configuration accepts, and that a refusal does not reveal the address.
 import { expect, it } from 'vitest';
 import { readConfig } from '../../../../server/config/config.ts';
 
@@ -6,7 +6,7 @@ const hooksOf = (SKEP_MAINTENANCE_HOOKS: string): [string, string][] => [
   ...readConfig({ SKEP_MAINTENANCE_HOOKS }).maintenanceHooks,
 ];
 
-it('takes HTTPS, and plain HTTP on this machine only', () => {
+it('accepts HTTPS, and plain HTTP only on this machine', () => {
   expect(hooksOf('')).toEqual([]);
   expect(hooksOf('reboot=https://ops.example/reboot?token=a=b, patch=http://127.0.0.1:9/p')).toEqual([
     ['reboot', 'https://ops.example/reboot?token=a=b'],
@@ -21,7 +21,7 @@ it.each([
   'reboot=file:///secret-path',
   're boot=https://ops.example/secret-path',
   'reboot=https://ops.example/1,reboot=https://ops.example/secret-path',
-])('refuses %s and does not repeat it', (list) => {
+])('refuses %s and does not echo it', (list) => {
   let told = '';
   try {
     hooksOf(list);

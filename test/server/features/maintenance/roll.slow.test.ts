@@ -1,5 +1,5 @@
-// rollMaintenance without engines that break: refused, let go on, paused, cancelled, stopped by a failure, gone on with
-// after a kill of the server. On simulated engines.
+// Tests rollMaintenance on simulated engines that do not fail: refusal, release, pause, cancellation, a stop
+// on failure, and resumption after a server kill.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
@@ -148,7 +148,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect((await system.graphql('{ maintenanceHooks }')).maintenanceHooks).toEqual(['reboot']);
   });
 
-  it('is guarded: the last active node, and beside another drain', async () => {
+  it('is guarded for the last active node, and during another drain', async () => {
     await perform('setNodeAvailability', { cluster, nodes: ids.slice(0, 4), availability: 'DRAIN' });
     expect(await perform('rollMaintenance', { cluster, nodes: [at(ids, 4)] })).toMatchObject({
       state: 'REFUSED',
@@ -187,7 +187,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     perform = createPerform(system.server.url, system.server.adminKey);
   });
 
-  it('takes workers first, the leader last, one at a time, each when it is let go on', async () => {
+  it('processes workers first and the leader last, one at a time, each when it is released', async () => {
     const { id } = await roll({ selector: { all: true }, ...meant });
     const order: string[] = [];
     for (let turn = 0; turn < 5; turn += 1) {
@@ -222,7 +222,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     ]);
   });
 
-  it('refuses a go-ahead that nobody waits for, and words to what has ended', async () => {
+  it('refuses an unexpected go-ahead, and commands for a finished maintenance', async () => {
     const { id } = await roll({ nodes: [at(ids, 3), at(ids, 4)] });
     await until(async () => (await waiting(id)).length === 1, 'one waits');
     const [one] = await waiting(id);
@@ -244,7 +244,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       });
   });
 
-  it('is seen by others: its node is busy, a drain beside it is guarded, the managers stay who they are', async () => {
+  it('affects other operations: its node is busy, a parallel drain is guarded, and the managers cannot change', async () => {
     const { id } = await roll({ nodes: [at(ids, 1)], ...meant });
     await waits(id, [at(ids, 1)]);
     const node = { cluster, nodes: [at(ids, 1)], availability: 'ACTIVE' };
@@ -260,7 +260,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect(await perform('setNodeAvailability', node)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('paused: those in work are carried through, no other is begun; resumed: it goes on', async () => {
+  it('when paused, finishes the nodes in progress and starts no other; when resumed, continues', async () => {
     const { id } = await roll({ nodes: [at(ids, 3), at(ids, 4)] });
     await until(async () => (await waiting(id)).length === 1, 'one waits');
     const [first] = await waiting(id);
@@ -278,7 +278,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('cancelled: nodes in work get their availability back, the others are left', async () => {
+  it('when cancelled, restores the availability of nodes in progress and skips the others', async () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 3)], availability: 'PAUSE' });
     const { id } = await roll({ nodes: ids.slice(2), maxUnavailable: 2, ...meant });
     await waits(id, ids.slice(3));
@@ -289,7 +289,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'pause', 'active']);
   });
 
-  it('takes a further one when the one before is seen in drain: until then it holds the lock of drains', async () => {
+  it('starts another node once the previous one is observed in drain, and holds the drain lock until then', async () => {
     const { id } = await roll({ nodes: ids.slice(3), maxUnavailable: 2, ...meant });
     // Two active managers are left for the tasks; LAST_ACTIVE_NODE is below.
     await waits(id, ids.slice(3));
@@ -307,7 +307,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'CANCELLED' });
   });
 
-  it('a node that somebody else drained counts: it waits for it', async () => {
+  it('counts a node that another user drained, and waits for it', async () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 4)], availability: 'DRAIN' });
     const { id } = await roll({ nodes: ids.slice(3) });
     await waits(id, [at(ids, 4)]);
@@ -323,7 +323,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     });
   });
 
-  it('never takes the last active node, also of two that may be away at once', async () => {
+  it('never drains the last active node, even if two may be unavailable at once', async () => {
     await perform('setNodeAvailability', { cluster, nodes: ids.slice(0, 3), availability: 'DRAIN' });
     const { id } = await roll({ nodes: ids.slice(3), maxUnavailable: 2 });
     await until(async () => (await waiting(id)).length === 1, 'one waits');
@@ -334,7 +334,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('stops at the first failure: the node stays in drain, the others in work are finished, no other begins', async () => {
+  it('stops at the first failure: the node stays in drain, those in progress finish, and no other starts', async () => {
     const only = { Placement: { Constraints: [`node.id == ${at(ids, 3)}`] } };
     await createService(manager, { name: 'web', command: ignoreSigtermCommand, template: only });
     await until(async () => (await listRunningTasks(manager, at(ids, 3))).length === 1, 'it runs there');
@@ -369,7 +369,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'drain', 'active']);
   });
 
-  it('HOOK: it is called once a node and goes on at 2xx; anything else, and no answer in time, stops it', async () => {
+  it('HOOK: is called once per node and continues on 2xx; any other status or a timeout stops it', async () => {
     hook.answer(204);
     const done = await perform('rollMaintenance', {
       cluster,
@@ -413,7 +413,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     }
   });
 
-  it('RESTART: it goes on when the engine was seen to go away and come back, and not before', async () => {
+  it('RESTART: continues only after the engine was observed going offline and returning', async () => {
     const { id } = await roll({ nodes: [at(ids, 3)], proceed: 'RESTART' });
     await waits(id, [at(ids, 3)]);
     const { host, hostId } = at(system.members, 3);
@@ -466,7 +466,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect(await availabilities()).toEqual(allActive);
   });
 
-  it('goes on after kills of the server: what is paused, let go on and was before is not forgotten', async () => {
+  it('resumes after server kills, remembering the pause, released nodes and previous availabilities', async () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 3)], availability: 'PAUSE' });
     const { id } = await roll({ nodes: ids.slice(1), maxUnavailable: 2, ...meant });
     const again = async (way: 'kill9' | 'stop' = 'kill9') => {

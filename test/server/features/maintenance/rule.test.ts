@@ -1,4 +1,5 @@
-// Whose turn it is, against a model: whatever fails and comes back, never more than allowed are taken, and quorum holds.
+// Tests the choice of the next node against a model: whatever fails and recovers, the concurrency limit and
+// quorum hold.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
@@ -56,7 +57,7 @@ const hasQuorum = (nodes: readonly Model[]): boolean => {
   return managers.filter(({ up }) => up).length >= Math.floor(managers.length / 2) + 1;
 };
 
-it('workers go first, the leader last, and what is out of use already before its like', () => {
+it('workers go first and the leader last, and unavailable nodes before others of their role', () => {
   const nodes = cluster(3, 3).map((node) => ({ ...node, drained: node.id === 'w2' || node.id === 'm2' }));
   expect(sortForMaintenance(observed(nodes, 'm0')).map(({ id }) => id)).toEqual([
     'w2',
@@ -98,7 +99,7 @@ it('while another manager is missing a healthy one is guarded, and the missing o
   }
 });
 
-it('says which node is waited for, and why', () => {
+it('reports which node it waits for, and why', () => {
   const nodes = cluster(3, 2);
   const at = (id: string, all = observed(nodes, 'm0')) => {
     const found = all.find((node) => node.id === id);
@@ -121,7 +122,7 @@ it('says which node is waited for, and why', () => {
   expect(wait('m2', [], observed(oneDown, 'm0'))).toBeNull();
 });
 
-it('never takes more than allowed and never loses quorum, whatever else goes away and comes back', () => {
+it('never exceeds the limit and never loses quorum, whatever else fails and recovers', () => {
   const event = fc.record({
     kind: fc.constantFrom('take', 'take', 'restart', 'finish', 'dies', 'returns', 'drainedByHand'),
     which: fc.nat(20),

@@ -1,4 +1,4 @@
-// Records are counted when they are committed: one that was taken back is in no history.
+// Records are counted when they are committed, because one that was rolled back is not in the audit log.
 import { expect, it } from 'vitest';
 import { systemActor } from '../../../../server/audit/actor.ts';
 import { createAudit } from '../../../../server/audit/record.ts';
@@ -7,7 +7,7 @@ import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { temporaryDatabase } from '../../platform/temporary-database.ts';
 
-it('counts what was written, by phase, and nothing that was taken back', async () => {
+it('counts committed records by phase, and none that was rolled back', async () => {
   const { db } = await temporaryDatabase();
   const clock = createClock();
   const events = await createEvents({ db, clock, generation: 'g' });

@@ -1,4 +1,5 @@
-// What is counted: operations, guards, commands, requests, subscriptions, the history. Never who asked, and no secret.
+// The counters for operations, guards, commands, requests, subscriptions and the audit log. They never reveal
+// a caller or a secret.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postGraphQL } from '../../../../lab/client.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -30,7 +31,7 @@ describe(`counts (${enginesLabel})`, () => {
     told.filter(name, labels).reduce((sum, { value }) => sum + value, 0);
   const last = (): string => system.members.at(-1)?.host.hostname ?? '';
 
-  it('operations by action and final state, their time, and those that are open', async () => {
+  it('operations by action and final state, their duration, and those that are open', async () => {
     const labels = { cluster, action: 'updateNodeLabels' };
     expect(count(await get(), 'skep_operations_total', labels)).toBe(0);
     const nodes = [last()];
@@ -127,7 +128,7 @@ describe(`counts (${enginesLabel})`, () => {
     expect(await more('skep_requests_total', { kind: 'query' })).toBe(3);
   });
 
-  it('subscriptions that are open, over sockets and SSE, what they were told, and cursors that are too old', async () => {
+  it('open subscriptions over sockets and SSE, their delivered events, and cursors that are too old', async () => {
     const { url, socketUrl, adminKey } = system.server;
     const document =
       'subscription($after: String) { auditRecorded(after: $after) { cursor record { seq } } }';
@@ -150,7 +151,7 @@ describe(`counts (${enginesLabel})`, () => {
     await client.dispose();
   });
 
-  it('the history: records by phase, its head, and its last verification', async () => {
+  it('the audit log: records by phase, its head, and its last verification', async () => {
     const before = await get();
     expect(before.filter('skep_audit_verification_ok')).toEqual([]);
     await system.graphql('{ verifyAudit { ok } }');
@@ -169,7 +170,7 @@ describe(`counts (${enginesLabel})`, () => {
     );
   });
 
-  it('says nothing of who asked and why, and no secret', async () => {
+  it('reveals no caller, reason or secret', async () => {
     const { text, types } = await get();
     for (const secret of [
       'canary-value',

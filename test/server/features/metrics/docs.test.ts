@@ -57,13 +57,13 @@ describe('the examples for Prometheus', () => {
     ({ rules: each }: { rules: unknown }) => each,
   );
 
-  it('scrape with a key that is read from a file, and load the rules that are there', () => {
+  it('scrape with a key that is read from a file, and load rule files that exist', () => {
     expect(jobs[0].authorization).toEqual({ credentials_file: '/etc/prometheus/skep.key' });
     expect(jobs[0].metrics_path ?? '/metrics').toBe('/metrics');
     for (const file of files) expect(read(`docs/examples/${file}`)).not.toBe('');
   });
 
-  it('tell in $value what the summary says, and one alert of one thing', () => {
+  it('have a $value that matches the summary, and one alert per condition', () => {
     for (const { alert, expr, annotations } of rules) {
       // Of `a and b` and `a unless b` the value is that of a.
       const [first = ''] = expr.split(/\b(?:and|unless|or)\b/);
@@ -77,7 +77,7 @@ describe('the examples for Prometheus', () => {
   });
 
   it.skipIf(spawnSync('promtool', ['--version']).status !== 0)(
-    'fire as they say, by Prometheus itself where it is installed',
+    'fire as described, checked by Prometheus itself if it is installed',
     () => {
       const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', 'alerts.promtool.yml'], {
         cwd: fileURLToPath(new URL('.', import.meta.url)),
@@ -99,7 +99,7 @@ describe('the examples for Prometheus', () => {
   });
 
   it.each(rules.map((rule) => [rule.alert, rule] as const))(
-    '%s names metrics and labels that there are',
+    '%s names metrics and labels that exist',
     (_, { expr, annotations }) => {
       const known = new Map<string, readonly string[]>([
         ...families.map(({ name, labels }) => [name, labels] as const),

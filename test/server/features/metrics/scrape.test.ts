@@ -1,4 +1,4 @@
-// GET /metrics: who may, in which form, and that it says of nodes, hosts and clusters what the API says.
+// GET /metrics: who may scrape, in which format, and that its nodes, hosts and clusters match the API.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,7 +41,7 @@ describe(`metrics (${enginesLabel})`, () => {
     scrape(system.server.url, key, headers);
   const as = (name: string, headers?: Record<string, string>) => get(keys.get(name) ?? '', headers);
 
-  it('is refused without a key, by another method, and without the permission, which is on record', async () => {
+  it('is refused without a key, by another method, and without the permission, which is recorded', async () => {
     expect((await get(null)).status).toBe(401);
     const url = system.server.url.replace(/graphql$/, 'metrics');
     expect((await fetch(url, { method: 'POST' })).status).toBe(405);
@@ -54,14 +54,14 @@ describe(`metrics (${enginesLabel})`, () => {
     expect(denied).toMatchObject({ phase: 'DENIED', actor: { name: 'none' } });
   });
 
-  it('wrong keys are limited, and the right one is taken all the same', async () => {
+  it('wrong keys are rate limited, and the right one is still accepted', async () => {
     const statuses = [];
     for (let guess = 0; guess < 8; guess += 1) statuses.push((await get(`nosuch${guess}`)).status);
     expect(statuses).toEqual([401, 401, 401, 401, 401, 429, 429, 429]);
     expect((await as('all')).status).toBe(200);
   });
 
-  it('tells of nodes, hosts and the cluster what the API tells', async () => {
+  it('reports the same nodes, hosts and cluster as the API', async () => {
     const told = await as('all');
     expect(told.contentType).toBe('text/plain; version=0.0.4; charset=utf-8');
     const { nodes, hosts } = await system.graphql(
@@ -116,7 +116,7 @@ describe(`metrics (${enginesLabel})`, () => {
     expect(told.value('process_start_time_seconds')).toBeGreaterThan(1_700_000_000);
   });
 
-  it('a key of one cluster is told of that one, and nothing of the server', async () => {
+  it('a key for one cluster sees that cluster, and nothing of the server', async () => {
     const told = await as('one');
     expect(told.filter('skep_node_up')).toHaveLength(3);
     expect(new Set(told.samples.map(({ labels }) => labels.cluster))).toEqual(new Set([cluster]));
@@ -128,7 +128,7 @@ describe(`metrics (${enginesLabel})`, () => {
     expect((await get(payload.key)).samples).toEqual([]);
   });
 
-  it('is OpenMetrics for who asks for it, as Prometheus does', async () => {
+  it('returns OpenMetrics to clients that request it, as Prometheus does', async () => {
     const accept =
       'application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.3,*/*;q=0.2';
     for (let again = 0; again < 2; again += 1) {
@@ -141,7 +141,7 @@ describe(`metrics (${enginesLabel})`, () => {
     }
   });
 
-  it('drift from the declaration shows, and that it could not be looked at', async () => {
+  it('shows drift from the declaration, and when it could not be checked', async () => {
     expect((await as('all')).filter('skep_fleet_differences')).toEqual([]);
     const [manager] = system.members;
     const node = manager?.host.hostname ?? '';
@@ -171,7 +171,7 @@ describe(`metrics (${enginesLabel})`, () => {
     );
   });
 
-  it('an agent that falls silent shows', async () => {
+  it('shows an agent that goes silent', async () => {
     const [, , last] = system.members;
     await last?.agent.stop();
     await until(
@@ -186,7 +186,7 @@ describe(`metrics (${enginesLabel})`, () => {
   });
 });
 
-it('is not there where it is turned off', async () => {
+it('does not exist when it is disabled', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const server = await startServer({ dir, env: { SKEP_METRICS: 'no' } });
   try {

@@ -1,4 +1,4 @@
-// Why tasks fail, in words, from what real engines say.
+// Explains why tasks fail, from the errors of real engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findRealEngineBlocker } from '../../../../lab/machines.ts';
 import { engines } from '../../../support/engines.ts';

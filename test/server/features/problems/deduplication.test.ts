@@ -32,7 +32,7 @@ const listed = async (): Promise<string[]> => {
     .map(({ kind }: { kind: string }) => kind);
 };
 
-it('says that a node is down, and not that its engine is when the node is back', async () => {
+it('reports that a node is down, but not that its engine is down once the node is back', async () => {
   const { host } = at(system.members, 1);
   await host.kill9();
   const down = system.now().getTime();

@@ -1,11 +1,11 @@
-// The server starts with the problems of before, however many there were.
+// The server loads its earlier problems at startup, however many there were.
 import { expect, it } from 'vitest';
 import { loadPublishedProblems } from '../../../../server/features/problems/watch.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { temporaryDatabase } from '../../platform/temporary-database.ts';
 
-it('knows the open ones of 2,000', async () => {
+it('finds the open ones among 2,000', async () => {
   const { db } = await temporaryDatabase();
   const events = await createEvents({ db, clock: createClock(), generation: 'g' });
   const since = new Date('2026-01-01T00:00:00Z');

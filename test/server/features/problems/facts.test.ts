@@ -1,4 +1,4 @@
-// What counts as a problem, and how bad it is, on shapes as engines and agents report them.
+// What counts as a problem, and its severity, on data as engines and agents report it.
 import { expect, it } from 'vitest';
 import { detectClusterProblems } from '../../../../server/features/problems/of-clusters.ts';
 import { detectContainerProblems } from '../../../../server/features/problems/of-containers.ts';
@@ -169,7 +169,7 @@ it.each<[string, object, Task[], unknown[][]]>([
   expect(shown(await ofService(service(given), own))).toEqual(problems);
 });
 
-it('a task that failed is a problem at once, one that begins has time', async () => {
+it('a failed task is a problem at once, and a starting one gets time', async () => {
   const graceOf = async (own: Task[]) => (await ofService(service({ replicas: 1 }), own))[0]?.graceMs;
   expect(await graceOf([task(1, 'READY', 1), failed(1, 2)])).toBe(0);
   expect(await graceOf([task(1, 'PREPARING', 1)])).toBe(120_000);
@@ -189,7 +189,7 @@ const cluster = (...nodes: ObservedNode[]) =>
 const noHosts = { findByMember: () => null };
 
 // https://github.com/moby/moby/issues/33862
-it('containers: one that docker restart started again beside its successor', () => {
+it('containers: one that docker restart started again next to its successor', () => {
   const host = { name: 'w', status: 'CONNECTED', membership: { clusterId: 'c' } } as unknown as Host;
   const own = [task(1, 'RUNNING', 9), task(1, 'SHUTDOWN', 9), task(1, 'SHUTDOWN', 9)];
   const told = new Map(
@@ -254,7 +254,7 @@ it('nodes: down, unknown, and left behind by a host that joined again', () => {
   ]);
 });
 
-it('clusters: most managers are lost long before they say that they have no leader', () => {
+it('clusters: most managers are lost long before they report that they have no leader', () => {
   const manager = (id: string, reachability: string): ObservedNode =>
     ({
       ...node(id, 'READY'),
@@ -344,12 +344,12 @@ it('an update that paused because a node was lost is continued, not rolled back'
   ]);
 });
 
-it('a task that was rejected until its folder was made is well once it runs', async () => {
+it('a task that was rejected until its folder was created is healthy once it runs', async () => {
   const rejected = [9, 12, 15].map((seconds) => task(1, 'REJECTED', seconds, { error: 'no folder' }));
   expect(await ofService(service({ replicas: 1 }), [task(1, 'RUNNING', 3), ...rejected])).toEqual([]);
 });
 
-it('a task that is started again is a moment without a node, which is not why it fails', async () => {
+it('a restarted task briefly has no node, which is not the cause of its failure', async () => {
   const [fact] = await ofService(service({ replicas: 1 }), [
     task(1, 'PENDING', 1),
     failed(1, 2),

@@ -1,4 +1,4 @@
-// A cluster that loses its leader with most of its managers is listed long before its engines say so.
+// A cluster that loses its leader with most of its managers is listed long before its engines report it.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { engines } from '../../../support/engines.ts';
 import { type System, startSystem } from '../../../support/system.ts';

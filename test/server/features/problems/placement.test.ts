@@ -99,7 +99,7 @@ it.each([
   expect(textsOf(spec, one)).toEqual(refusals);
 });
 
-it('says how much of a resource is missing, and counts the reservations of tasks that still end', () => {
+it('reports how much of a resource is missing, and counts the reservations of tasks that are still stopping', () => {
   const reserved = { Resources: { Reservations: { NanoCPUs: 1.5e9, MemoryBytes: 2 ** 30 } } };
   expect(textsOf(reserved, node('a'))).toEqual([]);
   const others = [task('a', { nanoCpus: 1e9 }), task('a', { memoryBytes: 1.5 * 2 ** 30, isEnding: true })];
@@ -114,7 +114,7 @@ it('says how much of a resource is missing, and counts the reservations of tasks
   expect(textsOf(wanted, withGpu)).toEqual(['RESOURCES: has 1 gpu unreserved, 1 gpu too few']);
 });
 
-it('names who has a port of the node, and counts replicas that stay', () => {
+it('names what occupies a port of the node, and counts replicas that stay', () => {
   expect(textsOf({}, node('a'), [task('a')], ['8080/tcp'])).toEqual([
     'HOST_PORT: has port 8080/tcp in use by web',
   ]);
@@ -129,7 +129,7 @@ it('names who has a port of the node, and counts replicas that stay', () => {
   expect(textsOf(one, node('a'), [task('a', { isEnding: true })])).toEqual([]);
 });
 
-it('names the next step: a command that works as it stands', () => {
+it('names the next step: a command that works verbatim', () => {
   const stepOf = (spec: object, nodes: NodeObservation[], tasks: PlacedTask[] = [], ports: string[] = []) => {
     const needs = { ...getTaskRequirements(spec as never, []), hostPorts: ports };
     const placement = computePlacement(needs, 'web', computeCapacities(nodes, [web], tasks));
@@ -155,7 +155,7 @@ it('names the next step: a command that works as it stands', () => {
   expect(stepOf({}, [node('a')])).toEqual(['skep service update --force web', null]);
 });
 
-it('says it in one sentence, each node charged to the first rule that refuses it', () => {
+it('summarizes in one sentence, attributing each node to the first rule that excludes it', () => {
   const nodes = [
     ...['a', 'b', 'c', 'd'].map((name) => node(name)),
     ...['e', 'f'].map((name) => node(name, { spec: { Availability: 'drain' } })),

@@ -1,2 +1,2 @@
-// The same on real engines.
+// Runs problems.test.ts on real engines.
 import './problems.test.ts';

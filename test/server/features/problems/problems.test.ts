@@ -1,4 +1,4 @@
-// Why tasks do not run, and the list of what is wrong, through the API.
+// Why tasks do not run, and the list of problems, through the API.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, subscribe } from '../../../support/live.ts';
@@ -8,7 +8,7 @@ import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`what is wrong in a cluster (${enginesLabel})`, () => {
+describe(`problems in a cluster (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -41,7 +41,7 @@ describe(`what is wrong in a cluster (${enginesLabel})`, () => {
     return found.tasks;
   };
 
-  it('says why a task waits, who took the label from the node, and gives it back', async () => {
+  it('explains why a task waits and who removed the node’s label, and restores it', async () => {
     const label = { cluster, nodes: [last], waitSeconds: 60 };
     await perform('updateNodeLabels', { ...label, set: [{ key: 'disk', value: 'ssd' }] });
     const given = service('api', { constraints: ['node.labels.disk == ssd'] });

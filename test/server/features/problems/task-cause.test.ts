@@ -1,4 +1,4 @@
-// The texts of failures, as engines 20.10 and 28.5 gave them, in words.
+// Explains the error messages of failed tasks, as recorded from engines 20.10 and 28.5.
 import { expect, it } from 'vitest';
 import { causeOf } from '../../../../server/swarm/nodes/task-cause.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
@@ -86,7 +86,7 @@ it.each([
   expect(`${cause?.next.text}: ${cause?.next.command}`).toContain(next);
 });
 
-it('says where a task waits that has a node, and nothing of one that runs or ended well', () => {
+it('reports where an assigned task waits, and nothing for one that runs or exited successfully', () => {
   expect(causeOf(ended(null, 'PREPARING'), about)?.text).toContain('being prepared on w-1');
   const waiting = (more: object) =>
     causeOf(ended(null, 'NEW'), { ...about, reached: { ...reached, ...more } })?.text;

@@ -1,4 +1,5 @@
-// What only real engines do with a stack's networks: they show one while its tasks end, and give the host's own an id.
+// Behaviour of stack networks that only real engines have: they list a network while its tasks stop, and
+// assign an id to the host network.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';

@@ -1,4 +1,4 @@
-// deployStack and removeStack: a stack file becomes a running stack, which docker knows as its own.
+// deployStack and removeStack: a stack file becomes a running stack, which docker recognizes as its own.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postGraphQL } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
@@ -119,7 +119,7 @@ describe('a stack', () => {
     expect(await taskIds()).toEqual(before);
   });
 
-  it('is changed where the file is other, and the plan says so with the line', async () => {
+  it('is changed where the file differs, and the plan shows that with the line', async () => {
     const changed = file(', labels: {a: b}')
       .replace('TOKEN: $TOKEN', 'TOKEN: other')
       .replace('replicas: 2', 'replicas: 3');
@@ -153,7 +153,7 @@ describe('a stack', () => {
     expect(await perform('removeStack', { cluster, stack })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('says what docker does not change of networks and volumes that exist', async () => {
+  it('reports what docker does not change in existing networks and volumes', async () => {
     const other = file()
       .replace('{labels: {team: a}}', '{attachable: true, ipam: {config: [{subnet: 10.7.0.0/24}]}}')
       .replace('data: }', 'data: {driver_opts: {type: tmpfs}}}');
@@ -266,7 +266,7 @@ describe('a stack', () => {
     expect(await names()).toEqual(['shop_key', 'shop_key-v3']);
   });
 
-  it('is as it was before when a service does not start, with the values of its environment', async () => {
+  it('is restored when a service does not start, with the values of its environment', async () => {
     const before = (await engine.get('/services/shop_web')).Spec;
     const broken = file('', `  new: {image: bb:1, entrypoint: ${command}, networks: [more]}`)
       .replace('networks: {back', 'networks: {more: {}, back')
@@ -293,7 +293,7 @@ describe('a stack', () => {
     expect((await engine.get('/networks')).map(({ Name }: any) => Name)).not.toContain('shop_more');
   });
 
-  it('takes its last deployment back, once', async () => {
+  it('rolls back its last deployment, once', async () => {
     const before = (await engine.get('/services/shop_web')).Spec;
     const changed = file('', `  new: {image: bb:1, entrypoint: ${command}}`).replace('$TOKEN', 'other');
     const input = { cluster, stack: 'shop' };
@@ -324,7 +324,7 @@ describe('a stack', () => {
     });
   });
 
-  it('is deployed once after the other, and the second one starts from what the first one made', async () => {
+  it('is deployed sequentially, and the second deployment starts from the result of the first', async () => {
     const one = source(file('', `  one: {image: bb:1, entrypoint: ${command}}`), 'fourth');
     const two = source(file('', `  two: {image: bb:1, entrypoint: ${command}}`), 'fifth');
     const [first, second] = await Promise.all([
@@ -358,7 +358,7 @@ describe('a stack', () => {
     expect(await perform('removeStack', { cluster, stack: 'ports' })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('says what others did to its services meanwhile, and claims none of it', async () => {
+  it('reports concurrent changes by others to its services, and claims none of them', async () => {
     const service = (value: string): string =>
       `{image: bb:1, entrypoint: ${command}, environment: {V: ${value}}, deploy: {replicas: 1, update_config: {monitor: 10ms}}}`;
     const busy = (value: string) => ({
@@ -417,7 +417,7 @@ describe('a stack', () => {
     expect(await perform('removeStack', { cluster, stack: 'held' })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('names the line that failed, and says what is done', async () => {
+  it('names the line that failed, and reports what is done', async () => {
     const broken = file('', `  bad: {image: nosuch:1}\n  more: {image: bb:1, entrypoint: ${command}}`);
     const operation = await deploy(broken, { resolveImage: 'NEVER' });
     expect(operation.failure).toMatchObject({
@@ -429,7 +429,7 @@ describe('a stack', () => {
     expect(await deploy(file(), { prune: true })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('goes on with an update that is paused when it is deployed again', async () => {
+  it('resumes a paused update when it is deployed again', async () => {
     const broken = file().replace('db: {image: bb:1', 'db: {image: nosuch:1');
     const failed = await deploy(broken, { resolveImage: 'NEVER' });
     const { id, failure } = failed.targets.find(({ name }: any) => name === 'shop_db');
@@ -440,7 +440,7 @@ describe('a stack', () => {
     expect(await deploy(file())).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('says which nodes cannot run it', async () => {
+  it('reports which nodes cannot run it', async () => {
     const { steps } = await plan(file(', placement: {constraints: [node.labels.disk == ssd]}'));
     expect(steps.find(({ name }: any) => name === 'shop_web').waits).toContain('0 of 1 nodes can run it');
   });
@@ -453,7 +453,7 @@ describe('a stack', () => {
     expect(await engine.get('/services')).toHaveLength(1);
   });
 
-  it('runs the image that its registry has now, on all nodes the same', async () => {
+  it('runs the registry’s current image, the same on all nodes', async () => {
     const pinned = file().replace('image: bb:1', 'image: known:1');
     const credentials = [{ registry: 'docker.io', auth: 'c2VjcmV0LWxvZ2lu' }];
     const operation = await deploy(pinned, { detach: true, credentials });
@@ -469,7 +469,7 @@ describe('a stack', () => {
     ).not.toContain('UPDATE');
   });
 
-  it('is removed whole', async () => {
+  it('is removed completely', async () => {
     expect(await perform('removeStack', { cluster, stack: 'shop' })).toMatchObject({ state: 'SUCCEEDED' });
     expect(await engine.get('/services')).toEqual([]);
     expect(await engine.get('/secrets')).toEqual([]);

@@ -1,4 +1,5 @@
-// Agents of another version, broken ones, and a server that does not trace. The engine and its agent are made by hand.
+// Agents of another version, broken ones, and a server that does not trace. The engine and its agent are
+// fakes.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -87,7 +88,7 @@ const command = () =>
   until(() => receiver.spans.find(({ name }) => name === 'command UpdateNode'), 'the command has come');
 
 describe('a server that traces', () => {
-  it('says so when an agent connects; one that tells of no calls has a command without any', async () => {
+  it('announces that when an agent connects; an agent that reports no calls has a command without any', async () => {
     await start({ OTEL_EXPORTER_OTLP_ENDPOINT: `${receiver.url}/` });
     expect(agent.welcome.traces).toBe(true);
     await setLabel({});
@@ -97,7 +98,7 @@ describe('a server that traces', () => {
     expect(receiver.spans.filter(({ service }) => service === 'skep-agent')).toEqual([]);
   });
 
-  it('takes of what an agent tells only what is a call of an engine, and puts it within the command', async () => {
+  it('accepts only engine calls from an agent’s report, and nests them within the command', async () => {
     await start({ OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url });
     const call = (path: string, more: object = {}) => ({
       method: 'GET',
@@ -138,7 +139,7 @@ describe('a server that traces', () => {
     expect(receiver.text()).not.toContain('canary');
   });
 
-  it('goes on when nobody takes its traces, and stops all the same', async () => {
+  it('keeps working when no collector accepts its traces, and still shuts down', async () => {
     await start({ OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1' });
     await setLabel({});
     expect(receiver.connections()).toBe(0);
@@ -146,7 +147,7 @@ describe('a server that traces', () => {
 });
 
 describe('a server that does not', () => {
-  it('asks for no calls and sends nothing', async () => {
+  it('requests no calls and sends nothing', async () => {
     await start({});
     expect(agent.welcome.traces).toBeUndefined();
     await setLabel({});

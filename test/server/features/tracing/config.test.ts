@@ -1,4 +1,5 @@
-// The settings of metrics and traces: what does not fit is named, and not repeated, for an address may hold a secret.
+// The settings of metrics and traces. An invalid one is named but not echoed, because an address may contain
+// a secret.
 import { expect, it } from 'vitest';
 import { readConfig } from '../../../../server/config/config.ts';
 
@@ -13,7 +14,7 @@ it.each([
   expect(read).not.toThrow(/canary/);
 });
 
-it('nothing is traced unless it is asked for, and metrics are there unless they are turned off', () => {
+it('tracing is off and metrics are on by default', () => {
   expect(readConfig({})).toMatchObject({ otlpUrl: null, metrics: true });
   const env = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:4318', SKEP_METRICS: 'no' };
   expect(readConfig(env)).toMatchObject({ otlpUrl: 'http://127.0.0.1:4318', metrics: false });

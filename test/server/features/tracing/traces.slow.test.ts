@@ -1,4 +1,4 @@
-// Traces, as a collector receives them: from a caller's request to what an agent asked its engine.
+// Traces as a collector receives them, from a caller's request to an agent's engine calls.
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -62,7 +62,7 @@ describe(`traces (${enginesLabel})`, () => {
     return receiver.spans.filter((span) => span.traceId === traceId);
   };
 
-  it('a promotion: request, operation, command, call of the engine, one below the other', async () => {
+  it('a promotion nests request, operation, command and engine call', async () => {
     const { traceId, spanId, traceparent } = begin();
     const input = { cluster, nodes: [last()], reason, waitSeconds: 120 };
     const operation = await send('promoteNodes', input, { traceparent });
@@ -127,7 +127,7 @@ describe(`traces (${enginesLabel})`, () => {
     expect(receiver.headers()).toMatchObject({ 'x-canary': 'for-the-collector' });
   });
 
-  it('what was refused and what failed says so by its code', async () => {
+  it('refusals and failures carry their code', async () => {
     const { traceId, spanId, traceparent } = begin();
     const manager = system.members[0]?.host.hostname;
     const refused = await send('removeNodes', { cluster, nodes: [manager] }, { traceparent });
@@ -150,7 +150,7 @@ describe(`traces (${enginesLabel})`, () => {
     expect({ name: request?.name, others }).toEqual({ name: 'mutation setNodeAvailability', others: [] });
   });
 
-  it('a caller that does not sample is not traced, and one that writes nonsense begins a trace', async () => {
+  it('a caller that does not sample is not traced, and an invalid trace header starts a new trace', async () => {
     const silent = begin('00');
     await send('renameHost', { id: system.members[0]?.hostId, name: 'silent' }, silent);
     const before = receiver.spans.length;
@@ -165,7 +165,7 @@ describe(`traces (${enginesLabel})`, () => {
     expect(receiver.spans.filter(({ traceId }) => traceId === silent.traceId)).toEqual([]);
   });
 
-  it('strangers, and documents that are refused, write into nobody’s trace', async () => {
+  it('unauthenticated callers and refused documents write into no trace', async () => {
     const [stranger, refused, after] = [begin(), begin(), begin()];
     const ask = async (query: string, key: string, { traceparent }: { traceparent: string }) => {
       const headers = {
@@ -184,7 +184,7 @@ describe(`traces (${enginesLabel})`, () => {
       expect(receiver.spans.filter((span) => span.traceId === traceId)).toEqual([]);
   });
 
-  it('over a socket a query is a trace of its own; a subscription is none, nor are the watchers', async () => {
+  it('over a socket a query has its own trace; subscriptions and watchers have none', async () => {
     const client = connect(system.server.socketUrl, system.server.adminKey);
     const told = subscribe(client, 'subscription { hostChanged { cursor } }');
     const asked = subscribe(client, '{ viewer { name } }');
@@ -199,7 +199,7 @@ describe(`traces (${enginesLabel})`, () => {
     expect(roots.filter(({ name }) => !/^(query|mutation) \w+$/.test(name))).toEqual([]);
   });
 
-  it('tells no argument, no reason and no secret', async () => {
+  it('contain no argument, reason or secret', async () => {
     const value = Buffer.from(secretValue).toString('base64');
     const { traceId, spanId, traceparent } = begin();
     const made = await send(

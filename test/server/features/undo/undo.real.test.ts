@@ -1,2 +1,2 @@
-// The same on real engines.
+// Runs undo.test.ts on real engines.
 import './undo.test.ts';

@@ -1,4 +1,4 @@
-// Undo: what an operation changed is as before, unless others changed it since; and an undo can be undone.
+// Undo restores what an operation changed, unless others changed it since. An undo can itself be undone.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker, changeNode, readNode } from '../../../support/docker.ts';
@@ -36,7 +36,7 @@ describe(`undo (${enginesLabel})`, () => {
   }, 240_000);
   afterAll(() => system?.stop());
 
-  it('puts a removed label back, says so first, and takes the undo back', async () => {
+  it('previews and restores a removed label, and undoes the undo', async () => {
     const both = [at(nodes, 1), at(nodes, 2)];
     const set = [
       { key: 'disk', value: 'ssd' },
@@ -76,7 +76,7 @@ describe(`undo (${enginesLabel})`, () => {
     expect(await undo(operations.edges[0].node.id)).toMatchObject({ failure: { code: 'NOT_UNDOABLE' } });
   });
 
-  it('names who changed the same value since, and does it only when told to', async () => {
+  it('names who changed the same value since, and proceeds only with an override', async () => {
     const change = (value: string, reason: string) =>
       perform('updateNodeLabels', { cluster, nodes: [at(nodes, 0)], set: [{ key: 'rack', value }], reason });
     await change('r1', 'first');
@@ -172,7 +172,7 @@ describe(`undo (${enginesLabel})`, () => {
     expect(JSON.stringify(late)).not.toContain('second');
   });
 
-  it('restores networks, and says what it cannot restore', async () => {
+  it('restores networks, and reports what it cannot restore', async () => {
     const made = await perform('createNetwork', {
       cluster,
       name: 'back',

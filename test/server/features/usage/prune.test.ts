@@ -1,4 +1,4 @@
-// Freeing disks: what a dry run names goes, and nothing that a service, the history of tasks or Skep needs.
+// Pruning removes what a dry run lists, and nothing that a service, the task history or Skep needs.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
@@ -56,7 +56,7 @@ describe('host prune, on simulated engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('shows first what would go, and changes nothing', async () => {
+  it('previews what would be removed, and changes nothing', async () => {
     const before = await names(1);
     const { code, err, out } = await skep(
       `host prune ${at(system.members, 1).host.hostname} --all --dry-run`,
@@ -133,7 +133,7 @@ describe('host prune, on simulated engines', () => {
     expect(await ended()).toEqual(expect.arrayContaining(before));
   });
 
-  it('refuses a volume that is not there, a host that nobody knows, and an agent that does not allow it', async () => {
+  it('refuses an unknown volume, an unknown host, and an agent that does not allow it', async () => {
     const refused = async (input: Record<string, unknown>) => (await perform('pruneHosts', input)).failure;
     expect(await refused({ hosts: [hostId(1)], volumes: ['nosuch'] })).toMatchObject({ code: 'NOT_FOUND' });
     expect(await refused({ hosts: ['nosuch'] })).toMatchObject({ code: 'NOT_FOUND' });

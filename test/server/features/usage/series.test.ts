@@ -1,4 +1,4 @@
-// The last day of an amount: averages, gaps that stay gaps, and nothing older.
+// A time series of the last day: averages, gaps that stay gaps, and nothing older.
 import { expect, it } from 'vitest';
 import { createSeries } from '../../../../server/features/usage/series.ts';
 
@@ -6,7 +6,7 @@ const hour = 3_600_000;
 const at = (hours: number): Date => new Date(hours * hour);
 const { add, lastDay } = createSeries(['cpu', 'memory'], hour);
 
-it('averages what it is told in an hour, and leaves out what is not known', () => {
+it('averages the samples of an hour, and omits unknown values', () => {
   const ring = add(undefined, { cpu: 10, memory: null }, at(100));
   add(ring, { cpu: 20, memory: 5 }, at(100.5));
   add(ring, { cpu: 0, memory: null }, at(103));
@@ -16,7 +16,7 @@ it('averages what it is told in an hour, and leaves out what is not known', () =
   ]);
 });
 
-it('forgets what is older than a day, and takes nothing back when the clock is set back', () => {
+it('drops samples older than a day, and loses nothing when the clock is set back', () => {
   const ring = add(undefined, { cpu: 1, memory: 1 }, at(10));
   for (const hours of [11, 33, 34]) add(ring, { cpu: hours, memory: 1 }, at(hours));
   add(ring, { cpu: 99, memory: 99 }, at(20));

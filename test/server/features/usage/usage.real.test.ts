@@ -1,4 +1,4 @@
-// What Skep tells of usage, beside what /proc and `docker stats` say at the same moment.
+// Compares the usage that Skep reports with /proc and `docker stats` at the same moment.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';

@@ -1,4 +1,4 @@
-// How full hosts, tasks and services are, from the files of their kernels to GraphQL and /metrics.
+// The resource usage of hosts, tasks and services, from kernel files to GraphQL and /metrics.
 import { createHash } from 'node:crypto';
 import { rmSync, statfsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -40,7 +40,7 @@ describe('usage on simulated engines', () => {
     return host.usage;
   };
 
-  it('tells CPU, memory, disk and network of a host', async () => {
+  it('reports CPU, memory, disk and network of a host', async () => {
     const seen = await until(async () => {
       roots[0]?.pass(10, { busyPercent: 25, receivedBytes: 50_000 });
       const usage = await usageOf(0);
@@ -60,12 +60,12 @@ describe('usage on simulated engines', () => {
     expect(seen.inodesTotal).toBe(disk.files === 0 ? null : disk.files);
   });
 
-  it('tells null, never 0, of what an agent cannot know', async () => {
+  it('reports null, never 0, for what an agent cannot know', async () => {
     const seen = await until(() => usageOf(2), 'the third host has told something');
     expect(Object.values(seen)).toEqual(Object.values(seen).map(() => null));
   });
 
-  it('tells CPU and memory of tasks and of their service, with control groups of both versions', async () => {
+  it('reports CPU and memory of tasks and of their service, with both cgroup versions', async () => {
     const manager = system.members[0]?.host;
     if (!manager) throw new Error('no manager');
     const service = await createService(manager, { name: 'web', replicas: 3 });
@@ -104,7 +104,7 @@ describe('usage on simulated engines', () => {
     });
   });
 
-  it('tells the same in /metrics, and nothing of what is not known', async () => {
+  it('reports the same in /metrics, and omits unknown values', async () => {
     const told = await scrape(system.server.url, system.server.adminKey);
     const labels = (index: number) => ({ cluster, host: system.members[index]?.hostId ?? '' });
     expect(told.value('skep_host_memory_used_bytes', labels(0))).toBe(2 * gib);
@@ -113,7 +113,7 @@ describe('usage on simulated engines', () => {
   });
 
   // https://github.com/moby/moby/issues/37809
-  it('lists tasks that docker pause froze as a problem: the managers say that they run', async () => {
+  it('lists tasks that docker pause froze as a problem, although the managers report them as running', async () => {
     for (const root of roots) root.freeze();
     const paused = await until(async () => {
       const { problems } = await system.graphql('{ problems { kind what nextStep { command } } }');

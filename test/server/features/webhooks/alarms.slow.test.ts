@@ -1,4 +1,4 @@
-// Each kind of alarm, provoked through the front door, with its end; and who is told of what.
+// Triggers and resolves each kind of alarm through the API, and checks which webhook is notified of what.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { blockAuditWrites, queryDatabase } from '../../../support/database.ts';
@@ -98,7 +98,7 @@ describe('alarms, on SIMULATED engines', () => {
     expect((await ofCluster.of('operation.failed')).body.data).toEqual(told.body.data);
   });
 
-  it('a cluster that differs from its document, and does no longer', async () => {
+  it('a cluster that drifts from its document, and is in sync again', async () => {
     const id = await nodeOf(3);
     const applied = await perform('applyFleet', {
       document: JSON.stringify({
@@ -128,7 +128,7 @@ describe('alarms, on SIMULATED engines', () => {
     areOne(drift, await receiver.of('fleet.in_sync'));
   });
 
-  it('a token that nobody has rotated for half a year, and that is', async () => {
+  it('a token that has not been rotated for half a year, and then is', async () => {
     // What is on its way when the server stops is sent again, with the same id.
     const open = `SELECT "id" FROM "WebhookDelivery" WHERE "state" = 'PENDING'`;
     await until(
@@ -155,7 +155,7 @@ describe('alarms, on SIMULATED engines', () => {
     areOne(overdue, await receiver.of('token.rotated'));
   });
 
-  it('an act that could not be put on record: told while the database takes nothing', async () => {
+  it('an action that could not be recorded: delivered while the database rejects writes', async () => {
     const recordAgain = await blockAuditWrites(system.dir);
     let posted: Received;
     try {
@@ -220,7 +220,7 @@ describe('alarms, on SIMULATED engines', () => {
     await host(0).heal();
   });
 
-  it('a webhook that is narrowed down tells its log of before to nobody who sees less', async () => {
+  it('a narrowed webhook does not show its earlier deliveries to a caller with less access', async () => {
     const { webhooks } = await system.graphql('{ webhooks { id name } }');
     const { id } = webhooks.find(({ name }: any) => name === 'all');
     const tomorrow = new Date(Date.now() + 86_400_000).toISOString().replace('Z', '+00:00');
@@ -261,7 +261,7 @@ describe('alarms, on SIMULATED engines', () => {
     });
   });
 
-  it('each message came once to each, and no other', () => {
+  it('each webhook received each message once, and no other', () => {
     for (const { received } of [receiver, ofCluster]) {
       const types = received.map(({ body }) => `${body.type} ${body.data.alarm.id}`);
       const posted = types.filter((each) => !each.startsWith('audit.unavailable'));

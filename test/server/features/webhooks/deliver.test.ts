@@ -1,4 +1,4 @@
-// How deliveries are sent when something goes wrong, or comes at a bad moment.
+// How deliveries are sent on errors and in races.
 import { expect, it } from 'vitest';
 import { createWebhookSender, type WebhookSender } from '../../../../server/features/webhooks/deliver.ts';
 import type { Post } from '../../../../server/features/webhooks/post.ts';
@@ -43,7 +43,7 @@ const startDeliver = (due: () => Promise<object[]>, post: Post, changes: object[
   });
 };
 
-it('one that fails in an unforeseen way is tried once, and put off', async () => {
+it('one that fails unexpectedly is tried once, and postponed', async () => {
   let tried = 0;
   let looks = 0;
   const changes: object[] = [];
@@ -64,7 +64,7 @@ it('one that fails in an unforeseen way is tried once, and put off', async () =>
   ]);
 });
 
-it('one that ends while the list of what is due is read is not sent again', async () => {
+it('one that finishes while the due list is being read is not sent again', async () => {
   let posted = 0;
   let looks = 0;
   const changes: object[] = [];

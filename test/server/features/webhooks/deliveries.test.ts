@@ -1,5 +1,5 @@
-// How a webhook's messages are brought: tried again, given up, sent again, signed by two secrets, and not held up by others.
-// The alarm is that of an agent that is stopped, since it needs no swarm.
+// A webhook's messages are retried, abandoned, redelivered, signed with two secrets, and not blocked by
+// others. The tests use the alarm for a stopped agent, since it needs no swarm.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -97,7 +97,7 @@ describe(`deliveries (${enginesLabel})`, () => {
   };
   const came = (delivery: string) => receiver.received.filter((each) => each.id === delivery);
 
-  it('a test is posted at once, signed, and is on record without the address', async () => {
+  it('a test is posted at once, signed, and recorded without the address', async () => {
     const tested = await perform('testWebhook', { id });
     expect(tested).toMatchObject({
       state: 'SUCCEEDED',
@@ -143,9 +143,9 @@ describe(`deliveries (${enginesLabel})`, () => {
     { answer: 302, attempt: { status: 302, error: null } },
     { answer: 410, attempt: { status: 410, error: null } },
     { answer: 'hang up', attempt: { status: null, error: 'BROKEN' } },
-  ] as const)('a test that is answered by $answer fails, once, and follows nobody', expectFailedTest);
+  ] as const)('a test that gets $answer fails, once, and follows no redirect', expectFailedTest);
 
-  it('is tried again until it is taken, by the same id and signed anew', async () => {
+  it('is retried until it is accepted, with the same id and a new signature', async () => {
     receiver.answer(500, 2);
     const taken = await alarm('SUCCEEDED');
     expect(taken.attempts.map(({ status }: any) => status)).toEqual([500, 500, 204]);
@@ -157,7 +157,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     expect(await webhook()).toMatchObject({ failingSince: null });
   });
 
-  it('is given up after the last try, and sent again when somebody asks for it', async () => {
+  it('is abandoned after the last attempt, and redelivered on request', async () => {
     await receiver.close();
     const failed = await alarm('FAILED');
     expect(failed.attempts.map(({ error }: any) => error)).toEqual(['REFUSED', 'REFUSED', 'REFUSED']);
@@ -188,7 +188,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     expect(next.deliveries.edges[0].node.id < page.deliveries.edges[0].node.id).toBe(true);
   });
 
-  it('a secret that was rotated signs for a while beside the new one', async () => {
+  it('a rotated secret keeps signing for a while alongside the new one', async () => {
     const rotated = await perform('rotateWebhookSecret', { id });
     const both = at(came((await perform('testWebhook', { id })).payload.delivery.id), 0);
     expect(both.headers['webhook-signature']?.split(' ')).toHaveLength(2);
@@ -203,7 +203,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     secret = last.payload.secret;
   });
 
-  it('a receiver that does not answer holds up no other one', async () => {
+  it('an unresponsive receiver does not block others', async () => {
     receiver.answer('never');
     const fast = await perform('createWebhook', { name: 'fast', url: other.url, alarms: ['AGENT_SILENT'] });
     const seen = alarm('FAILED');
@@ -220,7 +220,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     ]);
   });
 
-  it('410 Gone disables it, on record by the server itself; enabled again it is told again', async () => {
+  it('410 Gone disables it, recorded with the server as actor; once enabled again it gets deliveries', async () => {
     receiver.answer(410);
     const gone = await alarm('FAILED');
     expect(gone.attempts.map(({ status }: any) => status)).toEqual([410]);
@@ -244,7 +244,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     await alarm('SUCCEEDED');
   });
 
-  it('a receiver that does not answer in time fails a test once, and an alarm at each attempt', async () => {
+  it('a receiver that times out fails a test once, and an alarm at each attempt', async () => {
     // Only this test gets a short timeout: on a busy machine the others could run into it.
     env.SKEP_WEBHOOK_SECONDS = '1';
     await restart();
@@ -270,7 +270,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     expect(await webhook()).toMatchObject({ disabledReason: 'BY_OPERATOR' });
   });
 
-  it('a change that changes nothing, contradicts itself or takes a name is refused', async () => {
+  it('refuses a change that is empty, contradictory or uses a taken name', async () => {
     expect((await perform.error('updateWebhook', { id })).code).toBe('BAD_USER_INPUT');
     const both = await perform.error('updateWebhook', { id, clusters: ['c'], allClusters: true });
     expect(both).toMatchObject({ code: 'BAD_USER_INPUT' });
@@ -288,7 +288,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     expect(await make('one too many')).toMatchObject({ state: 'REFUSED', failure: { code: 'TOO_MANY' } });
   });
 
-  it('a key without the permission, or for some clusters, gets no webhook of all', async () => {
+  it('a key without the permission, or limited to some clusters, gets no webhook for all clusters', async () => {
     const input = { name: 'theirs', url: other.url, alarms: ['NODE_DOWN'] };
     const operator = await perform('createApiKey', { name: 'operator', role: 'OPERATOR' });
     const asOperator = createPerform(system.server.url, operator.payload.key);

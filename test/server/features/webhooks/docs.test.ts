@@ -129,7 +129,7 @@ describe('receivers, on no engines', () => {
     expect(await post(body, { 'content-type': 'application/json' })).toBe(401);
   });
 
-  it('speaks HTTPS to those whose certificate it can check, and to no others', async () => {
+  it('uses HTTPS only with receivers whose certificate it can verify', async () => {
     const { cert, key } = (await openCertificate({ kind: 'self-signed' }, folder, ['localhost'])) ?? {};
     const received: string[] = [];
     const server = createServer({ cert, key }, (request, response) => {
@@ -158,7 +158,7 @@ describe('receivers, on no engines', () => {
   });
 
   it.skipIf(postgresLacks('a server that makes a new key'))(
-    'by another key nothing is sent, until address and secret are given anew',
+    'with another key nothing is sent, until address and secret are set again',
     async () => {
       await system.server.stop();
       rmSync(join(system.dir, 'data', 'server-key.pem'));

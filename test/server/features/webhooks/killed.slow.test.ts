@@ -1,4 +1,5 @@
-// A server that is killed anywhere between an event and its delivery: the alarm comes, by one id, and is on record.
+// Wherever the server is killed between an event and its delivery, the alarm arrives with one id and is
+// recorded.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { restartKilledServer } from '../../../support/killed.ts';
@@ -75,8 +76,7 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     expect(webhooks[0].deliveries.edges.map(({ node }: any) => node.id)).toEqual([up.id, down.id]);
   };
 
-  it('an alarm of which the event alone is known yet comes all the same', () =>
-    killedAt('webhook.eventsRead'));
+  it('an alarm is still delivered if only its event was stored', () => killedAt('webhook.eventsRead'));
 
   it.each(
     repetitions(
@@ -84,5 +84,5 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
       ['webhook.beforeAlarm', 'webhook.answered'],
       ['webhook.alarmWritten', 'webhook.beforeSend'],
     ),
-  )('one that is killed at %s tells it by the same id', killedAt);
+  )('a server that is killed at %s delivers it with the same id', killedAt);
 });

@@ -1,4 +1,4 @@
-// The log of deliveries does not grow for ever, and what waits for a receiver that is away has an end.
+// The delivery log and the queue for an offline receiver are bounded.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readLog } from '../../../../lab/processes.ts';
 import { blockAuditWrites, queryDatabase } from '../../../support/database.ts';
@@ -6,7 +6,7 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe('what is kept of deliveries, on no engines', () => {
+describe('retention of deliveries, on no engines', () => {
   let system: System;
   let perform: Perform;
   let id: string;
@@ -45,7 +45,7 @@ describe('what is kept of deliveries, on no engines', () => {
   const count = async (where: string): Promise<number> =>
     (await queryDatabase(system.dir, `SELECT "id" FROM "WebhookDelivery" WHERE ${where}`)).length;
 
-  it('30 days, of one webhook the newest 1,000, and all that is still to be sent', async () => {
+  it('keeps 30 days, the newest 1,000 per webhook, and all pending ones', async () => {
     await system.server.stop();
     await add(3, 'a-old-', 'SUCCEEDED', Date.now() - 31 * day);
     await add(2, 'b-waits-', 'PENDING', Date.now() - 31 * day);
@@ -57,7 +57,7 @@ describe('what is kept of deliveries, on no engines', () => {
     expect(await count(`"id" < 'c-new-0010' AND "id" LIKE 'c-%'`)).toBe(0);
   });
 
-  it('what a wrong clock put off for a year is sent when the server starts', async () => {
+  it('a delivery that a wrong clock postponed by a year is sent at startup', async () => {
     await system.server.stop();
     await add(1, 'e-clock-', 'PENDING', Date.now(), Date.now() + 365 * day);
     await system.server.start();
@@ -68,7 +68,7 @@ describe('what is kept of deliveries, on no engines', () => {
     expect(await count(`"id" LIKE 'b-waits-%' AND "attemptsJson" = '[]'`)).toBe(2);
   });
 
-  it('one whose attempts cannot be read is sent all the same, said once, and holds up no other', async () => {
+  it('one with unreadable attempts is still sent, is logged once, and blocks no other', async () => {
     await system.server.stop();
     const broken = ['not JSON', '{}', '[{"at":"never","durationMs":"SWMTKN-1-in-it"}]'];
     await add(broken.length, 'f-broken-', 'PENDING', Date.now(), Date.now() - 2 * day);
@@ -103,7 +103,7 @@ describe('what is kept of deliveries, on no engines', () => {
     expect(lines.join()).not.toContain('in-it');
   });
 
-  it('while 5,000 wait, further ones are given up at once', async () => {
+  it('while 5,000 are pending, further ones are abandoned at once', async () => {
     await system.server.stop();
     await add(5_000, 'd-waits-', 'PENDING', Date.now());
     await system.server.start();

@@ -1,4 +1,4 @@
-// What no receiver shows: the waits between tries, what is sealed, which addresses are link-local.
+// Unit tests for what a receiver cannot observe: retry delays, sealing, and which addresses are link-local.
 
 import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
@@ -18,7 +18,7 @@ import { createSeal } from '../../../../server/platform/seal.ts';
 const { webhookRetrySeconds } = readConfig({});
 const now = new Date('2026-01-01T00:00:00Z');
 
-it('waits longer each time, as Standard Webhooks has it, with up to a fifth more, and then no more', () => {
+it('backs off as Standard Webhooks specifies, with up to a fifth of jitter, and then stops', () => {
   const waits = (random: number): number[] => {
     const found: number[] = [];
     for (let tries = 1; ; tries += 1) {
@@ -31,7 +31,7 @@ it('waits longer each time, as Standard Webhooks has it, with up to a fifth more
   expect(waits(1)).toEqual([6, 360, 2_160, 8_640, 21_600, 43_200, 43_200]);
 });
 
-it('waits at least as long as the receiver asks, and no longer than the longest wait', () => {
+it('waits at least as long as the receiver requests, and no longer than the maximum delay', () => {
   const wait = (tries: number, asked: number): number =>
     ((computeNextAttemptAt(tries, webhookRetrySeconds, now, 0, asked)?.getTime() ?? 0) - now.getTime()) /
     1_000;
@@ -40,13 +40,13 @@ it('waits at least as long as the receiver asks, and no longer than the longest 
 });
 
 it.each(['', '5,', '5;6', '-1', '1.5', '604801', Array(21).fill('1').join()])(
-  'does not take the waits %j',
+  'rejects the delays %j',
   (list) => {
     expect(() => readConfig({ SKEP_WEBHOOK_RETRY_SECONDS: list })).toThrow('SKEP_WEBHOOK_RETRY_SECONDS');
   },
 );
 
-it('opens what it sealed, for the same thing, by the same key, and unchanged; nothing else', () => {
+it('unseals only unmodified data, with the same context and the same key', () => {
   const seal = createSeal(randomBytes(32));
   const sealed = seal.encrypt('whsec_x', 'secret 1');
   expect(sealed).not.toContain('whsec');
@@ -83,7 +83,7 @@ const end: AlarmTransition = { do: 'end', ...of, payload: { to: 'READY' } };
 const later = (ms: number): Date => new Date(now.getTime() + ms);
 const typesOf = (messages: readonly WebhookMessage[]): string[] => messages.map(({ type }) => type);
 
-it('what is over within the grace is told to nobody, however often it comes', () => {
+it('an alarm that ends within the grace period is never sent, however often it recurs', () => {
   const flapped = applyTransitions(new Map(), [begin, end, begin, end], now);
   expect(flapped).toEqual({ after: new Map(), messages: [] });
   const { after, messages } = applyTransitions(new Map(), [begin, begin], now);
@@ -97,7 +97,7 @@ it('what is over within the grace is told to nobody, however often it comes', ()
   expect(ended.messages[0]?.alarm).toEqual(told.messages[0]?.alarm);
 });
 
-it('the grace begins anew with the server: what was over while it was away is not told', () => {
+it('the grace period restarts with the server: what ended while it was down is not sent', () => {
   const { after } = applyTransitions(new Map(), [begin], now);
   const startedAt = later(60_000);
   expect(notifyDueConditions(after, startedAt, startedAt, 1_000).messages).toEqual([]);
@@ -106,7 +106,7 @@ it('the grace begins anew with the server: what was over while it was away is no
   ]);
 });
 
-it('what is gone before it was told is forgotten, and afterwards withdrawn', () => {
+it('an alarm whose subject is gone is dropped if unsent, and withdrawn if sent', () => {
   const drop: AlarmTransition = { do: 'drop', ...of, reason: 'NODE_REMOVED' };
   const { after } = applyTransitions(new Map(), [begin], now);
   expect(applyTransitions(after, [drop], now)).toEqual({ after: new Map(), messages: [] });
@@ -116,7 +116,7 @@ it('what is gone before it was told is forgotten, and afterwards withdrawn', () 
   ]);
 });
 
-it('a receiver that says when to come again is heard, in seconds or by a date', async () => {
+it('honours a receiver’s Retry-After, in seconds or as a date', async () => {
   const answers = ['30', new Date(Date.now() + 60_000).toUTCString(), 'soon'];
   const server = createServer((_, response) => {
     response.writeHead(503, { 'retry-after': answers.shift() }).end();

@@ -1,5 +1,6 @@
-// The watch of alarms where no server shows it in a short time: events deleted before they were read, one that cannot be
-// parsed, a clock that is set back, an alarm of a later version. What is wrong comes from the list of problems.
+// Cases of the alarm watcher that are hard to provoke on a server: events deleted before they were read, an
+// unparsable event, a clock that is set back, and an alarm of a later version. The conditions come from the
+// list of problems.
 import { expect, it, onTestFinished } from 'vitest';
 import type { WebhookMessage } from '../../../../server/features/webhooks/message.ts';
 import { createAlarmWatcher } from '../../../../server/features/webhooks/watch.ts';
@@ -136,7 +137,7 @@ const opened = async () => {
 const typesOf = (messages: readonly WebhookMessage[]): string[] =>
   messages.map(({ type, payload }) => `${type} ${payload.node?.id ?? payload.cluster?.id}`).sort();
 
-it('tells what is so when the events were deleted before they were read', async () => {
+it('reports the current state when the events were deleted before they were read', async () => {
   const { db, events, payload, watch, emit } = await opened();
   await db.write(
     async (tx) => void (await tx.setting.create({ data: { key: 'webhooks.position', value: '0' } })),
@@ -158,7 +159,7 @@ it('tells what is so when the events were deleted before they were read', async 
   expect(position.value).toBe('5');
 });
 
-it('passes over an event that cannot be parsed, and tells of the next', async () => {
+it('skips an event that cannot be parsed, and reports the next', async () => {
   const { db, clock, payload, watch, fails } = await opened();
   await db.write(
     async (tx) => void (await tx.setting.create({ data: { key: 'webhooks.position', value: '0' } })),
@@ -173,7 +174,7 @@ it('passes over an event that cannot be parsed, and tells of the next', async ()
   ]);
 });
 
-it('tells within the grace when the clock was set back by an hour', async () => {
+it('notifies within the grace period when the clock was set back by an hour', async () => {
   const { payload, watch, goesDown, setBack } = await opened();
   await watch();
   setBack(hourMs);
@@ -182,7 +183,7 @@ it('tells within the grace when the clock was set back by an hour', async () => 
   expect(typesOf(payload)).toEqual(['node.down w1']);
 });
 
-it('tells of what began before the clock was set back', async () => {
+it('reports what started before the clock was set back', async () => {
   const { payload, watch, goesDown, emit, setBack } = await opened();
   await watch();
   goesDown('w1');
@@ -192,7 +193,7 @@ it('tells of what began before the clock was set back', async () => {
   expect(payload[0]?.alarm?.since.getTime()).toBeLessThan(Date.now() - hourMs / 2);
 });
 
-it('leaves an alarm of a later version as it is, and tells of the others', async () => {
+it('leaves an alarm of a later version unchanged, and reports the others', async () => {
   const { db, payload, watch, goesDown } = await opened();
   const later = { id: 'a', kind: 'OF_A_LATER_VERSION', subjectId: 's', clusterId: 'c', toldJson: '{}' };
   await db.write(
@@ -206,7 +207,7 @@ it('leaves an alarm of a later version as it is, and tells of the others', async
   expect(await db.read.alarmCondition.count({ where: { kind: later.kind } })).toBe(1);
 });
 
-it('writes what comes all at once in many transactions, and all of it once', async () => {
+it('writes a burst in many transactions, and each item once', async () => {
   const { payload, written, watch, goesDown } = await opened();
   onTestFinished(() => hosts.clear());
   const names = Array.from({ length: 300 }, (_, index) => `n${index}`);

@@ -1,4 +1,4 @@
-// Webhooks through the front door: what is refused, what is told of a node that dies, and who signed it.
+// Tests webhooks through the API: refusals, the messages for a node that dies, and their signatures.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -42,14 +42,14 @@ describe(`webhooks (${enginesLabel})`, () => {
     'https://[fe80::1]/secret-path',
     'https://[::ffff:169.254.169.254]/secret-path',
     'secret-path',
-  ])('refuses the address %s and does not repeat it', async (url) => {
+  ])('refuses the address %s and does not echo it', async (url) => {
     const { code, message } = await perform.error('createWebhook', input({ url }));
     expect(code).toBe('BAD_USER_INPUT');
     expect(message).toContain('input.url');
     expect(message).not.toContain('secret-path');
   });
 
-  it('refuses kinds that there are not, no kind, no name, and clusters that there are not', async () => {
+  it('refuses unknown kinds, no kind, no name, and unknown clusters', async () => {
     expect(await perform.error('createWebhook', input({ alarms: ['EARTHQUAKE'] }))).toMatchObject({
       code: 'BAD_USER_INPUT',
     });
@@ -67,7 +67,7 @@ describe(`webhooks (${enginesLabel})`, () => {
     expect(webhooks).toEqual([]);
   });
 
-  it('tells a receiver of a node that is Down and of one that is back, signed', async () => {
+  it('sends a receiver signed messages for a node that is Down and one that is back', async () => {
     const made = await perform('createWebhook', input({ reason: 'the night shift' }));
     expect(made).toMatchObject({
       state: 'SUCCEEDED',
@@ -114,7 +114,7 @@ describe(`webhooks (${enginesLabel})`, () => {
     );
   });
 
-  it('a key for some clusters learns of the others that a name is taken, and nothing else', async () => {
+  it('a key for some clusters learns only that a name is taken in the others', async () => {
     const { payload } = await perform('createApiKey', { name: 'some', role: 'ADMIN', clusters: [cluster] });
     const [pager] = (await system.graphql('{ webhooks { id name } }')).webhooks;
     const asScoped = createPerform(system.server.url, payload.key);
