@@ -6,7 +6,7 @@ import {
   type TriggerRow,
 } from '../server/platform/database/audit-triggers.ts';
 import { openSqlite } from '../server/platform/database/open-sqlite.ts';
-import { type SchemaDifferenceOptions, schemaDifference } from './schema-difference.ts';
+import { diffSchema, type SchemaDifferenceOptions } from './schema-difference.ts';
 
 /**
  * Drafts a migration. Prisma changes a column by rebuilding its table, which silently drops the table's
@@ -19,7 +19,7 @@ import { type SchemaDifferenceOptions, schemaDifference } from './schema-differe
 export const draftMigration = async (
   options: SchemaDifferenceOptions,
 ): Promise<{ sql: string; droppedTriggers: readonly string[] }> => {
-  const difference = await schemaDifference(options);
+  const difference = await diffSchema(options);
   const before = listTriggersAfter(options.migrations.map(({ sql }) => sql));
   // SQLite refuses to rename a table while a trigger on another table refers to a name that is temporarily
   // missing.

@@ -1,20 +1,21 @@
-// `npm run migrate -- create NAME` writes a migration for what changed in schema.prisma; `-- check` says if one lacks.
+// `npm run migrate -- create NAME` writes a migration for the changes in schema.prisma. `-- check` reports
+// whether one is missing.
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { checkPostgresMigrations } from './check-postgres-migrations.ts';
-import { draftNext, writeMigration } from './write-migration.ts';
+import { draftNextMigration, writeMigration } from './write-migration.ts';
 
 const USAGE = `Usage: npm run migrate -- create NAME   (letters, digits, _)
        npm run migrate -- check         (exit 2 and the differences if a migration is missing; needs PostgreSQL)
 Options: --schema FILE, --folder FOLDER (default: those beside this program)`;
 
-const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+const resolveLocalPath = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 
 const { values: project, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    schema: { type: 'string', default: here('schema.prisma') },
-    folder: { type: 'string', default: here('migrations') },
+    schema: { type: 'string', default: resolveLocalPath('schema.prisma') },
+    folder: { type: 'string', default: resolveLocalPath('migrations') },
   },
 });
 const [command, name = ''] = positionals;
@@ -33,7 +34,7 @@ if (command === 'create' && /^\w+$/.test(name)) {
       : `Wrote ${path}: read both files, then run npm run generate and the tests.`,
   );
 } else if (command === 'check') {
-  const { sql } = await draftNext(project);
+  const { sql } = await draftNextMigration(project);
   // PostgreSQL is compared with SQLite's migrations, so those must be complete first.
   const differences = sql || (await checkPostgresMigrations(project.folder)).join('\n');
   console.log(differences || 'The migrations for SQLite and PostgreSQL agree with schema.prisma.');

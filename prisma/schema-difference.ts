@@ -1,9 +1,8 @@
-// What a folder of migrations lacks of a schema.prisma, as SQL.
+// Computes the SQL that the migrations lack to match schema.prisma.
 import { readFileSync } from 'node:fs';
 import type { Migration } from '../server/platform/database/migration-folder.ts';
-import { migrationList, NO_FILTERS, openSchemaEngine } from './schema-engine.ts';
+import { NO_FILTERS, openSchemaEngine, toMigrationList } from './schema-engine.ts';
 
-/** What {@link schemaDifference} takes. */
 export type SchemaDifferenceOptions = {
   /** Path of schema.prisma. */
   readonly schema: string;
@@ -11,15 +10,15 @@ export type SchemaDifferenceOptions = {
 };
 
 /**
- * The SQL that leads from where the migrations end to schema.prisma; empty when they agree. It knows tables and
- * indexes only: triggers are not part of a Prisma schema.
+ * Returns the SQL that leads from the last migration to schema.prisma, or an empty string if they match. It
+ * covers only tables and indexes, because triggers are not part of a Prisma schema.
  */
-export const schemaDifference = async ({ schema, migrations }: SchemaDifferenceOptions): Promise<string> => {
+export const diffSchema = async ({ schema, migrations }: SchemaDifferenceOptions): Promise<string> => {
   const content = readFileSync(schema, 'utf8');
   const { engine, close } = await openSchemaEngine(content);
   try {
     const { exitCode, stdout } = await engine.diff({
-      from: { tag: 'migrations', ...migrationList(migrations) },
+      from: { tag: 'migrations', ...toMigrationList(migrations) },
       to: { tag: 'schemaDatamodel', files: [{ path: schema, content }] },
       script: true,
       exitCode: true,

@@ -1,4 +1,4 @@
-// Prisma's own schema engine, as the WebAssembly that its npm package brings: nothing is fetched from the Internet.
+// Loads Prisma's schema engine from the WebAssembly in its npm package, so nothing is downloaded.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ import type { Dialect, Migration } from '../server/platform/database/migration-f
 import { openSqlite } from '../server/platform/database/open-sqlite.ts';
 import { createQueries } from '../server/platform/database/sqlite-queries.ts';
 
-// Part of every Node.js, but typed only in TypeScript's library for browsers.
+// WebAssembly is part of Node.js, but is only typed in TypeScript's browser library.
 declare const WebAssembly: {
   instantiate(
     bytes: Uint8Array,
@@ -16,7 +16,8 @@ declare const WebAssembly: {
   ): Promise<{ instance: { exports: Readonly<Record<string, unknown>> } }>;
 };
 
-// Once, on import: the package's glue has room for one instance, and a second would pull it from under open sessions.
+// Instantiate once, on import. The package's glue code holds one instance, and a second would break open
+// sessions.
 const glue = fileURLToPath(import.meta.resolve('@prisma/schema-engine-wasm/schema_engine_bg'));
 const bytes = readFileSync(join(dirname(glue), 'schema_engine_bg.wasm'));
 const { instance } = await WebAssembly.instantiate(bytes, { './schema_engine_bg.js': { ...engine } });
@@ -25,15 +26,15 @@ const start = instance.exports.__wbindgen_start;
 if (typeof start !== 'function') throw new Error('This version of the schema engine starts in another way.');
 start();
 
-/** A session of the engine; `close` gives back its database connections. */
+/** A session of the engine. `close` releases its database connections. */
 export type SchemaEngineSession = { readonly engine: engine.SchemaEngine; close(): Promise<void> };
 
 /**
- * Opens a session of the engine. `prisma migrate` does the same through a binary that its CLI fetches, and has no
- * setting to use this one.
+ * Opens a session of the engine. `prisma migrate` does the same with a binary that its CLI downloads, and
+ * cannot be configured to use this one.
  *
  * @param schema - the text of schema.prisma.
- * @param file - the database that the session is about; its shadow database is in memory.
+ * @param file - the session's database. Its shadow database is in memory.
  * @param dialect - with `postgres` the session has no database, and can only compare two schemas.
  */
 export const openSchemaEngine = async (
@@ -68,8 +69,8 @@ export const openSchemaEngine = async (
 /** No table is left out of what the engine compares. */
 export const NO_FILTERS = { externalTables: [], externalEnums: [] };
 
-/** Migrations as the engine takes them. It insists on the lock file that names the kind of database. */
-export const migrationList = (migrations: readonly Migration[]): engine.MigrationList => ({
+/** Converts migrations to the engine's format, which requires the lock file that names the provider. */
+export const toMigrationList = (migrations: readonly Migration[]): engine.MigrationList => ({
   baseDir: 'migrations',
   lockfile: { path: 'migration_lock.toml', content: 'provider = "sqlite"\n' },
   shadowDbInitScript: '',

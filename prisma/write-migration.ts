@@ -9,7 +9,7 @@ import {
 import { draftMigration } from './draft-migration.ts';
 import { draftPostgresMigration } from './draft-postgres-migration.ts';
 
-/** Where a schema and its migrations are. */
+/** The locations of a schema and its migrations. */
 export type MigrationProject = {
   /** Path of schema.prisma. */
   readonly schema: string;
@@ -20,29 +20,30 @@ export type MigrationProject = {
 const readExisting = (folder: string): readonly Migration[] =>
   existsSync(folder) ? readMigrations(folder) : [];
 
-/** What is not in the migrations yet: see {@link draftMigration}. */
-export const draftNext = ({ schema, folder }: MigrationProject) =>
+/** Drafts the changes that the migrations do not cover yet. See {@link draftMigration}. */
+export const draftNextMigration = ({ schema, folder }: MigrationProject) =>
   draftMigration({ schema, migrations: readExisting(folder) });
 
 /**
- * Writes `<UTC stamp>_<name>/migration.sql` and `migration.postgres.sql` beside it.
+ * Writes `migration.sql` and `migration.postgres.sql` into `<UTC stamp>_<name>/`.
  *
  * @param name - letters, digits and underscores.
- * @returns the migration's folder, null when there is nothing to do, and the triggers that the change drops and makes again.
+ * @returns the migration's folder, or null if there is nothing to do, and the triggers that the change drops
+ * and recreates.
  */
 export const writeMigration = async (
   project: MigrationProject,
   name: string,
   now: Date,
 ): Promise<{ path: string | null; droppedTriggers: readonly string[] }> => {
-  const { sql, droppedTriggers } = await draftNext(project);
+  const { sql, droppedTriggers } = await draftNextMigration(project);
   if (sql === '') return { path: null, droppedTriggers };
   const applied = readExisting(project.folder).map((migration) => migration.sql);
   const postgresSql = await draftPostgresMigration(applied, [...applied, sql]);
   const stamp = now.toISOString().replace(/\D/g, '').slice(0, 14);
   const folder = join(project.folder, `${stamp}_${name}`);
   mkdirSync(folder, { recursive: true });
-  // Prisma's tools want it beside the migrations.
+  // Prisma's tools require this file in the migrations folder.
   writeFileSync(join(project.folder, 'migration_lock.toml'), 'provider = "sqlite"\n');
   writeFileSync(join(folder, migrationFiles.sqlite), sql);
   writeFileSync(join(folder, migrationFiles.postgres), postgresSql);

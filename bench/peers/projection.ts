@@ -31,7 +31,7 @@ export const createContextFactory = (nodes: readonly QueriedNode[]): (() => Cont
   } as unknown as Cluster;
   const baseContext = {
     clusters: { list: () => [cluster], find: () => cluster },
-    holders: { authorize: () => true },
+    principals: { authorize: () => true },
     requester: { actor: { kind: 'API_KEY', id: 'one', name: 'one' } },
     scopeOf: () => null,
     events: { head: () => 'head' },

@@ -14,7 +14,7 @@ import type { Tickets } from './tickets.ts';
 const maxKeyLifetimeMs = 365 * 24 * 3_600_000;
 
 /** A key cannot have permissions that its creator lacks. */
-export const createApiKeyAction = (keys: ApiKeys, holders: Principals, clock: Clock) =>
+export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock: Clock) =>
   defineAction({
     name: 'createApiKey',
     permission: 'key:admin',
@@ -35,7 +35,7 @@ export const createApiKeyAction = (keys: ApiKeys, holders: Principals, clock: Cl
         ),
     }),
     resolve: async (input, { actor }) => {
-      assertCanGrant(holders, actor, input, 'a key');
+      assertCanGrant(principals, actor, input, 'a key');
       const unsupported =
         input.stacks && input.permissions.find((permission) => !stackPermissions.includes(permission));
       if (unsupported)
@@ -46,7 +46,7 @@ export const createApiKeyAction = (keys: ApiKeys, holders: Principals, clock: Cl
         );
       const id = newKeyId();
       return {
-        clusterId: holders.getClusterScope(actor) === null ? null : (input.clusters?.[0] ?? null),
+        clusterId: principals.getClusterScope(actor) === null ? null : (input.clusters?.[0] ?? null),
         plan: { ...input, id, expiresAt: input.expiresAt.toISOString() },
         targets: [{ kind: 'API_KEY', id, name: input.name }],
       };
@@ -62,7 +62,7 @@ export const createApiKeyAction = (keys: ApiKeys, holders: Principals, clock: Cl
       }),
   });
 
-export const revokeApiKeyAction = (keys: ApiKeys, holders: Principals) =>
+export const revokeApiKeyAction = (keys: ApiKeys, principals: Principals) =>
   defineAction({
     name: 'revokeApiKey',
     permission: 'key:admin',
@@ -71,7 +71,7 @@ export const revokeApiKeyAction = (keys: ApiKeys, holders: Principals) =>
     namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],
     resolve: async ({ id }, { actor }) => {
       const key = keys.find(id);
-      const scope = holders.getClusterScope(actor);
+      const scope = principals.getClusterScope(actor);
       if (!key || !isWithinScope(key.clusters, scope))
         throw new Failure('NOT_FOUND', `no API key ${id}`, 'list apiKeys');
       return {
@@ -88,14 +88,14 @@ export const revokeApiKeyAction = (keys: ApiKeys, holders: Principals) =>
  * Creates a link for a browser, which cannot present a key. The browser acts as the key or user that created
  * the link.
  */
-export const createSignInLinkAction = (holders: Principals, tickets: Tickets) =>
+export const createSignInLinkAction = (principals: Principals, tickets: Tickets) =>
   defineAction({
     name: 'createSignInLink',
     permission: 'session:create',
     input: z.object({}),
     resolve: async (_, { actor }) => {
       const { kind, id, name } = actor;
-      const clusterId = holders.getClusterScope(actor)?.[0] ?? null;
+      const clusterId = principals.getClusterScope(actor)?.[0] ?? null;
       return { clusterId, plan: { keyId: id }, targets: [{ kind, id, name }] };
     },
     execute: (run, { keyId }) =>

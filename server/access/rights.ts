@@ -53,11 +53,16 @@ export const isWithinScope = (clusters: readonly string[] | null, scope: readonl
  * @param subject describes the recipient, for the message.
  * @throws Failure FORBIDDEN
  */
-export const assertCanGrant = (holders: Principals, actor: Actor, grants: Grants, subject: string): void => {
+export const assertCanGrant = (
+  principals: Principals,
+  actor: Actor,
+  grants: Grants,
+  subject: string,
+): void => {
   const missing = [...roles[grants.role], ...grants.permissions].find(
-    (permission) => !holders.authorize(actor, permission),
+    (permission) => !principals.authorize(actor, permission),
   );
-  const scope = holders.getClusterScope(actor);
+  const scope = principals.getClusterScope(actor);
   const isOutside =
     scope !== null && (grants.clusters === null || grants.clusters.some((id) => !scope.includes(id)));
   if (missing ?? isOutside)

@@ -36,7 +36,7 @@ const summarize = (items: readonly DiskItem[]): DiskCategory => ({
 
 /** Returns a failure if the agent does not allow the disk command, or null. */
 export const checkDiskCommandAllowed = (
-  links: AgentConnections,
+  agentConnections: AgentConnections,
   host: Host,
   command: 'ReadDisk' | 'FreeDisk',
 ): Failure | null =>
@@ -44,7 +44,7 @@ export const checkDiskCommandAllowed = (
     ? null
     : agentNotAllowed(host, ['FreeDisk', 'ReadDisk', 'ReadRemovable'], {
         purpose: command === 'ReadDisk' ? 'reading disks' : 'freeing disks',
-        isOlder: links.get(host.id)?.send === null,
+        isOlder: agentConnections.get(host.id)?.send === null,
       });
 
 /** @throws Failure HOST_OFFLINE, NOT_ALLOWED, or the engine's failure. */

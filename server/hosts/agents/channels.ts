@@ -39,11 +39,11 @@ const purposes: Readonly<Record<StreamName, string>> = {
   RunInTask: 'running programs in tasks',
 };
 
-export const createChannels = (links: AgentConnections): Channels => {
+export const createChannels = (agentConnections: AgentConnections): Channels => {
   const channelsByConnection = new WeakMap<AgentConnection, Map<string, Channel>>();
   return {
     open: (host, body, window = minWindowSize) => {
-      const connection = links.get(host.id);
+      const connection = agentConnections.get(host.id);
       if (!connection?.isListening())
         throw new Failure('HOST_OFFLINE', `the agent of ${host.name} is not connected`, 'start the agent');
       const { send } = connection;

@@ -56,7 +56,7 @@ const inputSchema = z
   });
 type PreflightInput = z.infer<typeof inputSchema>;
 
-type Deps = Pick<HostDeps, 'hosts' | 'links' | 'clock'> & {
+type Deps = Pick<HostDeps, 'hosts' | 'agentConnections' | 'clock'> & {
   probePorts: ProbePorts;
   scopeOf: GetClusterScope;
   /** Returns null if the cluster has not been read. */
@@ -91,14 +91,14 @@ const findNewAddresses = (host: Host, address: string | null): string | null => 
   );
 };
 
-const isUnreachable = (host: Host, links: AgentConnections): boolean =>
-  getUnreachableFailure(host, links.get(host.id) !== null) !== null;
+const isUnreachable = (host: Host, agentConnections: AgentConnections): boolean =>
+  getUnreachableFailure(host, agentConnections.get(host.id) !== null) !== null;
 
 const isMember = ({ report }: Host): boolean => report?.swarm?.localState !== 'INACTIVE';
 
 /** Returns the named hosts and the connected hosts of the cluster. */
 const listParticipants = (
-  { hosts, links }: Deps,
+  { hosts, agentConnections }: Deps,
   plan: PreflightInput,
 ): { participants: Participant[]; unreachableFindings: Finding[] } => {
   const named = plan.hosts.flatMap((wanted) => {
@@ -115,7 +115,7 @@ const listParticipants = (
               getHostClusterId(host) === plan.cluster && !named.some((entry) => entry.host.id === host.id),
           );
   const noAddresses = { advertiseAddr: null, dataPathAddr: null };
-  const reachable = members.filter((host) => !isUnreachable(host, links));
+  const reachable = members.filter((host) => !isUnreachable(host, agentConnections));
   const others = reachable.flatMap((host) => host.report?.swarm?.nodeAddress ?? []);
   const wantsManagers = (plan.role ?? (plan.cluster === null ? 'MANAGER' : 'WORKER')) === 'MANAGER';
   return {
@@ -134,7 +134,7 @@ const listParticipants = (
       })),
     ],
     unreachableFindings: members
-      .filter((host) => isUnreachable(host, links))
+      .filter((host) => isUnreachable(host, agentConnections))
       .map((host) =>
         warningFinding(
           host.id,
@@ -142,7 +142,7 @@ const listParticipants = (
           aboutHost(
             host.name,
             (subject) =>
-              `${subject} of the cluster did not answer: ${getUnreachableFailure(host, links.get(host.id) !== null)?.message}`,
+              `${subject} of the cluster did not answer: ${getUnreachableFailure(host, agentConnections.get(host.id) !== null)?.message}`,
           ),
           'start its agent and engine, then try again',
         ),
@@ -298,7 +298,7 @@ export const preflightAction = (deps: Deps) =>
         locks: found.map(({ id }) => `host:${id}`),
       };
     },
-    isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.links.get(host) !== null),
+    isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.agentConnections.get(host) !== null),
     validate: async ({ hosts }) => {
       for (const { host } of hosts) getReachableHost(deps, host);
     },

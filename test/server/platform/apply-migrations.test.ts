@@ -13,7 +13,7 @@ import {
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { migrationList, NO_FILTERS, openSchemaEngine } from '../../../prisma/schema-engine.ts';
+import { NO_FILTERS, openSchemaEngine, toMigrationList } from '../../../prisma/schema-engine.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import { readMigrations } from '../../../server/platform/database/migration-folder.ts';
 import { openSqlite, type Sqlite } from '../../../server/platform/database/open-sqlite.ts';
@@ -90,7 +90,7 @@ describe('applies', () => {
       fileURLToPath(new URL('../../../prisma/schema.prisma', import.meta.url)),
       'utf8',
     );
-    const migrationsList = migrationList(readMigrations(MIGRATIONS));
+    const migrationsList = toMigrationList(readMigrations(MIGRATIONS));
     const ours = join(temporaryFolder(), 'ours.db');
     await applyMigrations({ file: ours, folder: MIGRATIONS });
     const onOurs = await openSchemaEngine(schema, ours);

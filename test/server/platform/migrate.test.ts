@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { draftNext, writeMigration } from '../../../prisma/write-migration.ts';
+import { draftNextMigration, writeMigration } from '../../../prisma/write-migration.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import { createDatabase } from '../../../server/platform/database/database.ts';
 import { readMigrations } from '../../../server/platform/database/migration-folder.ts';
@@ -34,7 +34,7 @@ const copy = () => {
 };
 
 it('finds that the SQLite migrations and schema.prisma agree', async () => {
-  expect(await draftNext({ schema: SCHEMA, folder: MIGRATIONS })).toMatchObject({ sql: '' });
+  expect(await draftNextMigration({ schema: SCHEMA, folder: MIGRATIONS })).toMatchObject({ sql: '' });
 });
 
 it('exits 2 with the SQL when a migration lacks, and writes it when told', async () => {
