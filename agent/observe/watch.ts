@@ -85,7 +85,7 @@ export async function watchEvents({
     if (node?.ID === id) {
       const isReported = lastRead.isReported(node);
       // Whoever writes it next writes over this version.
-      lastRead.singular(node, isReported);
+      lastRead.one(node, isReported);
       if (!isReported) await onNotice({ nodes: [id], gap: false, seen: [node] });
     } else if (!isHinted) hint(id);
     const isNamedAgain = looks.get(id) === true;

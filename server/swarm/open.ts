@@ -28,7 +28,7 @@ import { createSortedNodes } from './nodes/list.ts';
 import { createExplainKills, createKillCache } from './nodes/out-of-memory.ts';
 import { createFindNodes } from './nodes/reference.ts';
 import { createRoleSettler } from './nodes/settle.ts';
-import { createReadWorkload } from './nodes/workload.ts';
+import { createWorkloadReader } from './nodes/workload.ts';
 import { createPublishObjects } from './objects/publish.ts';
 import { createDigest, createReadObjects } from './objects/read.ts';
 import { createWatchObjects } from './objects/watch.ts';
@@ -137,7 +137,7 @@ export const openSwarm = async ({
       hosts,
       isOwnHost: createIsOwnHost({ hosts, setting: config.ownHost }),
     }),
-    workload: createReadWorkload({ clusters, managers, commands, hosts, agentConnections, explainKills }),
+    workload: createWorkloadReader({ clusters, managers, commands, hosts, agentConnections, explainKills }),
     registries,
     services: readServices,
     /** The cached services and tasks. Reading them does not query an engine. */

@@ -94,7 +94,7 @@ export const wireOperations = ({
     tasksOf: swarm.workload.ofNode,
     registries: swarm.registries,
     state: swarm.state,
-    whyTask: swarm.explainTask,
+    explainTask: swarm.explainTask,
     dataPathPortOf: (clusterId) => clusters.find(clusterId)?.swarm?.dataPathPort || null,
     networksOf: async (clusterId) =>
       (await readNetworks({ clusters, managers, commands }, clusterId, true).catch(emptyNetworksOnFailure))

@@ -167,7 +167,7 @@ describe.each([
     const keys = ['one', 'two', 'three', 'four'];
     await Promise.all(keys.map((key) => update(id, { setLabels: [{ key, value: 'x' }] })));
     expect((await readNode(id)).Spec).toMatchObject({
-      Labels: { singular: 'x', two: 'x', three: 'x', four: 'x', rack: 'b' },
+      Labels: { one: 'x', two: 'x', three: 'x', four: 'x', rack: 'b' },
     });
   });
 

@@ -277,7 +277,7 @@ describe('requests of the client', () => {
       drained: setNodeAvailability(input: $input) { ...Ended targets { node { history(first: $one) { phase } } } }
     }
     fragment Ended on Operation { id as: state why: failure { code message } endedAt }`;
-    const variables = { input: { nodes: [node], availability: 'DRAIN', waitSeconds: 0 }, singular: 1 };
+    const variables = { input: { nodes: [node], availability: 'DRAIN', waitSeconds: 0 }, one: 1 };
     const answers: { data: { drained?: { as: string } } }[] = [];
     const seeing = connect({
       fetch: async (...asked) => {

@@ -72,9 +72,9 @@ const todo = [
   ...beside.map(({ shown }, index) => ({ what: `beside ${index + 1}`, key: `b${index + 1}`, shown })),
 ]
   .filter(({ key }) => only === undefined || only.includes(key))
-  .flatMap(({ what, shown }) => shown.map((singular) => ({ what, singular })))
-  .filter(({ singular }) =>
-    [singular.name, singular.test, singular.broken.file].some((text) => text.includes(values.name)),
+  .flatMap(({ what, shown }) => shown.map((testCase) => ({ what, testCase })))
+  .filter(({ testCase }) =>
+    [testCase.name, testCase.test, testCase.broken.file].some((text) => text.includes(values.name)),
   );
 if (todo.length === 0) {
   console.error('No break matches --only and --name. The breaks are listed in test/promises/list.ts.');
@@ -87,23 +87,23 @@ const work = async (): Promise<void> => {
   const copy = copyCheckout();
   try {
     for (let next = todo.shift(); next; next = todo.shift()) {
-      const { what, singular } = next;
-      const { file, find, replace } = singular.broken;
+      const { what, testCase } = next;
+      const { file, find, replace } = testCase.broken;
       const path = join(copy, file);
       const text = readFileSync(path, 'utf8');
-      const before = values.unbroken ? await resultOf(copy, singular) : null;
+      const before = values.unbroken ? await resultOf(copy, testCase) : null;
       // A function: nothing in the replacement is a pattern.
       writeFileSync(
         path,
         text.replace(find, () => replace),
       );
-      const after = await resultOf(copy, singular);
+      const after = await resultOf(copy, testCase);
       writeFileSync(path, text);
       const isNoticed = after === 'failed' && (before === null || before === 'passed');
       made += 1;
       if (!isNoticed) wrong += 1;
       console.log(
-        `${what}: ${file} broken, ${before === null ? '' : `${before} before, `}${after} after${isNoticed ? '' : '  ← NOT NOTICED'}  (${singular.test})`,
+        `${what}: ${file} broken, ${before === null ? '' : `${before} before, `}${after} after${isNoticed ? '' : '  ← NOT NOTICED'}  (${testCase.test})`,
       );
     }
   } finally {

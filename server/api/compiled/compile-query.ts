@@ -52,7 +52,7 @@ const giveUp = (): never => {
 /** Reads of engines are left to graphql's own execution. Begun here too, each would run twice. */
 const inMemory = ({ services, ...context }: Context): Context => ({
   ...context,
-  services: { ...services, all: giveUp, singular: giveUp },
+  services: { ...services, all: giveUp, one: giveUp },
 });
 
 /** As `Date.toISOString` writes it. */

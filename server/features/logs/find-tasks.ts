@@ -127,7 +127,7 @@ export const createTaskFinder = ({ clusters, services, state, clock }: TaskFinde
       for (let waitedMs = 0; ; waitedMs += 100) {
         try {
           // The read updates the cached state.
-          if (service !== undefined) await services.singular(clusterId, service);
+          if (service !== undefined) await services.one(clusterId, service);
           else if (!hasCachedTasks())
             throw new Failure('CLUSTER_UNREACHABLE', 'the tasks of this cluster could not be read yet');
           break;

@@ -11,7 +11,7 @@ import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { TaskReason, WhyTask } from '../../swarm/services/why-task.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 
-type DetectionContext = { clusterId: string; whyTask: WhyTask; now: Date };
+type DetectionContext = { clusterId: string; explainTask: WhyTask; now: Date };
 
 const crashLoopThreshold = 3;
 const crashWindowMs = 600_000;
@@ -92,16 +92,16 @@ const kindsByPriority: readonly ProblemKind[] = [
 ];
 
 /** Returns the summary and next step of the most common cause. The text lists all causes. */
-const findMainCause = async (slots: readonly SlotProblem[], { clusterId, whyTask }: DetectionContext) => {
+const findMainCause = async (slots: readonly SlotProblem[], { clusterId, explainTask }: DetectionContext) => {
   const causes = new Map<string, { reason: TaskReason; count: number }>();
   for (const { representative, pending } of slots.slice(0, maxCauses)) {
-    const pendingReason = pending && (await whyTask.of(clusterId, pending));
+    const pendingReason = pending && (await explainTask.of(clusterId, pending));
     // If some node can run the pending task, it is only waiting between two attempts.
     const isUnschedulable =
       pendingReason !== null &&
       pendingReason.nodes > 0 &&
       pendingReason.excluded.length === pendingReason.nodes;
-    const reason = isUnschedulable ? pendingReason : await whyTask.of(clusterId, representative);
+    const reason = isUnschedulable ? pendingReason : await explainTask.of(clusterId, representative);
     if (reason) causes.set(reason.text, { reason, count: (causes.get(reason.text)?.count ?? 0) + 1 });
   }
   const [first, ...others] = [...causes.values()].sort((a, b) => b.count - a.count);
@@ -123,10 +123,10 @@ const isSlotDesired = (service: Service, [newest]: readonly Task[]): boolean =>
 /** Docker reports nothing for a global service that matches no node: the service simply has no tasks. */
 const detectUnplaceable = (
   { id, name, constraints }: Service,
-  { clusterId, whyTask }: DetectionContext,
+  { clusterId, explainTask }: DetectionContext,
 ): Finding[] => {
   const needs = { constraints, platforms: [], maxReplicas: 0, nanoCpus: 0, memoryBytes: 0 };
-  const placement = whyTask.placement(clusterId, needs, id);
+  const placement = explainTask.placement(clusterId, needs, id);
   const reason = explainUnschedulable(placement);
   return reason === null
     ? []
@@ -241,7 +241,7 @@ const detectUpdateProblems = async (
   );
   if (status?.state === 'paused' || status?.state === 'rollback_paused') {
     const failed = tasks.find((task) => status.message?.includes(task.id)) ?? tasks.find(isFailed);
-    const cause = failed && (await context.whyTask.of(context.clusterId, failed));
+    const cause = failed && (await context.explainTask.of(context.clusterId, failed));
     const isUpdate = status.state === 'paused';
     // The task's program did not fail, so the update itself may be correct.
     const wasInterrupted = failed !== undefined && !cause;
@@ -278,7 +278,7 @@ const detectUpdateProblems = async (
   const isUnschedulable =
     waiting.state === 'PENDING' && tasks.filter(isRunning).length >= (service.replicas ?? 1);
   if (context.now.getTime() - lastProgressAt < (isUnschedulable ? stuckPendingMs : stuckMs)) return [];
-  const cause = await context.whyTask.of(context.clusterId, waiting);
+  const cause = await context.explainTask.of(context.clusterId, waiting);
   return [
     {
       ...base,

@@ -21,7 +21,7 @@ import { compareProblems, type Finding, getProblemId, type Problem } from './pro
 
 export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
-  whyTask: WhyTask;
+  explainTask: WhyTask;
   usage: Usage;
   declarations: Declarations;
   rejectedAgents: RejectedAgents;
@@ -69,7 +69,7 @@ export const createProblems = async ({
     connectionGraceMs: number;
     agentUrls: readonly string[];
   }) => {
-  const { clusters, hosts, state, whyTask, usage, declarations, rejectedAgents } = sources;
+  const { clusters, hosts, state, explainTask, usage, declarations, rejectedAgents } = sources;
   /** The time from which agents can connect. */
   let startedAt = clock.now();
   const { wake, wait } = createLatchedWakeSignal(clock);
@@ -95,7 +95,7 @@ export const createProblems = async ({
       if (cluster.readError) continue;
       for (const node of cluster.nodes.values())
         findings.push(...detectNodeProblems(cluster, node, hosts, connectionGraceMs));
-      const context = { clusterId: cluster.id, whyTask, now };
+      const context = { clusterId: cluster.id, explainTask, now };
       findings.push(
         ...(await detectServiceProblems(
           state.services(cluster.id),

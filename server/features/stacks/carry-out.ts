@@ -175,7 +175,7 @@ const deployService = async (
     );
   }
   target.id = found.id;
-  const before = plan.detach ? null : await deps.services.singular(clusterId, found.id);
+  const before = plan.detach ? null : await deps.services.one(clusterId, found.id);
   // Credentials cannot be compared and may have been renewed, so the service is sent again. Sending also
   // resumes a paused update.
   const isResent = changes.length === 0 && (registryAuth !== null || found.isPaused);

@@ -25,7 +25,7 @@ import type { WhyTask } from '../../swarm/services/why-task.ts';
 import { type StackStep, withLocation } from './plan.ts';
 import type { StackState } from './present.ts';
 
-export type StacksDeps = ServicesDeps & ManagerDeps & { whyTask: WhyTask };
+export type StacksDeps = ServicesDeps & ManagerDeps & { explainTask: WhyTask };
 
 /**
  * Converts a spec to the input of createService, limited to the fields that the checks need. Networks,
@@ -139,7 +139,7 @@ export const checkUpdateCanProgress = async (
 ): Promise<Failure | null> => {
   const { updateConfig, ports, constraints } = seenOf(spec, 'updateConfig', 'ports', 'constraints');
   if (updateConfig?.order !== 'start-first' || !ports.some(({ mode }) => mode === 'host')) return null;
-  const found = await services.singular(clusterId, id);
+  const found = await services.one(clusterId, id);
   const desired = { ...nothingGiven, updateConfig, ports, constraints } as Given;
   const failure = found && whyNeverReplaced(requireCluster(clusters, clusterId), found, desired);
   return failure && new Failure(failure.code, failure.message, 'write order: stop-first in update_config');
@@ -147,15 +147,15 @@ export const checkUpdateCanProgress = async (
 
 /** How many tasks of a service end because its new placement excludes their nodes. */
 export const countDisplacedTasks = (
-  { whyTask }: StacksDeps,
+  { explainTask }: StacksDeps,
   clusterId: string,
   { spec }: DesiredObject,
   id: string,
-): number => whyTask.displaced(clusterId, getTaskRequirements(spec.TaskTemplate as Json, []), id);
+): number => explainTask.displaced(clusterId, getTaskRequirements(spec.TaskTemplate as Json, []), id);
 
 /** Explains why some of the service's tasks would not start, or returns null. */
 export const explainPendingTasks = (
-  { whyTask }: StacksDeps,
+  { explainTask }: StacksDeps,
   clusterId: string,
   { spec }: DesiredObject,
   serviceId: string | null,
@@ -164,7 +164,7 @@ export const explainPendingTasks = (
   const { ports, replicas } = seenOf(spec, 'ports', 'replicas');
   const [mode] = Object.keys(Object(spec.Mode));
   const desiredTasks = mode?.startsWith('Global') ? null : (replicas ?? 1);
-  const placement = whyTask.placement(
+  const placement = explainTask.placement(
     clusterId,
     getTaskRequirements(spec.TaskTemplate as Json, ports),
     serviceId,

@@ -13,7 +13,7 @@ export const withConcurrencyLimits = (deps: StacksDeps): StacksDeps & LimitedCha
   const { services } = deps;
   return {
     ...deps,
-    services: { ...services, singular: (...args) => limitReads(() => services.singular(...args)) },
+    services: { ...services, one: (...args) => limitReads(() => services.one(...args)) },
     limitChanges: createConcurrencyLimit(maxOpenCommands),
   };
 };

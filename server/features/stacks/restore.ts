@@ -53,7 +53,7 @@ const rollBackService = async (
     await changeService(deps, run, target, change, onProgress);
   } catch (error) {
     if (!(error instanceof Failure) || error.code !== 'NO_PREVIOUS_SPEC') throw error;
-    const status = (await deps.services.singular(clusterId, serviceId))?.service.updateStatus;
+    const status = (await deps.services.one(clusterId, serviceId))?.service.updateStatus;
     // The service's own `failure_action: rollback` may have run first.
     if (!status?.state.startsWith('rollback')) throw error;
   }

@@ -74,7 +74,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
       );
     const updated = done.filter((change) => isService(change) && change.did === 'UPDATE');
     const { services } = withConcurrencyLimits(deps);
-    for (const read of await Promise.all(updated.map(({ id }) => services.singular(clusterId, id))))
+    for (const read of await Promise.all(updated.map(({ id }) => services.one(clusterId, id))))
       if (read) assertMayRollBack(deps, clusterId, read, permissions);
     const irreversible = done.filter((change) => !isRevertible(change));
     return {

@@ -18,7 +18,7 @@ import { planStackUndo } from './stacks.ts';
 export type UndoDeps = {
   db: Database;
   change: Pick<NodeUpdater, 'readForChange' | 'reachable'>;
-  services: Pick<ReadServices, 'singular'>;
+  services: Pick<ReadServices, 'one'>;
 };
 
 const maxEvents = 200;

@@ -49,7 +49,7 @@ const isPreviousSpec = (service: Service, changes: readonly Change[]): boolean =
 
 export const planServiceUndo = async (
   { id, name, clusterId, changes, operations }: ChangedObject,
-  services: Pick<ReadServices, 'singular'>,
+  services: Pick<ReadServices, 'one'>,
   describe: DescribeLaterChange,
   changedSince: (id: string, after: Date) => Promise<boolean>,
 ): Promise<UndoSteps> => {
@@ -59,7 +59,7 @@ export const planServiceUndo = async (
     return cannotUndo(`${name} was removed, and its specification is not stored: create it again`);
   if (firstAction === 'createService')
     return cannotUndo(`${name} was created: to remove it, run skep service rm ${name}`);
-  const service = (await services.singular(clusterId, id))?.service;
+  const service = (await services.one(clusterId, id))?.service;
   if (!service) return cannotUndo(`${name} is no longer a service of the cluster`);
   const after = operations.at(-1)?.endedAt ?? new Date(0);
   const common = { kind: 'SERVICE' as const, things: [{ id, name }] };

@@ -9,13 +9,13 @@ import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
-import type { ReadWorkload } from '../../swarm/nodes/workload.ts';
+import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { checkDiskCommandAllowed } from './disk.ts';
 import { type NeededResources, type PruneSelection, readRemovable, selectRemovable } from './removable.ts';
 
 export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
-  workload: Pick<ReadWorkload, 'ofNode'>;
+  workload: Pick<WorkloadReader, 'ofNode'>;
   services: Pick<ReadServices, 'all'>;
 };
 

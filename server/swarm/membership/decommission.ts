@@ -26,7 +26,7 @@ import {
 import { previewDrain } from '../nodes/preview.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
-import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
+import { isDemotionReachable, validateDemotion } from '../nodes/weigh-roles.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './join.ts';
 import { awaitDown, leaveHost } from './leave.ts';
@@ -83,7 +83,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     const state = await change.readForRoles(plan.clusterId);
     const targets = requireNodes(state, plan.nodeIds);
     for (const node of targets) checkNode(node, plan.force);
-    const roles = await weighDemotion(deps, plan.clusterId, state.nodes, targets);
+    const roles = await validateDemotion(deps, plan.clusterId, state.nodes, targets);
     plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
     plan.leaving = targets
       .filter((node) => ['LEAVES', 'CUT_OFF'].includes(getRemovalMode(node)))
@@ -240,7 +240,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     },
     isReachable: async (plan) =>
       plan.leaving.every((id) => deps.agentConnections.get(id) !== null) &&
-      (await demotionReachable(deps, plan)),
+      (await isDemotionReachable(deps, plan)),
     validate,
     // Processes nodes one at a time, the leader last: each may be a manager, and tasks from one may move to
     // the next.

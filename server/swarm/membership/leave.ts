@@ -20,7 +20,7 @@ import { parseSwarmSettings } from '../clusters/settings.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
-import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
+import { isDemotionReachable, validateDemotion } from '../nodes/weigh-roles.ts';
 import type { MembershipDeps } from './join.ts';
 import { checkForcedLeave } from './leave-by-force.ts';
 
@@ -137,7 +137,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
     ids: ReadonlySet<string | null>,
   ): Promise<Required<ValidationResult>> => {
     const leaving = nodes.filter(({ id }) => ids.has(id));
-    const roles = await weighDemotion(deps, clusterId, nodes, leaving);
+    const roles = await validateDemotion(deps, clusterId, nodes, leaving);
     const availabilityGuards = checkLastActiveNode(nodes, leaving, 'DRAIN', findLeftNodeIds(hosts));
     return { ...roles, guards: [...roles.guards, ...availabilityGuards] };
   };
@@ -187,7 +187,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
       members.every(({ hostId }) => agentConnections.get(hostId) !== null) &&
       (force ||
         clusterId === null ||
-        (await demotionReachable(deps, {
+        (await isDemotionReachable(deps, {
           clusterId,
           nodeIds: members.flatMap(({ nodeId }) => nodeId ?? []),
         }))),

@@ -9,7 +9,7 @@ import { checkLastActiveNode, type DrainGuards } from './drain-guards.ts';
 import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import { previewDrain } from './preview.ts';
 import type { FindNodes } from './reference.ts';
-import type { ReadWorkload } from './workload.ts';
+import type { WorkloadReader } from './workload.ts';
 
 const inputSchema = nodesInputSchema.extend({ availability: z.enum(['ACTIVE', 'PAUSE', 'DRAIN']) });
 
@@ -41,7 +41,7 @@ export const setNodeAvailabilityAction = ({
   find: FindNodes;
   change: NodeUpdater;
   guards: DrainGuards;
-  workload: ReadWorkload;
+  workload: WorkloadReader;
 }) =>
   defineAction({
     name: 'setNodeAvailability',

@@ -10,9 +10,9 @@ import type { ClusterReader } from '../clusters/observe/read.ts';
 import { setAvailability } from './availability.ts';
 import type { NodeUpdater } from './change.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
-import type { ReadWorkload } from './workload.ts';
+import type { WorkloadReader } from './workload.ts';
 
-export type EmptyDeps = { change: NodeUpdater; read: ClusterReader; workload: ReadWorkload; clock: Clock };
+export type EmptyDeps = { change: NodeUpdater; read: ClusterReader; workload: WorkloadReader; clock: Clock };
 
 /** EMPTY: no task is left. CANCELLED: the operation was cancelled first, and the node is still in drain. */
 export type DrainResult = 'EMPTY' | 'CANCELLED';

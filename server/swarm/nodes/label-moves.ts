@@ -4,7 +4,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { isEligibleNode } from './placement.ts';
-import type { ReadWorkload, Workload } from './workload.ts';
+import type { Workload, WorkloadReader } from './workload.ts';
 
 type LabelChange = { set: readonly { key: string; value: string }[]; remove: readonly string[] };
 
@@ -63,7 +63,7 @@ export const emptyWorkload: Workload = { services: [], tasks: [] };
  * Returns the workload, or the failure to read it. It runs in parallel with the read of the nodes, so that it
  * adds no delay.
  */
-export const tryReadWorkload = (workload: ReadWorkload, clusterId: string): Promise<Workload | Failure> =>
+export const tryReadWorkload = (workload: WorkloadReader, clusterId: string): Promise<Workload | Failure> =>
   workload.ofCluster(clusterId).catch(catchFailure);
 
 /**

@@ -14,7 +14,7 @@ import {
 } from './label-moves.ts';
 import { type NodesPlan, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
-import type { ReadWorkload } from './workload.ts';
+import type { WorkloadReader } from './workload.ts';
 
 /**
  * Docker accepts any key, but one with `=`, whitespace or control characters can never be matched afterwards.
@@ -77,7 +77,7 @@ export const updateNodeLabelsAction = ({
 }: {
   find: FindNodes;
   change: NodeUpdater;
-  workload: ReadWorkload;
+  workload: WorkloadReader;
   state: CachedServices;
 }) =>
   defineAction({

@@ -6,7 +6,7 @@ import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { computeCapacities, countFreeSlots, isGlobal } from './placement.ts';
 import { noImpact } from './role-rules.ts';
 import { hasNotEnded } from './tasks.ts';
-import type { ReadWorkload, Service, Standalone, Workload } from './workload.ts';
+import type { Service, StandaloneContainers, Workload, WorkloadReader } from './workload.ts';
 
 /** A warning lists at most this many names. The impact lists all of them. */
 const maxNamesInWarning = 10;
@@ -93,7 +93,7 @@ const toMoveWarnings = ({ servicesWithGap, unplaceable, stopping }: TaskMoves): 
 
 const warnAboutStandaloneContainers = (
   { id, hostname }: NodeObservation,
-  found: Standalone | null,
+  found: StandaloneContainers | null,
 ): Warning[] =>
   found === null
     ? [
@@ -118,7 +118,7 @@ const warnAboutStandaloneContainers = (
  * null value and a warning.
  */
 export const previewDrain = async (
-  workload: ReadWorkload,
+  workload: WorkloadReader,
   clusterId: string,
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],

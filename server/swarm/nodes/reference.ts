@@ -85,7 +85,7 @@ export const createFindNodes = ({
   };
   return {
     /** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE (with the candidates in the caller's scope) */
-    singular: findOne,
+    one: findOne,
     /**
      * Resolves nodes of a single cluster, without duplicates and in the requested order.
      * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, or BAD_USER_INPUT if they are in several clusters.

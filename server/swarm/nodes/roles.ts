@@ -13,7 +13,7 @@ import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNo
 import type { FindNodes } from './reference.ts';
 import { sortForDemotion } from './role-rules.ts';
 import type { RoleSettler } from './settle.ts';
-import { demotionReachable, weighDemotion, weighPromotion } from './weigh-roles.ts';
+import { isDemotionReachable, validateDemotion, validatePromotion } from './weigh-roles.ts';
 
 /**
  * A node whose engine has not finished its demotion takes about 32 seconds to become a manager again
@@ -152,7 +152,7 @@ export const demoteNode = async (
   const node = nodes.find(({ id }) => id === nodeId);
   // A demotion that was requested before a restart is already in progress and only needs to be observed.
   if (node?.role === 'MANAGER')
-    checkGuards(await weighDemotion(deps, clusterId, nodes, [node]), run.operation);
+    checkGuards(await validateDemotion(deps, clusterId, nodes, [node]), run.operation);
   const release = managers.avoid(nodeId);
   try {
     await moveWatcher(deps, run, clusterId, nodeId);
@@ -204,7 +204,7 @@ export const promoteNodesAction = (deps: RoleDeps) =>
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
-      return weighPromotion(deps, state.nodes, requireNodes(state, nodeIds));
+      return validatePromotion(deps, state.nodes, requireNodes(state, nodeIds));
     },
     execute: async (run, { clusterId, nodeIds }) => {
       const first = await deps.change.readForChange(clusterId);
@@ -228,7 +228,7 @@ export const promoteNodesAction = (deps: RoleDeps) =>
         }
         // This node may be processed a minute after validation, so validate again against the current state.
         if (node?.role === 'WORKER')
-          checkGuards(await weighPromotion(deps, state.nodes, [node]), run.operation);
+          checkGuards(await validatePromotion(deps, state.nodes, [node]), run.operation);
         await promoteNode(deps, run, clusterId, target.id);
       });
     },
@@ -241,10 +241,10 @@ export const demoteNodesAction = (deps: RoleDeps) =>
     input: nodesInputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
-    isReachable: (plan) => demotionReachable(deps, plan),
+    isReachable: (plan) => isDemotionReachable(deps, plan),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
-      return weighDemotion(deps, clusterId, state.nodes, requireNodes(state, nodeIds));
+      return validateDemotion(deps, clusterId, state.nodes, requireNodes(state, nodeIds));
     },
     execute: async (run, { clusterId, nodeIds }) => {
       const first = await deps.change.readForChange(clusterId);

@@ -1,5 +1,6 @@
-// Why a task ended, or waits though it has a node: in words, with the next step. Pure. The start of an engine's text changes
-// with its version, with runc and with containerd, so only the end is compared. The texts were seen on engines 20.10 and 28.5.
+// Explains why a task ended, or why it is waiting although it has a node, and suggests the next step. All
+// functions are pure. The start of an engine's error text varies with the versions of Docker, runc and
+// containerd, so only the end is compared. The texts were observed on engines 20.10 and 28.5.
 
 import { sh } from '../../../shared/shell-word.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
@@ -7,48 +8,55 @@ import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
-/** `summary` is the beginning of `text`, without its explanation. */
+/** `summary` is the start of `text`, without the explanation. */
 export type Cause = { summary: string; text: string; next: NextStep };
 
-/** `cluster`: its id; the others are names. */
-export type About = {
+/** `cluster` is an id; `node` and `service` are names. */
+export type TaskContext = {
   cluster: string;
   node: string;
   service: string;
   memoryLimitBytes: number | null;
-  reached: Reached;
+  endpoints: ServiceEndpoints;
 };
 
-/** How its service is reached, which the managers prepare before a task gets a node. */
-type Reached = { networks: readonly unknown[]; ports: readonly unknown[] };
+/** The service's networks and ports, which the managers allocate before a task is assigned to a node. */
+type ServiceEndpoints = { networks: readonly unknown[]; ports: readonly unknown[] };
 
-type Say = (
-  found: readonly string[],
-  about: About,
+type DescribeCause = (
+  groups: readonly string[],
+  context: TaskContext,
 ) => readonly [summary: string, next: NextStep, detail?: string | undefined];
 
-const toCause = ([summary, next, detail]: ReturnType<Say>): Cause => ({
+const toCause = ([summary, next, detail]: ReturnType<DescribeCause>): Cause => ({
   summary,
   text: detail ? `${summary}: ${detail}` : summary,
   next,
 });
 
-const logs = ({ service }: About): NextStep =>
+const logsStep = ({ service }: TaskContext): NextStep =>
   nextStep('Read its last log lines', sh`skep service logs --tail 50 ${service}`);
-const update = (text: string, { service }: About, flag: string, mutation: NextStep['mutation'] = null) =>
-  nextStep(text, `skep service update ${flag} ${sh`${service}`}`, mutation);
-const resources = ({ cluster, service }: About, given: object): NextStep['mutation'] => ({
+const updateStep = (
+  text: string,
+  { service }: TaskContext,
+  flag: string,
+  mutation: NextStep['mutation'] = null,
+) => nextStep(text, `skep service update ${flag} ${sh`${service}`}`, mutation);
+const resourcesMutation = ({ cluster, service }: TaskContext, limits: object): NextStep['mutation'] => ({
   name: 'updateService',
-  input: { cluster, service, resources: given },
+  input: { cluster, service, resources: limits },
 });
-const ends = (text: string): RegExp => new RegExp(`${text}(?:: unknown)?\\.?$`, 'i');
+const endsWithPattern = (text: string): RegExp => new RegExp(`${text}(?:: unknown)?\\.?$`, 'i');
 
-const megabytes = (bytes: number): string => `${Math.round(bytes / 1e5) / 10} MB`;
-export const exceeded = (limitBytes: number): string =>
-  `it exceeded its memory limit of ${megabytes(limitBytes)}`;
+const formatMegabytes = (bytes: number): string => `${Math.round(bytes / 1e5) / 10} MB`;
+export const describeMemoryLimitExceeded = (limitBytes: number): string =>
+  `it exceeded its memory limit of ${formatMegabytes(limitBytes)}`;
 
-/** The allocator waits without a word. */
-export const waitsForAddress = ({ networks, ports }: Reached): Pick<Cause, 'summary' | 'text'> => {
+/** Docker's allocator reports no reason while it waits, so this infers one. */
+export const explainAllocationWait = ({
+  networks,
+  ports,
+}: ServiceEndpoints): Pick<Cause, 'summary' | 'text'> => {
   if (networks.length > 0) {
     const summary = 'waits for an IP address';
     return {
@@ -60,7 +68,7 @@ export const waitsForAddress = ({ networks, ports }: Reached): Pick<Cause, 'summ
   return { summary, text: summary };
 };
 
-const exits: Readonly<Record<string, string>> = {
+const exitCodeMeanings: Readonly<Record<string, string>> = {
   '126': 'a program in its image must not be executed',
   '127': 'a program in its image was not found',
   '134': 'its program aborted (SIGABRT)',
@@ -69,26 +77,28 @@ const exits: Readonly<Record<string, string>> = {
   '143': 'its program was stopped (SIGTERM), but not by Docker',
 };
 
-const outOfMemory: Say = (_, about) => {
-  const { node, memoryLimitBytes: limit } = about;
+const describeOutOfMemory: DescribeCause = (_, context) => {
+  const { node, memoryLimitBytes: limit } = context;
   if (!limit)
     return [
       'killed for lack of memory',
       nextStep('Limit the memory of the services on this node', sh`skep node ps ${node}`),
       `${node} had none left`,
     ];
-  const more = limit * 2;
-  const flag = `--limit-memory ${Math.ceil(more / 2 ** 20)}m`;
-  const mutation = resources(about, { memoryLimitBytes: Math.ceil(more / 2 ** 20) * 2 ** 20 });
+  const doubledLimit = limit * 2;
+  const flag = `--limit-memory ${Math.ceil(doubledLimit / 2 ** 20)}m`;
+  const mutation = resourcesMutation(context, {
+    memoryLimitBytes: Math.ceil(doubledLimit / 2 ** 20) * 2 ** 20,
+  });
   return [
     'killed for lack of memory',
-    update('Raise its memory limit', about, flag, mutation),
-    exceeded(limit),
+    updateStep('Raise its memory limit', context, flag, mutation),
+    describeMemoryLimitExceeded(limit),
   ];
 };
 
-/** The first that matches counts. */
-const rules: readonly (readonly [RegExp, Say])[] = [
+/** The first matching rule wins. */
+const rules: readonly (readonly [RegExp, DescribeCause])[] = [
   [
     /No such image: (\S+)$/,
     ([image = ''], { node }) => [
@@ -97,78 +107,89 @@ const rules: readonly (readonly [RegExp, Say])[] = [
     ],
   ],
   [
-    ends('no command specified'),
-    (_, about) => ['its image has no command', update('Set one', about, '--args COMMAND')],
+    endsWithPattern('no command specified'),
+    (_, context) => ['its image has no command', updateStep('Set one', context, '--args COMMAND')],
   ],
   [
-    ends('bind source path does not exist: (.+?)'),
+    endsWithPattern('bind source path does not exist: (.+?)'),
     ([path = ''], { node }) => [
       `the folder ${path}, which it mounts, is missing on ${node}`,
       nextStep('Create it on every node that may run the service', sh`mkdir -p ${path}`),
     ],
   ],
   [
-    ends('(invalid (?:bind mount source|mount target|volume mount source).*)'),
-    ([why], about) => ['a mount is wrong', update('Correct it', about, '--mount MOUNT'), why],
+    endsWithPattern('(invalid (?:bind mount source|mount target|volume mount source).*)'),
+    ([reason], context) => ['a mount is wrong', updateStep('Correct it', context, '--mount MOUNT'), reason],
   ],
   [
-    ends('ip addresses may be exhausted'),
-    (_, about) => [
+    endsWithPattern('ip addresses may be exhausted'),
+    (_, context) => [
       'one of its networks has no free IP address',
-      update('Create a network with a larger subnet, and use it', about, '--network NETWORK'),
+      updateStep('Create a network with a larger subnet, and use it', context, '--network NETWORK'),
     ],
   ],
   [
-    ends('no space left on device'),
+    endsWithPattern('no space left on device'),
     (_, { node }) => [
       `the disk of ${node} is full`,
       nextStep(`Free space on ${node}`, sh`skep host prune ${node}`),
     ],
   ],
   [
-    ends('(minimum memory limit allowed is \\S+?)'),
-    ([why], about) => ['its memory limit is too low', update('Raise it', about, '--limit-memory 64m'), why],
-  ],
-  [
-    ends('there are only (\\d+) CPUs available'),
-    ([count], about) => [
-      `its CPU limit is above the ${count} CPUs of ${about.node}`,
-      update('Lower it', about, `--limit-cpu ${count}`, resources(about, { cpuLimit: Number(count) })),
+    endsWithPattern('(minimum memory limit allowed is \\S+?)'),
+    ([reason], context) => [
+      'its memory limit is too low',
+      updateStep('Raise it', context, '--limit-memory 64m'),
+      reason,
     ],
   ],
   [
-    ends('assigned node no longer meets constraints'),
+    endsWithPattern('there are only (\\d+) CPUs available'),
+    ([count], context) => [
+      `its CPU limit is above the ${count} CPUs of ${context.node}`,
+      updateStep(
+        'Lower it',
+        context,
+        `--limit-cpu ${count}`,
+        resourcesMutation(context, { cpuLimit: Number(count) }),
+      ),
+    ],
+  ],
+  [
+    endsWithPattern('assigned node no longer meets constraints'),
     (_, { node, service }) => [
       `its constraints or reservations no longer fit ${node}`,
       nextStep('Compare them with the node', sh`skep service inspect ${service}; skep node inspect ${node}`),
     ],
   ],
   [
-    ends('exec: "([^"]+)": (?:executable file not found in \\$PATH|stat .*no such file or directory)'),
-    ([program], about) => [
+    endsWithPattern(
+      'exec: "([^"]+)": (?:executable file not found in \\$PATH|stat .*no such file or directory)',
+    ),
+    ([program], context) => [
       `its image has no program ${program}`,
-      update('Correct the command', about, '--args COMMAND'),
+      updateStep('Correct the command', context, '--args COMMAND'),
     ],
   ],
   [
-    ends('exec: "([^"]+)": (?:is a directory: )?permission denied'),
-    ([program], about) => [
+    endsWithPattern('exec: "([^"]+)": (?:is a directory: )?permission denied'),
+    ([program], context) => [
       `${program} in its image must not be executed`,
-      update('Correct the command', about, '--args COMMAND'),
+      updateStep('Correct the command', context, '--args COMMAND'),
     ],
   ],
   [
     /trying to mount a directory onto a file/i,
-    (_, about) => [
+    (_, context) => [
       'a mount puts a folder in place of a file, or a file in place of a folder',
-      update('Correct it', about, '--mount MOUNT'),
+      updateStep('Correct it', context, '--mount MOUNT'),
     ],
   ],
   [
     /unable to find (user|group) (\S+?): no matching entries/,
-    ([kind, name], about) => [
+    ([kind, name], context) => [
       `its image has no ${kind} ${name}`,
-      update('Set another', about, '--user USER'),
+      updateStep('Set another', context, '--user USER'),
     ],
   ],
   [
@@ -179,23 +200,23 @@ const rules: readonly (readonly [RegExp, Say])[] = [
     ],
   ],
   [
-    ends('failed to mount local volume: (.+?)'),
-    ([why], about) => [
-      `a volume could not be mounted on ${about.node}`,
-      update('Check the volume’s server and path, then try again', about, '--force'),
-      why,
+    endsWithPattern('failed to mount local volume: (.+?)'),
+    ([reason], context) => [
+      `a volume could not be mounted on ${context.node}`,
+      updateStep('Check the volume’s server and path, then try again', context, '--force'),
+      reason,
     ],
   ],
   [
-    ends('failed to initialize logging driver: (.+?)'),
-    ([why], { node }) => [
+    endsWithPattern('failed to initialize logging driver: (.+?)'),
+    ([reason], { node }) => [
       'its log driver does not start',
       nextStep(`Check that ${node} reaches the log server`),
-      why,
+      reason,
     ],
   ],
   [
-    ends('sysctl "([^"]+)" is not in a separate kernel namespace'),
+    endsWithPattern('sysctl "([^"]+)" is not in a separate kernel namespace'),
     ([name = ''], { service }) => [
       `services cannot set the sysctl ${name}`,
       nextStep('Remove it', sh`docker service update --sysctl-rm ${name} ${service}`),
@@ -203,7 +224,7 @@ const rules: readonly (readonly [RegExp, Say])[] = [
   ],
   [
     /unhealthy container(?:: (.*))?$/s,
-    ([output], about) => ['its health check failed', logs(about), output?.trim()],
+    ([output], context) => ['its health check failed', logsStep(context), output?.trim()],
   ],
   [
     /No such container: \S+$/,
@@ -213,28 +234,34 @@ const rules: readonly (readonly [RegExp, Say])[] = [
     ],
   ],
   [
-    // What an engine says of containers that it finds dead when it starts.
+    // An engine reports this code for containers that it finds dead on startup.
     /non-zero exit \(255\)$/,
-    (_, about) => [
-      `its node ${about.node} or the engine there stopped while it ran, or its program ended with exit code 255`,
-      update('If no new task has started, start one', about, '--force', {
+    (_, context) => [
+      `its node ${context.node} or the engine there stopped while it ran, or its program ended with exit code 255`,
+      updateStep('If no new task has started, start one', context, '--force', {
         name: 'updateService',
-        input: { cluster: about.cluster, service: about.service, forceUpdate: true },
+        input: { cluster: context.cluster, service: context.service, forceUpdate: true },
       }),
     ],
   ],
   [
     /non-zero exit \((\d+)\)$/,
-    ([code = ''], about) => [`${exits[code] ?? 'its program ended'} with exit code ${code}`, logs(about)],
+    ([code = ''], context) => [
+      `${exitCodeMeanings[code] ?? 'its program ended'} with exit code ${code}`,
+      logsStep(context),
+    ],
   ],
 ];
 
-/** What keeps a task that has not ended from running. */
-const waits = ({ state, image }: Task, { node, service, reached }: About): Cause | null => {
+/** Explains why a task that has not ended is not running. */
+const explainWaitingTask = (
+  { state, image }: Task,
+  { node, service, endpoints }: TaskContext,
+): Cause | null => {
   switch (state) {
     case 'NEW':
       return {
-        ...waitsForAddress(reached),
+        ...explainAllocationWait(endpoints),
         next: nextStep('See which networks and ports are in use', 'skep network ls; skep service ls'),
       };
     case 'ASSIGNED':
@@ -266,35 +293,37 @@ const waits = ({ state, image }: Task, { node, service, reached }: About): Cause
   }
 };
 
-const nextStepAfterPull = (image: string, error: string, about: About): NextStep => {
+const suggestPullFix = (image: string, error: string, context: TaskContext): NextStep => {
   if (/unauthorized|denied|no basic auth|forbidden|toomanyrequests|rate limit/i.test(error))
     return nextStep(
       'Check the image name. If it is right, save a login for its registry',
       sh`skep registry add --update-services ${getImageRegistry(image)}`,
     );
   if (/not found|manifest unknown|no matching manifest/.test(error))
-    return update('Use an image that the registry has for this node', about, '--image IMAGE');
-  return nextStep(`Check that ${about.node} can pull it`, sh`docker pull ${image}`);
+    return updateStep('Use an image that the registry has for this node', context, '--image IMAGE');
+  return nextStep(`Check that ${context.node} can pull it`, sh`docker pull ${image}`);
 };
 
 /** Docker chains errors with colons, the most general one first. */
 const summarizeEngineMessage = (message: string): string => message.split(/[:.;](?:\s|$)/)[0] ?? message;
 
-/** Null: it runs, ended as it should, or waits for a node: explain-placement.ts says why. */
-export const causeOf = (task: Task, about: About): Cause | null => {
-  if (hasNotEnded(task)) return waits(task, about);
+/**
+ * Returns null if the task is running, ended normally, or is waiting for a node (see explain-placement.ts).
+ */
+export const getTaskCause = (task: Task, context: TaskContext): Cause | null => {
+  if (hasNotEnded(task)) return explainWaitingTask(task, context);
   const error = task.error?.trim();
   if (!error) return null;
-  if (task.endedByOomKill) return toCause(outOfMemory([], about));
-  for (const [pattern, say] of rules) {
+  if (task.endedByOomKill) return toCause(describeOutOfMemory([], context));
+  for (const [pattern, describe] of rules) {
     const match = pattern.exec(error);
-    if (match) return toCause(say(match.slice(1), about));
+    if (match) return toCause(describe(match.slice(1), context));
   }
   if (isPullError(error)) {
     const image = task.image ?? 'IMAGE';
     return toCause([
-      `its image ${image} could not be pulled on ${about.node}`,
-      nextStepAfterPull(image, error, about),
+      `its image ${image} could not be pulled on ${context.node}`,
+      suggestPullFix(image, error, context),
       error,
     ]);
   }
@@ -302,6 +331,6 @@ export const causeOf = (task: Task, about: About): Cause | null => {
   return {
     summary: summarizeEngineMessage(text),
     text,
-    next: nextStep('See its other tasks', sh`skep service ps ${about.service}`),
+    next: nextStep('See its other tasks', sh`skep service ps ${context.service}`),
   };
 };

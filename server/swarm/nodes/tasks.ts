@@ -1,53 +1,60 @@
-// A task as a manager told of it. Shapes: GET /tasks of the Docker API.
+// Parses the tasks that a manager returns. The schemas follow GET /tasks of the Docker API.
 import * as z from 'zod';
 import type { Json } from '../../../shared/json.ts';
 import { findQuotedValues, redactText } from '../../../shared/redact.ts';
 
-const text = z
+const textSchema = z
   .string()
   .nullish()
   .transform((value) => value || null);
 
-/** Docker's TaskSpec, as far as it says where a task may run: it has no environment, and no arguments. */
-const taskSpec = z.looseObject({
-  ContainerSpec: z.object({ Image: text, Mounts: z.array(z.looseObject({})).nullish() }).nullish(),
+/**
+ * The part of Docker's TaskSpec that determines where a task may run. It has no environment and no arguments.
+ */
+const taskSpecSchema = z.looseObject({
+  ContainerSpec: z.object({ Image: textSchema, Mounts: z.array(z.looseObject({})).nullish() }).nullish(),
 });
 
-const port = z
-  .object({ TargetPort: z.number(), PublishedPort: z.number().nullish(), Protocol: text, PublishMode: text })
+const portSchema = z
+  .object({
+    TargetPort: z.number(),
+    PublishedPort: z.number().nullish(),
+    Protocol: textSchema,
+    PublishMode: textSchema,
+  })
   .transform(({ TargetPort, PublishedPort, Protocol, PublishMode }) => ({
     target: TargetPort,
     published: PublishedPort ?? null,
     protocol: Protocol ?? 'tcp',
     mode: PublishMode ?? 'host',
   }));
-/** Docker names each twice: for IPv4 and for IPv6. */
-const ports = z
-  .array(port)
-  .transform((all) => [
-    ...new Map(all.map((one) => [`${one.published} ${one.target} ${one.protocol}`, one])).values(),
+/** Docker lists each port twice, for IPv4 and for IPv6. */
+const portsSchema = z
+  .array(portSchema)
+  .transform((ports) => [
+    ...new Map(ports.map((port) => [`${port.published} ${port.target} ${port.protocol}`, port])).values(),
   ]);
-/** Most tasks have none, and share it. */
-const none: readonly z.output<typeof port>[] = [];
+/** Most tasks have no ports and share this array. */
+const noPorts: readonly z.output<typeof portSchema>[] = [];
 
-export const engineTask = z
+export const engineTaskSchema = z
   .object({
     ID: z.string(),
     Version: z.object({ Index: z.number() }),
-    ServiceID: text,
-    NodeID: text,
+    ServiceID: textSchema,
+    NodeID: textSchema,
     Slot: z.number().nullish(),
     DesiredState: z.string(),
     CreatedAt: z.string(),
     UpdatedAt: z.string(),
-    Spec: taskSpec.nullish(),
+    Spec: taskSpecSchema.nullish(),
     Status: z.object({
       State: z.string(),
-      Timestamp: text,
-      Message: text,
-      Err: text,
-      ContainerStatus: z.object({ ContainerID: text, ExitCode: z.number().nullish() }).nullish(),
-      PortStatus: z.object({ Ports: ports.nullish() }).nullish(),
+      Timestamp: textSchema,
+      Message: textSchema,
+      Err: textSchema,
+      ContainerStatus: z.object({ ContainerID: textSchema, ExitCode: z.number().nullish() }).nullish(),
+      PortStatus: z.object({ Ports: portsSchema.nullish() }).nullish(),
     }),
   })
   .transform((task) => ({
@@ -56,7 +63,7 @@ export const engineTask = z
     nodeId: task.NodeID,
     slot: task.Slot ?? null,
     image: task.Spec?.ContainerSpec?.Image ?? null,
-    /** What the task is, as observed. */
+    /** The observed state. */
     state: task.Status.State.toUpperCase(),
     desiredState: task.DesiredState.toUpperCase(),
     message: task.Status.Message,
@@ -64,18 +71,18 @@ export const engineTask = z
     error:
       task.Status.Err &&
       redactText(task.Status.Err, findQuotedValues(task.Status.Err, { TaskTemplate: task.Spec })),
-    /** Of its container. Null: it has none, or has not ended. With the state RUNNING it ended just now. */
+    /** The container's exit code, or null if the task has no container or has not ended. */
     exitCode: hasNotEnded({ state: task.Status.State.toUpperCase() })
       ? null
       : (task.Status.ContainerStatus?.ExitCode ?? null),
-    /** Its program was killed since it needed more memory than it may have. False also where that is not known. */
+    /** Whether its program was killed for exceeding the available memory. Also false if that is unknown. */
     outOfMemory: false,
     /** Its agent confirmed that this is why it ended. `outOfMemory` is also true when only a child process was killed. */
     endedByOomKill: false,
-    /** Of its node, published with the mode `host`. */
-    ports: task.Status.PortStatus?.Ports ?? none,
+    /** The ports that are published on its node, in `host` mode. */
+    ports: task.Status.PortStatus?.Ports ?? noPorts,
     containerId: task.Status.ContainerStatus?.ContainerID ?? null,
-    /** Since when it is in its state. */
+    /** When the task entered its current state. */
     stateAt: task.Status.Timestamp ?? task.UpdatedAt,
     spec: (task.Spec ?? {}) as Json,
     version: task.Version.Index,
@@ -83,11 +90,12 @@ export const engineTask = z
     updatedAt: task.UpdatedAt,
   }));
 
-export type Task = z.infer<typeof engineTask>;
+export type Task = z.infer<typeof engineTaskSchema>;
 
-export const parseTasks = (tasks: readonly Json[]): Task[] => tasks.map((task) => engineTask.parse(task));
+export const parseTasks = (tasks: readonly Json[]): Task[] =>
+  tasks.map((task) => engineTaskSchema.parse(task));
 
-/** Observed states that a task does not leave again (swarmkit api/types.proto, TaskState). */
+/** The terminal observed states (swarmkit api/types.proto, TaskState). */
 const endedStates: ReadonlySet<string> = new Set([
   'COMPLETE',
   'SHUTDOWN',
@@ -97,5 +105,5 @@ const endedStates: ReadonlySet<string> = new Set([
   'ORPHANED',
 ]);
 
-/** Whether it is, or may be, still running: what was observed counts, never what is wished for. */
+/** Whether the task is, or may be, still running. Only the observed state counts, never the desired state. */
 export const hasNotEnded = ({ state }: { state: string }): boolean => !endedStates.has(state);

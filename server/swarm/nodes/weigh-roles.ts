@@ -1,4 +1,5 @@
-// What a change of roles is weighed by: the rules, and what they cannot know, who is connected and who joined where.
+// Validates role changes. It combines the pure rules with what they cannot know: which agents are connected,
+// and through which address each node joined.
 
 import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard } from '../../operations/operation.ts';
@@ -15,30 +16,30 @@ import { checkDemotionRules, checkPromotionRules } from './role-rules.ts';
 
 type Deps = { clusters: Clusters; managers: Managers; joinAddresses: ReadJoinAddresses };
 
-/** The whole rule for promotions: role-rules.ts, and whether each engine has a way into the raft group. */
-export const weighPromotion = async (
+/** Applies role-rules.ts, and checks that each engine can reach the raft group. */
+export const validatePromotion = async (
   { joinAddresses }: Pick<Deps, 'joinAddresses'>,
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Promise<Required<ValidationResult>> => {
-  const verdict = checkPromotionRules(nodes, targets);
+  const result = checkPromotionRules(nodes, targets);
   const { stranded } = planPromotionOrder(nodes, targets, await joinAddresses());
   const guards: Guard[] = stranded.map(({ node, address }) => ({
     guard: 'JOIN_ADDRESS_GONE',
     message: `${node.hostname} joined the swarm through ${address}, where no manager is now. Its engine could not reach the raft group, and the node would go Down. Promote the node at that address first, or restart the engine of ${node.hostname} and override this guard`,
   }));
-  return { ...verdict, guards: [...verdict.guards, ...guards] };
+  return { ...result, guards: [...result.guards, ...guards] };
 };
 
-/** Whether the agent of a manager that stays is connected: through it Skep sees how it ends. */
-const isSeenWithout = (managers: Managers, cluster: Cluster, leaving: readonly string[]): boolean =>
+/** Whether a remaining manager has a connected agent, through which Skep can observe the outcome. */
+const hasRemainingAgent = (managers: Managers, cluster: Cluster, leaving: readonly string[]): boolean =>
   managers.listConnected(cluster).some(({ report }) => !leaving.includes(report?.swarm?.nodeId ?? ''));
 
 /**
- * After a restart agents come back one by one: a demotion is gone on with when one of those that stay is there. Where no
- * manager would stay there is nobody to wait for, and the judgement says so.
+ * After a restart, agents reconnect one by one, and a demotion resumes once a remaining manager's agent is
+ * connected. If no manager would remain, there is nothing to wait for, and validation reports the error.
  */
-export const demotionReachable = async (
+export const isDemotionReachable = async (
   { clusters, managers, change }: Pick<Deps, 'clusters' | 'managers'> & { change: NodeUpdater },
   { clusterId, nodeIds }: NodesPlan,
 ): Promise<boolean> => {
@@ -47,29 +48,29 @@ export const demotionReachable = async (
   const othersStay = [...cluster.nodes.values()].some(
     (node) => isRaftMember(node) && !nodeIds.includes(node.id),
   );
-  return (!othersStay || isSeenWithout(managers, cluster, nodeIds)) && change.isReachable(clusterId);
+  return (!othersStay || hasRemainingAgent(managers, cluster, nodeIds)) && change.isReachable(clusterId);
 };
 
-/** The whole rule for demotions: role-rules.ts, who else loses by it, and whether Skep could see how it ends. */
-export const weighDemotion = async (
+/** Applies role-rules.ts, warns about other affected nodes, and checks that Skep can observe the outcome. */
+export const validateDemotion = async (
   { clusters, managers, joinAddresses }: Deps,
   clusterId: string,
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Promise<Required<ValidationResult>> => {
-  const verdict = checkDemotionRules(nodes, targets);
+  const result = checkDemotionRules(nodes, targets);
   const leaving = targets.filter(isRaftMember);
   const cluster = clusters.find(clusterId);
-  if (leaving.length === 0 || !cluster) return verdict;
+  if (leaving.length === 0 || !cluster) return result;
   const ids = leaving.map(({ id }) => id);
-  if (!isSeenWithout(managers, cluster, ids))
+  if (!hasRemainingAgent(managers, cluster, ids))
     throw new Failure(
       'NO_OTHER_AGENT',
       'none of the remaining managers has a connected agent, so Skep could not check or undo the change',
       'start the agent of another manager first',
     );
   return {
-    ...verdict,
-    warnings: [...verdict.warnings, ...warnAboutJoinAddresses(nodes, leaving, await joinAddresses())],
+    ...result,
+    warnings: [...result.warnings, ...warnAboutJoinAddresses(nodes, leaving, await joinAddresses())],
   };
 };

@@ -1,4 +1,5 @@
-// What runs in a cluster and what may run where, read live: tasks through a manager, plain containers through the host.
+// Reads a cluster's workload live: services and tasks through a manager, standalone containers through their
+// host.
 import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import type { HostDeps } from '../../hosts/parts.ts';
@@ -10,41 +11,52 @@ import { parseTasks, type Task } from './tasks.ts';
 export type Service = WorkloadService;
 /** The states of the tasks are in upper case. */
 export type Workload = ResultOf<'ReadWorkload'>;
-/** Running containers of a host that belong to no task: how many, and the names of some. */
-export type Standalone = Pick<ResultOf<'ReadContainers'>, 'running' | 'standalone' | 'names'>;
+/** The running containers of a host that belong to no task: their count and some of their names. */
+export type StandaloneContainers = Pick<ResultOf<'ReadContainers'>, 'running' | 'standalone' | 'names'>;
 
-export type ReadWorkload = ReturnType<typeof createReadWorkload>;
+export type WorkloadReader = ReturnType<typeof createWorkloadReader>;
 
-/** A preview that takes longer is worth less than the drain that waits for it. */
-const previewMs = 10_000;
-const containersMs = 3_000;
+/** A slower preview is not worth delaying the drain that waits for it. */
+const previewTimeoutMs = 10_000;
+const containersTimeoutMs = 3_000;
 
-export const createReadWorkload = ({
+export const createWorkloadReader = ({
   hosts,
   agentConnections,
   explainKills,
-  ...parts
+  ...deps
 }: ManagerDeps &
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
     explainKills: ExplainKills;
   }) => {
   return {
-    /** @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's. */
+    /**
+     * Reads the cluster's services and tasks.
+     * @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's error.
+     */
     ofCluster: async (clusterId: string): Promise<Workload> => {
-      const { services, tasks } = await queryManager(parts, clusterId, { kind: 'ReadWorkload' }, previewMs);
+      const { services, tasks } = await queryManager(
+        deps,
+        clusterId,
+        { kind: 'ReadWorkload' },
+        previewTimeoutMs,
+      );
       return { services, tasks: tasks.map((task) => ({ ...task, state: task.state.toUpperCase() })) };
     },
-    /** All tasks that the managers know of the node, ended ones too. @throws Failure as above. */
+    /**
+     * Reads all tasks of the node, including ended ones.
+     * @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's error.
+     */
     ofNode: async (clusterId: string, node: string): Promise<Task[]> => {
-      const { tasks } = await queryManager(parts, clusterId, { kind: 'ReadTasks', node });
+      const { tasks } = await queryManager(deps, clusterId, { kind: 'ReadTasks', node });
       return explainKills(parseTasks(tasks));
     },
-    /** Null: the node has no connected agent, or its agent may not or could not tell. */
-    standalone: async (nodeId: string): Promise<Standalone | null> => {
+    /** Returns null if the node has no connected agent, or if the agent refuses or fails the request. */
+    standalone: async (nodeId: string): Promise<StandaloneContainers | null> => {
       const host = hosts.findByNode(nodeId);
       if (!host || !agentConnections.get(host.id)) return null;
-      return parts.commands
-        .read(host.id, { kind: 'ReadContainers' }, containersMs)
+      return deps.commands
+        .read(host.id, { kind: 'ReadContainers' }, containersTimeoutMs)
         .then(({ running, standalone, names }) => ({ running, standalone, names }))
         .catch(ignoreFailure);
     },

@@ -102,7 +102,7 @@ export const converge = async (
   let most = { running: 0, at: run.clock.now() };
   const look = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
     if (run.cancel.aborted) return 'cancelled';
-    const seen = await read.singular(clusterId, serviceId).catch(catchFailure);
+    const seen = await read.one(clusterId, serviceId).catch(catchFailure);
     if (seen instanceof Failure) return null;
     if (seen === null) return 'gone';
     last = seen;

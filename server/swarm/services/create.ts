@@ -97,14 +97,10 @@ export const createServiceAction = (deps: ServicesDeps) => {
 
   /** The id of the service of that name, once a manager lists it. */
   const idByName = (run: Run, { clusterId, name }: Plan, timeoutMs: number): Promise<string | null> =>
-    waitFor(
-      run,
-      async () => (await services.singular(clusterId, name).catch(() => null))?.service.id ?? null,
-      {
-        timeoutMs: run.clock.workTimeoutMs(timeoutMs, timeoutMs),
-        intervalMs: 500,
-      },
-    );
+    waitFor(run, async () => (await services.one(clusterId, name).catch(() => null))?.service.id ?? null, {
+      timeoutMs: run.clock.workTimeoutMs(timeoutMs, timeoutMs),
+      intervalMs: 500,
+    });
 
   /** The environment was given to an earlier process, which kept nothing of it: only what that one sent can be there. */
   const findEarlier = async (run: Run, plan: Plan): Promise<string> => {

@@ -16,7 +16,7 @@ export type ServicesDeps = ObjectDeps & {
   hosts: Hosts;
   registries: Registries;
   services: ReadServices;
-  whyTask: WhyTask;
+  explainTask: WhyTask;
   authorize: Authorize;
 };
 
@@ -26,7 +26,7 @@ export const namedService = async (
   { id, name }: Cluster,
   ref: string,
 ): Promise<ServiceRead> => {
-  const found = await services.singular(id, ref);
+  const found = await services.one(id, ref);
   if (!found) throw new Failure('NOT_FOUND', `${name} has no service ${ref}`, 'see: skep service ls');
   return found;
 };
@@ -55,7 +55,7 @@ export const presentService = async (
   serviceId: string,
   targets: readonly Pick<Target, 'id' | 'name'>[],
 ): Promise<ServiceRead> => {
-  const found = await services.singular(clusterId, serviceId);
+  const found = await services.one(clusterId, serviceId);
   if (found) return found;
   const { name } = targets.find(({ id }) => id === serviceId) ?? { name: serviceId };
   throw new Failure(

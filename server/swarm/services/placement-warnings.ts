@@ -27,13 +27,13 @@ const needsAfter = ({ wanted, before }: Change): TaskRequirements => {
 
 /** A dry run also names the excluded nodes that are not needed. */
 export const warnOfPlacement = (
-  { whyTask, principals }: Pick<ServicesDeps, 'whyTask' | 'principals'>,
+  { explainTask, principals }: Pick<ServicesDeps, 'explainTask' | 'principals'>,
   clusterId: string,
   { dryRun, actor }: Pick<Operation, 'dryRun' | 'actor'>,
   change: Change,
 ): Warning[] => {
   const { replicas, before } = change;
-  const placement = whyTask.placement(
+  const placement = explainTask.placement(
     clusterId,
     needsAfter(change),
     before?.service.id ?? null,

@@ -69,7 +69,7 @@ export const createReadServices = ({
     const { services } = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService });
     return mapInSlices(services, (service) => engineService.parse(service));
   };
-  const singular = async (clusterId: string, ref: string): Promise<ServiceRead | null> => {
+  const one = async (clusterId: string, ref: string): Promise<ServiceRead | null> => {
     const began = clock.now();
     const response = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService: ref });
     const [service] = response.services.map((each) => engineService.parse(each));
@@ -105,7 +105,7 @@ export const createReadServices = ({
       return service ? asInspected(service, withValues) : null;
     },
     /** By id or exact name, with its tasks; null: there is none. @throws Failure as `all`. */
-    singular,
+    one,
     /** Whether what is kept in memory follows the cluster: all was read, nothing failed since, and a manager can be asked. */
     isCurrent: (clusterId: string): boolean => {
       const cluster = requireCluster(parts.clusters, clusterId);

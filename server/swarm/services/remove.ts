@@ -46,12 +46,12 @@ export const removeServiceAction = (deps: RemoveDeps) =>
     },
     execute: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>
       run.forEachTarget(async (target) => {
-        const before = await deps.services.singular(clusterId, serviceId);
+        const before = await deps.services.one(clusterId, serviceId);
         await run.step('remove', serviceId, async (tell) => {
           const body = { kind: 'RemoveService' as const, service: serviceId };
           const change = { step: `remove:${serviceId}:1`, body };
           const result = await changeThroughManager(deps, run, clusterId, change, tell);
-          if (result.outcome === 'UNKNOWN' && (await deps.services.singular(clusterId, serviceId)))
+          if (result.outcome === 'UNKNOWN' && (await deps.services.one(clusterId, serviceId)))
             throw toCommandFailure(result);
         });
         const deadline = computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);
@@ -92,7 +92,7 @@ const remaining = async (
   serviceId: string,
   nodeIds: readonly string[],
 ): Promise<number> => {
-  const found = await services.singular(clusterId, serviceId);
+  const found = await services.one(clusterId, serviceId);
   if (found) return found.tasks.filter(hasNotEnded).length + 1;
   const lists = await Promise.all(nodeIds.map((id) => tasksOf(clusterId, id)));
   return lists.flat().filter((task) => task.serviceId === serviceId && hasNotEnded(task)).length;

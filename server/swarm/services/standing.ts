@@ -1,7 +1,7 @@
 // How far a service is, and what keeps it, told by its tasks. Pure. What an orchestrator does with a task that ends:
 // swarmkit manager/orchestrator/restart/restart.go.
 import { isPullError } from '../nodes/pull-error.ts';
-import { exceeded, waitsForAddress } from '../nodes/task-cause.ts';
+import { describeMemoryLimitExceeded, explainAllocationWait } from '../nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ServiceRead } from './read.ts';
 import type { Service } from './swarm-service.ts';
@@ -75,7 +75,7 @@ const errorOf = (service: Service, task: Task): string | null => {
   return task.error &&
     memoryLimitBytes &&
     (task.endedByOomKill || /non-zero exit \(137\)(?:: [^:]*)?$/.test(task.error))
-    ? `${task.error}: ${task.endedByOomKill ? '' : 'killed, most likely because '}${exceeded(memoryLimitBytes)}`
+    ? `${task.error}: ${task.endedByOomKill ? '' : 'killed, most likely because '}${describeMemoryLimitExceeded(memoryLimitBytes)}`
     : task.error;
 };
 
@@ -86,7 +86,7 @@ const errorOf = (service: Service, task: Task): string | null => {
 export const reasonsOf = (service: Service, tasks: readonly Task[]): string[] => {
   const counts = new Map<string, number>();
   for (const own of byPlace(service, tasks).values()) {
-    const waiting = own[0]?.state === 'NEW' ? waitsForAddress(service).text : null;
+    const waiting = own[0]?.state === 'NEW' ? explainAllocationWait(service).text : null;
     const reason = own.map((task) => errorOf(service, task)).find((text) => text) ?? waiting;
     if (reason) counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }

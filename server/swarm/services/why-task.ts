@@ -12,7 +12,7 @@ import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/needs.ts';
 import { computeCapacities, isEligibleNode, type NodeCapacity, type PlacedTask } from '../nodes/placement.ts';
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
-import { type Cause, causeOf } from '../nodes/task-cause.ts';
+import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
 import type { Task } from '../nodes/tasks.ts';
 import type { SwarmState } from './state.ts';
 
@@ -187,12 +187,12 @@ export const createWhyTask = ({
       if (task.state === 'PENDING') return ofPending(clusterId, task, stacks);
       const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
       const node = clusters.find(clusterId)?.nodes.get(task.nodeId ?? '');
-      const cause = causeOf(task, {
+      const cause = getTaskCause(task, {
         cluster: clusterId,
         node: node?.hostname ?? 'its node',
         service: service?.name ?? task.serviceId ?? '',
         memoryLimitBytes: service?.resources.memoryLimitBytes ?? null,
-        reached: service ?? { networks: [], ports: [] },
+        endpoints: service ?? { networks: [], ports: [] },
       });
       return cause && { ...cause, excluded: [], nodes: 0 };
     },

@@ -267,7 +267,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         o: cursorOf('operations'),
         a: cursorOf('auditLog'),
         c: [theirs],
-        singular: theirs,
+        one: theirs,
       },
     );
     expect(found(beyond)).toEqual([]);

@@ -102,7 +102,7 @@ export const toLogQuery = (
     throw new Failure('BAD_USER_INPUT', `contains has more than ${maxContainsLength} characters`);
   const selection: LogSelection = {
     kind: kind.toUpperCase() as LogSelection['kind'],
-    ref: kind === 'node' ? findNodes.singular(ref, clusterId, requester).node.id : ref,
+    ref: kind === 'node' ? findNodes.one(ref, clusterId, requester).node.id : ref,
     stacks: principals.getStackScope(requester.actor),
   };
   return {

@@ -1,4 +1,4 @@
-// Fields that lead from clusters, hosts and operations to their nodes.
+// Fields that link clusters, hosts and operations to their nodes.
 
 import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
@@ -26,8 +26,8 @@ builder.objectField(ClusterRef, 'nodes', (t) =>
   }),
 );
 
-/** The node as it is now, wherever the viewer may see it. */
-const current = (id: string | null, { clusters, scopeOf, requester }: Context): NodeView | null => {
+/** Finds the node's current state in any cluster that the caller may see. */
+const findVisibleNode = (id: string | null, { clusters, scopeOf, requester }: Context): NodeView | null => {
   if (id === null) return null;
   for (const cluster of listClustersInScope(clusters, scopeOf(requester))) {
     const node = cluster.nodes.get(id);
@@ -36,17 +36,17 @@ const current = (id: string | null, { clusters, scopeOf, requester }: Context): 
   return null;
 };
 
-const nodeOf = guarded('cluster:read', 'The node as it is now. Null if it is gone.');
+const nodeFieldOptions = guarded('cluster:read', 'The node as it is now. Null if it is gone.');
 builder.objectField(OperationTargetRef, 'node', (t) =>
   t.field({
     type: NodeRef,
     nullable: true,
-    ...nodeOf,
+    ...nodeFieldOptions,
     resolve: ({ kind, id }, _, context) =>
       kind === 'NODE'
-        ? current(id, context)
+        ? findVisibleNode(id, context)
         : kind === 'HOST' && id
-          ? current(context.hosts.find(id)?.report?.swarm?.nodeId ?? null, context)
+          ? findVisibleNode(context.hosts.find(id)?.report?.swarm?.nodeId ?? null, context)
           : null,
   }),
 );
@@ -54,15 +54,15 @@ builder.objectField(HostRef, 'node', (t) =>
   t.field({
     type: NodeRef,
     nullable: true,
-    ...nodeOf,
-    resolve: ({ report }, _, context) => current(report?.swarm?.nodeId ?? null, context),
+    ...nodeFieldOptions,
+    resolve: ({ report }, _, context) => findVisibleNode(report?.swarm?.nodeId ?? null, context),
   }),
 );
-// No way back to the node as a whole: from there it would lead to its tasks again.
+// A task exposes only the hostname, because the full node would link back to its tasks.
 builder.objectField(TaskRef, 'hostname', (t) =>
   t.string({
     nullable: true,
     description: 'The node that runs the task. Null if it has none yet or the node is gone.',
-    resolve: ({ nodeId }, _, context) => current(nodeId, context)?.hostname ?? null,
+    resolve: ({ nodeId }, _, context) => findVisibleNode(nodeId, context)?.hostname ?? null,
   }),
 );

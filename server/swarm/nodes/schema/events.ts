@@ -1,4 +1,4 @@
-// The live feed of nodes.
+// The nodeChanged subscription and the Node.events field.
 
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { pageSize } from '../../../graphql/pagination.ts';

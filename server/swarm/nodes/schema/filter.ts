@@ -1,4 +1,4 @@
-// The filter and the order of nodes.
+// Input types for filtering and sorting nodes.
 
 import { builder } from '../../../graphql/builder.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';

@@ -12,7 +12,7 @@ export const LabelInput = builder.inputType('LabelInput', {
   }),
 });
 
-/** The nodes that a mutation names. */
+/** The input fields that select a mutation's nodes. */
 export const nodesFields = (t: InputFields) => ({
   nodes: t.field({ type: ['NodeRef'], required: true, description: 'All must be in the same cluster.' }),
   cluster: t.id({ description: 'Required unless you give full node ids or can see exactly one cluster.' }),

@@ -58,7 +58,7 @@ builder.queryFields((t) => ({
     args: { ref: t.arg({ type: 'NodeRef', required: true }), cluster: t.arg.id() },
     resolve: (_, { ref, cluster }, { findNodes, requester }) => {
       try {
-        const found = findNodes.singular(ref, cluster ?? null, requester);
+        const found = findNodes.one(ref, cluster ?? null, requester);
         return toNodeView(found.cluster, found.node);
       } catch (error) {
         if (error instanceof Failure && error.code === 'NOT_FOUND') return null;

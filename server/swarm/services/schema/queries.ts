@@ -115,7 +115,7 @@ builder.queryFields((t) => ({
       const isKnown = isEnough(context, clusterId, allowStale);
       const known = isKnown ? context.state.service(clusterId, String(id)) : null;
       // One that is not known may have been made a moment ago.
-      const found = known ?? (await context.services.singular(clusterId, String(id)))?.service;
+      const found = known ?? (await context.services.one(clusterId, String(id)))?.service;
       return found && sees(context, found) ? { ...found, clusterId } : null;
     },
   }),

@@ -248,7 +248,7 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
       extensions: { cost: 500 },
       resolve: ({ clusterId, id }, _, { services, state }) => {
         if (state.knowsTasks(clusterId, id)) return newestFirst(state.tasks(clusterId, id));
-        return services.singular(clusterId, id).then((found) => newestFirst(found?.tasks ?? []));
+        return services.one(clusterId, id).then((found) => newestFirst(found?.tasks ?? []));
       },
     }),
     stale: t.boolean({

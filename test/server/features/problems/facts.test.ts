@@ -49,7 +49,7 @@ const task = (slot: number, state: string, seconds: number, more: object = {}): 
     ...more,
   } as Task;
 };
-const whyTask = {
+const explainTask = {
   of: async (_: string, { error, state }: Task) => ({
     text: error ?? `is ${state}`,
     next: { text: 'Look', command: null, mutation: null },
@@ -59,7 +59,7 @@ const whyTask = {
   placement: () => ({ nodes: 0, excluded: [], room: 0 }),
 } as unknown as WhyTask;
 const ofService = (of: Service, own: readonly Task[]): Promise<Finding[]> =>
-  detectServiceProblems([of], () => own, { clusterId: 'c', whyTask, now });
+  detectServiceProblems([of], () => own, { clusterId: 'c', explainTask, now });
 
 const failed = (slot: number, seconds: number, error = 'task: non-zero exit (1)'): Task =>
   task(slot, 'FAILED', seconds, { error });
@@ -329,7 +329,7 @@ it('hosts: agents, engines, certificates, clocks, disks', () => {
 
 it('an update that paused because a node was lost is continued, not rolled back', async () => {
   const lost = task(1, 'SHUTDOWN', 5);
-  const whyNot = { ...whyTask, of: async () => null } as unknown as WhyTask;
+  const whyNot = { ...explainTask, of: async () => null } as unknown as WhyTask;
   const updateStatus = {
     ...paused,
     message: `update paused due to failure or early termination of task ${lost.id}`,
@@ -337,7 +337,7 @@ it('an update that paused because a node was lost is continued, not rolled back'
   const facts = await detectServiceProblems(
     [service({ replicas: 1, updateStatus })],
     () => [task(1, 'RUNNING', 60), lost],
-    { clusterId: 'c', whyTask: whyNot, now },
+    { clusterId: 'c', explainTask: whyNot, now },
   );
   expect(facts.map(({ kind, next }) => [kind, next.command])).toEqual([
     ['UPDATE_PAUSED', 'skep service update --force web'],

@@ -1,6 +1,6 @@
 // From Engine 29.6 a task fails with the error of the pull itself, which differs between the two image stores.
 import { expect, it } from 'vitest';
-import { causeOf } from '../../../../server/swarm/nodes/task-cause.ts';
+import { getTaskCause } from '../../../../server/swarm/nodes/task-cause.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { ServiceRead } from '../../../../server/swarm/services/read.ts';
 import { lacksImage } from '../../../../server/swarm/services/standing.ts';
@@ -46,7 +46,7 @@ it.each([
   ['failed to copy: httpReadSeeker: failed open: unexpected status code 503', pullByHand],
 ])('recognizes the failed pull "%s"', (error, command) => {
   expect(failsEarly(error)).toBe(true);
-  expect(causeOf(rejectedTask(error), about)).toMatchObject({
+  expect(getTaskCause(rejectedTask(error), about)).toMatchObject({
     text: `its image ${image} could not be pulled on w-1: ${error}`,
     next: { command },
   });
@@ -55,7 +55,7 @@ it.each([
 it('blames the disk when a layer does not fit on it', () => {
   const error = 'failed to register layer: write /usr/bin/app: no space left on device';
   expect(failsEarly(error)).toBe(true);
-  expect(causeOf(rejectedTask(error), about)?.text).toBe('the disk of w-1 is full');
+  expect(getTaskCause(rejectedTask(error), about)?.text).toBe('the disk of w-1 is full');
 });
 
 it.each([
@@ -64,5 +64,5 @@ it.each([
   'network abc not found',
 ])('does not take "%s" for a failed pull', (error) => {
   expect(failsEarly(error)).toBe(false);
-  expect(causeOf(rejectedTask(error), about)?.text).not.toContain('pulled');
+  expect(getTaskCause(rejectedTask(error), about)?.text).not.toContain('pulled');
 });

@@ -5,7 +5,7 @@ import { findRealEngineBlocker } from '../../../../lab/machines.ts';
 import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe/observation.ts';
 import { getHostPorts, getTaskRequirements } from '../../../../server/swarm/nodes/needs.ts';
 import { computeCapacities, findRefusals } from '../../../../server/swarm/nodes/placement.ts';
-import { engineTask, type Task } from '../../../../server/swarm/nodes/tasks.ts';
+import { engineTaskSchema, type Task } from '../../../../server/swarm/nodes/tasks.ts';
 import { engineService } from '../../../../server/swarm/services/swarm-service.ts';
 import { callDocker, changeNode } from '../../../support/docker.ts';
 import { engines } from '../../../support/engines.ts';
@@ -103,7 +103,7 @@ describe.runIf(findRealEngineBlocker() === null)('placement, on real engines', (
     for (let index = 0; index < count; index += 1) await create(index);
 
     const tasks = async (): Promise<Task[]> =>
-      (await callDocker<unknown[]>(manager, 'GET', '/tasks')).map((task) => engineTask.parse(task));
+      (await callDocker<unknown[]>(manager, 'GET', '/tasks')).map((task) => engineTaskSchema.parse(task));
     const isSettled = ({ state, error }: Task): boolean =>
       state === 'RUNNING' || (state === 'PENDING' && error !== null);
     await until(async () => (await tasks()).every(isSettled), 'each task runs or waits', 60_000);

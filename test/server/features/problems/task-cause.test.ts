@@ -1,6 +1,6 @@
 // Explains the error messages of failed tasks, as recorded from engines 20.10 and 28.5.
 import { expect, it } from 'vitest';
-import { causeOf } from '../../../../server/swarm/nodes/task-cause.ts';
+import { getTaskCause } from '../../../../server/swarm/nodes/task-cause.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 
 const oci28 =
@@ -81,27 +81,27 @@ it.each([
   ['task: non-zero exit (3)', 'its program ended with exit code 3', 'skep service logs --tail 50 web'],
   ['starting container failed: something new', 'something new', 'skep service ps web'],
 ])('%s', (error, text, next) => {
-  const cause = causeOf(ended(error), about);
+  const cause = getTaskCause(ended(error), about);
   expect(cause?.text).toBe(text);
   expect(`${cause?.next.text}: ${cause?.next.command}`).toContain(next);
 });
 
 it('reports where an assigned task waits, and nothing for one that runs or exited successfully', () => {
-  expect(causeOf(ended(null, 'PREPARING'), about)?.text).toContain('being prepared on w-1');
+  expect(getTaskCause(ended(null, 'PREPARING'), about)?.text).toContain('being prepared on w-1');
   const waiting = (more: object) =>
-    causeOf(ended(null, 'NEW'), { ...about, reached: { ...reached, ...more } })?.text;
+    getTaskCause(ended(null, 'NEW'), { ...about, endpoints: { ...reached, ...more } })?.text;
   expect(waiting({ networks: [{}], ports: [{}] })).toContain('an IP address');
   expect(waiting({ ports: [{}] })).toBe('waits for a free published port');
   expect(waiting({})).toBe('waits for the managers');
-  expect(causeOf(ended(null, 'RUNNING'), about)).toBeNull();
-  expect(causeOf(ended(null, 'SHUTDOWN'), about)).toBeNull();
+  expect(getTaskCause(ended(null, 'RUNNING'), about)).toBeNull();
+  expect(getTaskCause(ended(null, 'SHUTDOWN'), about)).toBeNull();
   const limited = { ...about, memoryLimitBytes: 50_000_000 };
   const killed = { ...ended('task: non-zero exit (137)'), endedByOomKill: true };
-  expect(causeOf(killed, about)).toMatchObject({
+  expect(getTaskCause(killed, about)).toMatchObject({
     text: 'killed for lack of memory: w-1 had none left',
     next: { command: 'skep node ps w-1' },
   });
-  expect(causeOf(killed, limited)).toEqual({
+  expect(getTaskCause(killed, limited)).toEqual({
     summary: 'killed for lack of memory',
     text: 'killed for lack of memory: it exceeded its memory limit of 50 MB',
     next: {

@@ -101,7 +101,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
     return (await docker(member.host, 'exec', container.Id, 'cat', path)).trim();
   };
 
-  describe.each(kinds)('of a $one', (kind) => {
+  describe.each(kinds)('of a $singular', (kind) => {
     const { singular } = kind;
     const rotate = mutationOf('rotate', kind);
     const input = { value: 'second' };

@@ -60,7 +60,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
     await system?.stop();
   });
 
-  describe.each(kinds)('a $one', (kind) => {
+  describe.each(kinds)('a $singular', (kind) => {
     const create = mutationOf('create', kind);
     const remove = mutationOf('remove', kind);
 

@@ -27,13 +27,13 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
       `query($cluster: ID!, $name: String) { services(cluster: $cluster, filter: { name: $name }${more}) { stale observedAt edges { node { id name replicas labels { key } runningTasks stale tasks { state exitCode outOfMemory error } } } } }`,
       { cluster, name },
     );
-    return { ...services, singular: services.edges[0]?.node };
+    return { ...services, one: services.edges[0]?.node };
   };
   const runs = (name: string) =>
     until(async () => {
-      const { singular } = await read(name);
-      return singular?.runningTasks === 1 && singular.tasks.some(({ state }: SeenTask) => state === 'RUNNING')
-        ? singular
+      const { one } = await read(name);
+      return one?.runningTasks === 1 && one.tasks.some(({ state }: SeenTask) => state === 'RUNNING')
+        ? one
         : null;
     }, `${name} runs`);
   const onWorker = { Placement: { Constraints: ['node.role==worker'] } };
@@ -45,7 +45,7 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
     const [container] = await callDocker<{ Id: string }[]>(worker, 'GET', '/containers/json');
     await callDocker(worker, 'POST', `/containers/${container?.Id}/kill`);
     const isTold = async () =>
-      (await read('dies')).singular.tasks.some(({ exitCode }: SeenTask) => exitCode === 137);
+      (await read('dies')).one.tasks.some(({ exitCode }: SeenTask) => exitCode === 137);
     await until(isTold, 'the exit code is known', 1_000);
     const { id } = await runs('dies');
     const { services } = await system.graphql(
@@ -62,7 +62,7 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
         engine.fault({ match, kind: 'delay', delayMs: 200 });
     await createService(at(system.members, 0).host, { name: 'new' });
     const one = await until(async () => {
-      const { singular: found } = await read('new');
+      const { one: found } = await read('new');
       return found?.runningTasks === 1 ? found : null;
     }, 'it runs');
     expect(one.tasks).toMatchObject([{ state: 'RUNNING' }]);
@@ -104,9 +104,7 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
     });
     const task = await until(
       async () =>
-        (await read('greedy')).singular?.tasks.find(
-          ({ outOfMemory, error }: SeenTask) => outOfMemory && error,
-        ),
+        (await read('greedy')).one?.tasks.find(({ outOfMemory, error }: SeenTask) => outOfMemory && error),
       'the lack of memory is known',
     );
     expect(task).toMatchObject({ exitCode: 137, error: expect.stringMatching(/killed for lack of memory$/) });
@@ -117,7 +115,7 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
     await createService(at(system.members, 0).host, { name: 'lost', template: onWorker });
     await runs('lost');
     await worker.stop();
-    await until(async () => (await read('lost')).singular.runningTasks === 0, 'its task is lost', 60_000);
+    await until(async () => (await read('lost')).one.runningTasks === 0, 'its task is lost', 60_000);
     await worker.start();
     await runs('lost');
   });
@@ -131,7 +129,7 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
       await callDocker(second.host, 'POST', path, { ...Spec, Labels });
     };
     await label({ seen: 'yes' });
-    await until(async () => (await read('dies')).singular?.labels.length === 1, 'the label is seen');
+    await until(async () => (await read('dies')).one?.labels.length === 1, 'the label is seen');
     await second.agent.stop();
     await until(
       () =>
@@ -144,15 +142,15 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
     const known = await read('dies', ', allowStale: true');
     expect(known).toMatchObject({
       stale: true,
-      singular: { name: 'dies', stale: true, labels: [{ key: 'seen' }] },
+      one: { name: 'dies', stale: true, labels: [{ key: 'seen' }] },
     });
     await label({ seen: 'yes', meanwhile: 'yes' });
     await createService(second.host, { name: 'unseen' });
     await Promise.all([first.agent.start(), second.agent.start()]);
     await runs('unseen');
     await until(async () => {
-      const { stale, singular } = await read('dies');
-      return !stale && singular.labels.length === 2;
+      const { stale, one } = await read('dies');
+      return !stale && one.labels.length === 2;
     }, 'the list is current again, with what changed meanwhile');
   });
 });
