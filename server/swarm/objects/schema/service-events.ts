@@ -6,7 +6,7 @@ import {
   type ChangeEvent,
   ChangeEventRef,
 } from '../../../operations/schema/events.ts';
-import { ServiceFilterInput, serviceMatches } from '../../services/schema/queries.ts';
+import { matchesServiceFilter, ServiceFilterInput } from '../../services/schema/queries.ts';
 import { ServiceRef, type ServiceView } from '../../services/schema/swarm-service.ts';
 import type { Told } from '../object.ts';
 
@@ -48,5 +48,6 @@ addChangeSubscription('serviceChanged', {
     'Sends every observed change of a service, in one cluster or all that you can see. A filter matches if the service fits before or after the change. Requires a manager whose agent allows services. Changes made with other tools are recorded as EXTERNAL.',
   args: (arg) => ({ cluster: arg.id(), filter: arg({ type: ServiceFilterInput }) }),
   matches: (told, { cluster, filter }) =>
-    (cluster == null || told.clusterId === cluster) && serviceMatches(filter, told as unknown as ServiceView),
+    (cluster == null || told.clusterId === cluster) &&
+    matchesServiceFilter(filter, told as unknown as ServiceView),
 });

@@ -1,4 +1,4 @@
-// Inputs of services: the parts that createService and updateService share.
+// The GraphQL input types for services, most of which createService and updateService share.
 import { builder } from '../../../graphql/builder.ts';
 import type { InputFields } from '../../../operations/schema/operation-mutation.ts';
 import { LabelInput } from '../../nodes/schema/inputs.ts';
@@ -84,8 +84,10 @@ const PortInput = builder.inputType('PublishedPortInput', {
   }),
 });
 
-/** What createService and updateService have in common; an object's value that is left out stays as it is. */
-export const partsFields = (t: InputFields) => ({
+/**
+ * The fields that createService and updateService share. An omitted field of a nested object keeps its value.
+ */
+export const serviceSpecFields = (t: InputFields) => ({
   command: t.stringList({ description: 'Replaces the image’s entrypoint.' }),
   args: t.stringList(),
   env: t.field({

@@ -1,41 +1,41 @@
-// Mutations of services.
+// The GraphQL mutations for services.
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { imageFields } from '../../registries/schema/registry-credentials.ts';
 import { ValueEncodingEnum } from '../../secrets/schema/enums.ts';
 import { ServiceModeEnum } from './enums.ts';
-import { EnvInput, partsFields, ServiceScaleInput } from './inputs.ts';
+import { EnvInput, ServiceScaleInput, serviceSpecFields } from './inputs.ts';
 
-const oneService = (t: InputFields) => ({
+const serviceTargetFields = (t: InputFields) => ({
   cluster: t.id({ required: true }),
   service: t.string({ required: true, description: 'Id or exact name.' }),
 });
-const deadline = (t: InputFields) => ({
+const deadlineFields = (t: InputFields) => ({
   deadlineSeconds: t.int({
     description: 'Limit for the whole operation, counted from `startedAt`: 1 to 86,400. Default 600.',
   }),
 });
 
-const detach = (t: InputFields) => ({
+const detachFields = (t: InputFields) => ({
   detach: t.boolean({
     description: 'End as soon as the managers have taken the change. Default false: wait for the tasks.',
   }),
 });
 
-const images =
+const imageNote =
   'A manager’s engine asks the registry for the digest of the image, so that all nodes run the same one. Warning IMAGE_NOT_RESOLVED: the registry did not tell it; the message says why.';
-const engines =
+const engineVersionNote =
   'Skep writes through a manager with the leader’s engine version. NO_SUITABLE_MANAGER: none is connected. Warning MIXED_ENGINES: another manager’s engine is newer.';
-const ends =
+const deadlineNote =
   'At the deadline: NOT_CONVERGED with the tasks’ errors. Docker keeps trying, also if you cancel.';
-const reaches =
+const hostAccessNote =
   'Bind mounts, added capabilities and the host network require the permission service:privileged (else FORBIDDEN) and a manager whose agent allows services:privileged (else NOT_ALLOWED). Mounts of the engine’s socket and data, /proc or / require service:engine and services:engine instead.';
 
-const ofDocker =
+const rawSpecNote =
   'Its environment stays out: use env. See https://docs.docker.com/reference/api/engine/version/v1.51/#tag/Service';
 
 operationMutation('createService', {
   permission: 'service:write',
-  description: `Creates a service. Waits until its tasks run and have stayed up for the monitor period of its update policy (default 5 seconds). ${images} ${reaches} NAME_TAKEN: the name exists. ${ends} ${engines}`,
+  description: `Creates a service. Waits until its tasks run and have stayed up for the monitor period of its update policy (default 5 seconds). ${imageNote} ${hostAccessNote} NAME_TAKEN: the name exists. ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     cluster: t.id({ required: true }),
     name: t.string({ required: true }),
@@ -43,23 +43,23 @@ operationMutation('createService', {
     mode: t.field({ type: ServiceModeEnum, description: 'REPLICATED or GLOBAL. Default REPLICATED.' }),
     spec: t.field({
       type: 'JSON',
-      description: `Docker’s own ServiceSpec, for options that have no field here, such as health checks and jobs. Replaces all fields but name, image and env. ${ofDocker}`,
+      description: `Docker’s own ServiceSpec, for options that have no field here, such as health checks and jobs. Replaces all fields but name, image and env. ${rawSpecNote}`,
     }),
-    ...partsFields(t),
+    ...serviceSpecFields(t),
     ...imageFields(t),
-    ...detach(t),
+    ...detachFields(t),
   }),
 });
 operationMutation('updateService', {
   permission: 'service:write',
-  description: `Changes a service. Fields you leave out stay as they are, including ones that Skep does not know. A list replaces the whole list; warning REMOVES_FROM_LIST names what this removes. Waits until Docker has updated the tasks. If the update fails, updateConfig.failureAction decides: ROLLED_BACK or UPDATE_PAUSED. ${reaches} This also applies if the service is already privileged and its tasks change. ${ends} ${engines}`,
+  description: `Changes a service. Fields you leave out stay as they are, including ones that Skep does not know. A list replaces the whole list; warning REMOVES_FROM_LIST names what this removes. Waits until Docker has updated the tasks. If the update fails, updateConfig.failureAction decides: ROLLED_BACK or UPDATE_PAUSED. ${hostAccessNote} This also applies if the service is already privileged and its tasks change. ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
-    ...oneService(t),
+    ...serviceTargetFields(t),
     image: t.string(),
-    ...partsFields(t),
+    ...serviceSpecFields(t),
     spec: t.field({
       type: 'JSON',
-      description: `Docker’s own ServiceSpec as it should be, or parts of it. Give \`from\` with it, and no other field but the environment and forceUpdate. ${ofDocker}`,
+      description: `Docker’s own ServiceSpec as it should be, or parts of it. Give \`from\` with it, and no other field but the environment and forceUpdate. ${rawSpecNote}`,
     }),
     from: t.field({
       type: 'JSON',
@@ -73,43 +73,43 @@ operationMutation('updateService', {
     removeEnv: t.stringList({ description: 'Names of variables to remove.' }),
     forceUpdate: t.boolean({ description: 'Replace all tasks even if nothing else changes.' }),
     ...imageFields(t),
-    ...detach(t),
+    ...detachFields(t),
   }),
 });
 operationMutation('scaleService', {
   permission: 'service:write',
-  description: `Sets the number of tasks of replicated services and waits until they run. ${ends} ${engines}`,
+  description: `Sets the number of tasks of replicated services and waits until they run. ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     cluster: t.id({ required: true }),
     services: t.field({ type: [ServiceScaleInput], required: true }),
-    ...deadline(t),
-    ...detach(t),
+    ...deadlineFields(t),
+    ...detachFields(t),
   }),
 });
 operationMutation('rollbackService', {
   permission: 'service:write',
-  description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change. Docker keeps only one previous spec, and none after an automatic rollback: NO_PREVIOUS_SPEC. You get this code too if a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${ends} ${engines}`,
-  fields: (t) => ({ ...oneService(t), ...deadline(t), ...detach(t) }),
+  description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change. Docker keeps only one previous spec, and none after an automatic rollback: NO_PREVIOUS_SPEC. You get this code too if a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${deadlineNote} ${engineVersionNote}`,
+  fields: (t) => ({ ...serviceTargetFields(t), ...deadlineFields(t), ...detachFields(t) }),
 });
 operationMutation('removeService', {
   permission: 'service:write',
-  description: `Removes a service. Waits until it is gone and its tasks have ended. At the deadline: NOT_CONVERGED. ${engines}`,
-  fields: (t) => ({ ...oneService(t), ...deadline(t) }),
+  description: `Removes a service. Waits until it is gone and its tasks have ended. At the deadline: NOT_CONVERGED. ${engineVersionNote}`,
+  fields: (t) => ({ ...serviceTargetFields(t), ...deadlineFields(t) }),
 });
 
-for (const [one, most] of [
+for (const [kind, maxBytes] of [
   ['secret', '511,999'],
   ['config', '1,023,999'],
 ] as const)
-  operationMutation(one === 'secret' ? 'rotateSecret' : 'rotateConfig', {
-    permission: `${one}:write`,
-    description: `Gives services a new value of a ${one}. Docker cannot change a ${one}, so Skep creates a new one with the same labels plus skep.rotation-of. It then updates the services one by one, each until it has converged. File name, owner and mode stay, so tasks find the new value in the same place. Stops at the first service that fails (ROLLED_BACK, UPDATE_PAUSED or NOT_CONVERGED, as in updateService). The remaining services are SKIPPED with NOT_BEGUN, the old ${one} stays, and the message says which service uses which. If you cancel, services not yet begun keep the old one. The value is sent only to a manager’s engine and is not stored: if the server restarts before the new ${one} exists, the operation ends with INTERRUPTED. NAME_TAKEN: the new name exists. Warning STILL_USED: other services use the old one; with removeOld that is IN_USE. Also requires the permission service:write, and for privileged services the same rights as updateService. ${engines}`,
+  operationMutation(kind === 'secret' ? 'rotateSecret' : 'rotateConfig', {
+    permission: `${kind}:write`,
+    description: `Gives services a new value of a ${kind}. Docker cannot change a ${kind}, so Skep creates a new one with the same labels plus skep.rotation-of. It then updates the services one by one, each until it has converged. File name, owner and mode stay, so tasks find the new value in the same place. Stops at the first service that fails (ROLLED_BACK, UPDATE_PAUSED or NOT_CONVERGED, as in updateService). The remaining services are SKIPPED with NOT_BEGUN, the old ${kind} stays, and the message says which service uses which. If you cancel, services not yet begun keep the old one. The value is sent only to a manager’s engine and is not stored: if the server restarts before the new ${kind} exists, the operation ends with INTERRUPTED. NAME_TAKEN: the new name exists. Warning STILL_USED: other services use the old one; with removeOld that is IN_USE. Also requires the permission service:write, and for privileged services the same rights as updateService. ${engineVersionNote}`,
     fields: (t) => ({
       cluster: t.id({ required: true }),
-      [one]: t.string({ required: true, description: 'The one to replace: full id or exact name.' }),
+      [kind]: t.string({ required: true, description: 'The one to replace: full id or exact name.' }),
       value: t.string({
         required: true,
-        description: `1 to ${most} bytes. Over a WebSocket, the whole message can have at most 262,144 bytes.`,
+        description: `1 to ${maxBytes} bytes. Over a WebSocket, the whole message can have at most 262,144 bytes.`,
       }),
       encoding: t.field({ type: ValueEncodingEnum, description: 'Default UTF8.' }),
       name: t.string({
@@ -124,6 +124,6 @@ for (const [one, most] of [
         description:
           'Remove the old one at the end. rollbackService cannot go back to it then. Default false.',
       }),
-      ...deadline(t),
+      ...deadlineFields(t),
     }),
   });

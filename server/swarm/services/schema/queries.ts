@@ -1,4 +1,4 @@
-// Queries of services.
+// The GraphQL queries for services.
 
 import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
@@ -10,7 +10,7 @@ import { isInStacks } from '../../clusters/object-rules/stack-scope.ts';
 import { ServiceModeEnum } from './enums.ts';
 import { ServiceConnection, ServiceRef, type ServiceView } from './swarm-service.ts';
 
-const LabelMatch = builder.inputType('ServiceLabelFilter', {
+const ServiceLabelFilterInput = builder.inputType('ServiceLabelFilter', {
   fields: (t) => ({
     key: t.string({ required: true }),
     value: t.string({ description: 'Null: any value.' }),
@@ -21,46 +21,49 @@ export const ServiceFilterInput = builder.inputType('ServiceFilter', {
   fields: (t) => ({
     ids: t.idList(),
     name: t.string({ description: 'Part of the name. Ignores case.' }),
-    label: t.field({ type: LabelMatch, description: 'A label of the service.' }),
+    label: t.field({ type: ServiceLabelFilterInput, description: 'A label of the service.' }),
     mode: t.field({ type: [ServiceModeEnum] }),
   }),
 });
 
-type Filter = typeof ServiceFilterInput.$inferInput;
+type ServiceFilter = typeof ServiceFilterInput.$inferInput;
 
-/** All that the filter names must hold. */
-export const serviceMatches = (
-  filter: Filter | null | undefined,
+/** Checks whether a service meets every condition of the filter. */
+export const matchesServiceFilter = (
+  filter: ServiceFilter | null | undefined,
   { id, name, mode, labels }: Pick<ServiceView, 'id' | 'name' | 'mode' | 'labels'>,
 ): boolean => {
-  const text = filter?.name?.toLowerCase();
+  const nameFilter = filter?.name?.toLowerCase();
   const label = filter?.label;
   return (
     (filter?.ids == null || filter.ids.includes(id)) &&
-    (text == null || name.toLowerCase().includes(text)) &&
+    (nameFilter == null || name.toLowerCase().includes(nameFilter)) &&
     (filter?.mode == null || filter.mode.includes(mode)) &&
     (label == null ||
       labels.some(({ key, value }) => key === label.key && (label.value == null || value === label.value)))
   );
 };
 
-const live =
+const cacheNote =
   'Answered from memory, which follows the cluster. While the managers cannot be read, it fails unless you set `allowStale`. Codes: CLUSTER_UNREACHABLE, NO_SUITABLE_MANAGER, NOT_ALLOWED (the agent does not allow services), and the engine’s.';
 const allowStale = 'Answer with what was seen last if the managers cannot be read. `stale` says so.';
 
-/** Whether what is in memory will do: it is current, or the caller takes what there is. */
-const isEnough = (
+/**
+ * Checks whether the in-memory state can be used: it is current, or the caller accepts stale data and some
+ * exists.
+ */
+const canServeFromCache = (
   { state, services }: Context,
   clusterId: string,
-  takesStale: boolean | null | undefined,
+  acceptsStale: boolean | null | undefined,
 ): boolean =>
-  services.isCurrent(clusterId) || (takesStale === true && state.readAt(clusterId).services !== null);
+  services.isCurrent(clusterId) || (acceptsStale === true && state.readAt(clusterId).services !== null);
 
-const sees = ({ principals, requester }: Context, service: Pick<ServiceView, 'labels'>): boolean =>
+const canSeeService = ({ principals, requester }: Context, service: Pick<ServiceView, 'labels'>): boolean =>
   isInStacks(principals.getStackScope(requester.actor), service);
 
-/** The id of a cluster that the caller sees. */
-const visible = ({ clusters, scopeOf, requester }: Context, id: string): string | null =>
+/** Returns the id if the cluster exists and the caller may see it, and null otherwise. */
+const findVisibleClusterId = ({ clusters, scopeOf, requester }: Context, id: string): string | null =>
   listClustersInScope(clusters, scopeOf(requester)).find((cluster) => cluster.id === id)?.id ?? null;
 
 builder.queryFields((t) => ({
@@ -69,7 +72,7 @@ builder.queryFields((t) => ({
     nullable: true,
     ...guarded(
       'cluster:read',
-      `The services of a cluster, sorted by name. Null if the cluster does not exist or you may not see it. \`first\`: 1 to 1,000. ${live}`,
+      `The services of a cluster, sorted by name. Null if the cluster does not exist or you may not see it. \`first\`: 1 to 1,000. ${cacheNote}`,
     ),
     extensions: { cost: 500, ...dependsOn('now').extensions },
     args: {
@@ -79,17 +82,19 @@ builder.queryFields((t) => ({
       allowStale: t.arg.boolean({ description: allowStale }),
     },
     resolve: (_, { cluster, filter, allowStale, ...page }, context) => {
-      const clusterId = visible(context, String(cluster));
+      const clusterId = findVisibleClusterId(context, String(cluster));
       if (clusterId === null) return null;
       const { state, services, clock } = context;
-      const pageOf = (all: readonly ServiceView[], observedAt: Date | null) => {
-        const found = all.filter((service) => serviceMatches(filter, service) && sees(context, service));
+      const toPage = (all: readonly ServiceView[], observedAt: Date | null) => {
+        const found = all.filter(
+          (service) => matchesServiceFilter(filter, service) && canSeeService(context, service),
+        );
         return { ...pageOfSorted(found, byName, page), clusterId, observedAt };
       };
-      if (isEnough(context, clusterId, allowStale))
-        return pageOf(state.services(clusterId), state.readAt(clusterId).services);
+      if (canServeFromCache(context, clusterId, allowStale))
+        return toPage(state.services(clusterId), state.readAt(clusterId).services);
       return services.all(clusterId).then((all) =>
-        pageOf(
+        toPage(
           sortedBy(all, byName).map((service) => ({ ...service, clusterId })),
           clock.now(),
         ),
@@ -101,7 +106,7 @@ builder.queryFields((t) => ({
     nullable: true,
     ...guarded(
       'cluster:read',
-      `One service, by id or exact name. Null if it or the cluster does not exist, or you may not see the cluster. ${live}`,
+      `One service, by id or exact name. Null if it or the cluster does not exist, or you may not see the cluster. ${cacheNote}`,
     ),
     extensions: { cost: 500 },
     args: {
@@ -110,13 +115,13 @@ builder.queryFields((t) => ({
       allowStale: t.arg.boolean({ description: allowStale }),
     },
     resolve: async (_, { id, cluster, allowStale }, context) => {
-      const clusterId = visible(context, String(cluster));
+      const clusterId = findVisibleClusterId(context, String(cluster));
       if (clusterId === null) return null;
-      const isKnown = isEnough(context, clusterId, allowStale);
-      const known = isKnown ? context.state.service(clusterId, String(id)) : null;
-      // One that is not known may have been made a moment ago.
-      const found = known ?? (await context.services.one(clusterId, String(id)))?.service;
-      return found && sees(context, found) ? { ...found, clusterId } : null;
+      const useCache = canServeFromCache(context, clusterId, allowStale);
+      const cached = useCache ? context.state.service(clusterId, String(id)) : null;
+      // A service that is not in the cache may have been created a moment ago.
+      const found = cached ?? (await context.services.one(clusterId, String(id)))?.service;
+      return found && canSeeService(context, found) ? { ...found, clusterId } : null;
     },
   }),
 }));

@@ -1,4 +1,4 @@
-// A service, as Docker has it.
+// The GraphQL types of a Docker service.
 import { builder } from '../../../graphql/builder.ts';
 import { counted } from '../../../graphql/pagination.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
@@ -13,7 +13,7 @@ import { ServiceModeEnum } from './enums.ts';
 export type ServiceView = KnownService;
 
 const nullable = { nullable: true } as const;
-type Of<Name extends keyof Service> = NonNullable<Service[Name]>;
+type ServiceField<Name extends keyof Service> = NonNullable<Service[Name]>;
 
 const EnvRef = builder.objectRef<{ name: string; value: string | null }>('EnvironmentVariable').implement({
   fields: (t) => ({
@@ -27,7 +27,7 @@ const EnvRef = builder.objectRef<{ name: string; value: string | null }>('Enviro
     }),
   }),
 });
-const MountRef = builder.objectRef<Of<'mounts'>[number]>('Mount').implement({
+const MountRef = builder.objectRef<ServiceField<'mounts'>[number]>('Mount').implement({
   fields: (t) => ({
     type: t.string({
       description: 'BIND, VOLUME, TMPFS, or another of Docker’s types in capitals.',
@@ -38,7 +38,7 @@ const MountRef = builder.objectRef<Of<'mounts'>[number]>('Mount').implement({
     readOnly: t.exposeBoolean('readOnly'),
   }),
 });
-const FileRef = builder.objectRef<Of<'secrets'>[number]>('ServiceFileReference').implement({
+const FileRef = builder.objectRef<ServiceField<'secrets'>[number]>('ServiceFileReference').implement({
   description: 'A secret or config that tasks get as a file. Does not include the value.',
   fields: (t) => ({
     id: t.exposeID('id'),
@@ -49,7 +49,7 @@ const FileRef = builder.objectRef<Of<'secrets'>[number]>('ServiceFileReference')
     mode: t.exposeInt('mode', { nullable: true, description: 'File mode as a decimal number: 292 is 0444.' }),
   }),
 });
-const ResourcesRef = builder.objectRef<Of<'resources'>>('ServiceResourceAmounts').implement({
+const ResourcesRef = builder.objectRef<ServiceField<'resources'>>('ServiceResourceAmounts').implement({
   description: 'Limits and reservations per task. Null: none.',
   fields: (t) => ({
     cpuLimit: t.exposeFloat('cpuLimit', { nullable: true, description: 'Number of CPUs.' }),
@@ -61,7 +61,7 @@ const ResourcesRef = builder.objectRef<Of<'resources'>>('ServiceResourceAmounts'
     memoryReservationBytes: t.exposeFloat('memoryReservationBytes', nullable),
   }),
 });
-const RestartRef = builder.objectRef<Of<'restartPolicy'>>('RestartPolicy').implement({
+const RestartRef = builder.objectRef<ServiceField<'restartPolicy'>>('RestartPolicy').implement({
   fields: (t) => ({
     condition: t.string({
       nullable: true,
@@ -73,7 +73,7 @@ const RestartRef = builder.objectRef<Of<'restartPolicy'>>('RestartPolicy').imple
     windowSeconds: t.exposeFloat('windowSeconds', nullable),
   }),
 });
-const PolicyRef = builder.objectRef<Of<'updateConfig'>>('UpdatePolicy').implement({
+const PolicyRef = builder.objectRef<ServiceField<'updateConfig'>>('UpdatePolicy').implement({
   description: 'https://docs.docker.com/engine/swarm/services/#configure-a-services-update-behavior',
   fields: (t) => ({
     parallelism: t.exposeInt('parallelism', {
@@ -95,7 +95,7 @@ const PolicyRef = builder.objectRef<Of<'updateConfig'>>('UpdatePolicy').implemen
     }),
   }),
 });
-export const PortRef = builder.objectRef<Of<'ports'>[number]>('PublishedPort').implement({
+export const PortRef = builder.objectRef<ServiceField<'ports'>[number]>('PublishedPort').implement({
   ...ofProjection({ itself: ['target', 'published', 'protocol', 'mode'] }),
   fields: (t) => ({
     target: t.exposeInt('target', { description: 'Port in the container.' }),
@@ -104,7 +104,7 @@ export const PortRef = builder.objectRef<Of<'ports'>[number]>('PublishedPort').i
     mode: t.string({ description: 'INGRESS or HOST.', resolve: ({ mode }) => mode.toUpperCase() }),
   }),
 });
-const UpdateStatusRef = builder.objectRef<Of<'updateStatus'>>('ServiceUpdateStatus').implement({
+const UpdateStatusRef = builder.objectRef<ServiceField<'updateStatus'>>('ServiceUpdateStatus').implement({
   description: 'State of the latest update or rollback.',
   ...ofProjection({ itself: ['state', 'startedAt', 'completedAt', 'message'] }),
   fields: (t) => ({
@@ -118,25 +118,25 @@ const UpdateStatusRef = builder.objectRef<Of<'updateStatus'>>('ServiceUpdateStat
   }),
 });
 
-const downOf = new WeakMap<Cluster, ReadonlySet<string>>();
-/** Ids; found once for each state of a cluster. */
-const downNodes = (cluster: Cluster | null): ReadonlySet<string> => {
+const downNodeIdsByCluster = new WeakMap<Cluster, ReadonlySet<string>>();
+/** Returns the ids of the nodes that are down. The result is cached for each snapshot of a cluster. */
+const getDownNodeIds = (cluster: Cluster | null): ReadonlySet<string> => {
   if (cluster === null) return new Set();
-  const known = downOf.get(cluster);
-  if (known) return known;
+  const cached = downNodeIdsByCluster.get(cluster);
+  if (cached) return cached;
   const down = new Set(
     [...cluster.nodes.values()].flatMap(({ id, status }) => (status.state === 'DOWN' ? [id] : [])),
   );
-  downOf.set(cluster, down);
+  downNodeIdsByCluster.set(cluster, down);
   return down;
 };
 
-const newestFirst = (tasks: readonly Task[]): Task[] =>
+const sortNewestFirst = (tasks: readonly Task[]): Task[] =>
   tasks.toSorted((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
 
 export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
   description: 'A service of a swarm.',
-  // What lists show.
+  // These are the fields that lists display.
   ...ofProjection({
     itself: [
       ...['id', 'name', 'clusterId', 'labels', 'mode', 'replicas', 'image', 'ports', 'updateStatus'],
@@ -208,10 +208,10 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
       nullable: true,
       description: 'Without tasks on nodes that are down, which Docker counts as running.',
       resolve: ({ clusterId, id, runningTasks }, _, { clusters, state }) => {
-        const down = downNodes(clusters.find(clusterId));
+        const down = getDownNodeIds(clusters.find(clusterId));
         if (!runningTasks || down.size === 0) return runningTasks;
-        const isLost = ({ state: is, nodeId }: Task) =>
-          is === 'RUNNING' && nodeId !== null && down.has(nodeId);
+        const isLost = ({ state: taskState, nodeId }: Task) =>
+          taskState === 'RUNNING' && nodeId !== null && down.has(nodeId);
         return Math.max(0, runningTasks - state.tasks(clusterId, id).filter(isLost).length);
       },
     }),
@@ -247,8 +247,8 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
         'Tasks that Docker still lists, newest first. Null, with an error, if they are not known yet and cannot be read.',
       extensions: { cost: 500 },
       resolve: ({ clusterId, id }, _, { services, state }) => {
-        if (state.knowsTasks(clusterId, id)) return newestFirst(state.tasks(clusterId, id));
-        return services.one(clusterId, id).then((found) => newestFirst(found?.tasks ?? []));
+        if (state.knowsTasks(clusterId, id)) return sortNewestFirst(state.tasks(clusterId, id));
+        return services.one(clusterId, id).then((found) => sortNewestFirst(found?.tasks ?? []));
       },
     }),
     stale: t.boolean({
@@ -258,7 +258,7 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
   }),
 });
 
-type Counted = { clusterId: string; observedAt: Date | null };
+type ServicePageMeta = { clusterId: string; observedAt: Date | null };
 export const ServiceConnection = builder.connectionObject(
   {
     type: ServiceRef,
@@ -271,11 +271,12 @@ export const ServiceConnection = builder.connectionObject(
         nullable: true,
         description:
           'When all services of the cluster were last read. Changes since then are in the list, too.',
-        resolve: (page) => (page as unknown as Counted).observedAt,
+        resolve: (page) => (page as unknown as ServicePageMeta).observedAt,
       }),
       stale: t.boolean({
         description: 'The last read of the services failed, so the list may be out of date.',
-        resolve: (page, _, { services }) => !services.isCurrent((page as unknown as Counted).clusterId),
+        resolve: (page, _, { services }) =>
+          !services.isCurrent((page as unknown as ServicePageMeta).clusterId),
       }),
     }),
   },
