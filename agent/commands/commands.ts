@@ -52,7 +52,7 @@ export function createCommands({
   journal: Journal;
   execute: Execute;
   allow: ReadonlySet<string>;
-  traced: EngineTrace['during'];
+  traced: EngineTrace['trace'];
   log: Log;
   onEffect: (isOfNode: boolean) => void;
   clock: Clock;

@@ -45,7 +45,7 @@ export function createEngineCall({
   onCallEnd,
 }: {
   socketPath: string;
-  onCallEnd?: EngineTrace['called'] | undefined;
+  onCallEnd?: EngineTrace['recordCall'] | undefined;
 }) {
   let client: Promise<DockerClient> | undefined;
   // dockerode is imported at the first call, so that it loads while the agent connects to the server.

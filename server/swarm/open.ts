@@ -36,7 +36,7 @@ import { createRegistries } from './registries/saved.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
-import { createWhyTask } from './services/why-task.ts';
+import { createTaskExplainer } from './services/why-task.ts';
 
 export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 
@@ -142,7 +142,7 @@ export const openSwarm = async ({
     services: readServices,
     /** The cached services and tasks. Reading them does not query an engine. */
     state: state as SwarmState,
-    explainTask: createWhyTask({ clusters, state, findLabelLoss: createFindLabelLoss({ db }) }),
+    explainTask: createTaskExplainer({ clusters, state, findLabelLoss: createFindLabelLoss({ db }) }),
     /**
      * Registers a listener that receives the id of a cluster whose services, networks, secrets or configs
      * changed.

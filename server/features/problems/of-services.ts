@@ -8,10 +8,10 @@ import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { byPlace, isComplete, isJob } from '../../swarm/services/standing.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import type { TaskReason, WhyTask } from '../../swarm/services/why-task.ts';
+import type { TaskExplainer, TaskReason } from '../../swarm/services/why-task.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 
-type DetectionContext = { clusterId: string; explainTask: WhyTask; now: Date };
+type DetectionContext = { clusterId: string; explainTask: TaskExplainer; now: Date };
 
 const crashLoopThreshold = 3;
 const crashWindowMs = 600_000;
@@ -95,13 +95,13 @@ const kindsByPriority: readonly ProblemKind[] = [
 const findMainCause = async (slots: readonly SlotProblem[], { clusterId, explainTask }: DetectionContext) => {
   const causes = new Map<string, { reason: TaskReason; count: number }>();
   for (const { representative, pending } of slots.slice(0, maxCauses)) {
-    const pendingReason = pending && (await explainTask.of(clusterId, pending));
+    const pendingReason = pending && (await explainTask.explain(clusterId, pending));
     // If some node can run the pending task, it is only waiting between two attempts.
     const isUnschedulable =
       pendingReason !== null &&
       pendingReason.nodes > 0 &&
       pendingReason.excluded.length === pendingReason.nodes;
-    const reason = isUnschedulable ? pendingReason : await explainTask.of(clusterId, representative);
+    const reason = isUnschedulable ? pendingReason : await explainTask.explain(clusterId, representative);
     if (reason) causes.set(reason.text, { reason, count: (causes.get(reason.text)?.count ?? 0) + 1 });
   }
   const [first, ...others] = [...causes.values()].sort((a, b) => b.count - a.count);
@@ -241,7 +241,7 @@ const detectUpdateProblems = async (
   );
   if (status?.state === 'paused' || status?.state === 'rollback_paused') {
     const failed = tasks.find((task) => status.message?.includes(task.id)) ?? tasks.find(isFailed);
-    const cause = failed && (await context.explainTask.of(context.clusterId, failed));
+    const cause = failed && (await context.explainTask.explain(context.clusterId, failed));
     const isUpdate = status.state === 'paused';
     // The task's program did not fail, so the update itself may be correct.
     const wasInterrupted = failed !== undefined && !cause;
@@ -278,7 +278,7 @@ const detectUpdateProblems = async (
   const isUnschedulable =
     waiting.state === 'PENDING' && tasks.filter(isRunning).length >= (service.replicas ?? 1);
   if (context.now.getTime() - lastProgressAt < (isUnschedulable ? stuckPendingMs : stuckMs)) return [];
-  const cause = await context.explainTask.of(context.clusterId, waiting);
+  const cause = await context.explainTask.explain(context.clusterId, waiting);
   return [
     {
       ...base,

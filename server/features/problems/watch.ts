@@ -8,7 +8,7 @@ import type { Platform } from '../../platform/platform.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
-import type { WhyTask } from '../../swarm/services/why-task.ts';
+import type { TaskExplainer } from '../../swarm/services/why-task.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { Usage } from '../usage/usage.ts';
 import { detectClusterProblems } from './of-clusters.ts';
@@ -21,7 +21,7 @@ import { compareProblems, type Finding, getProblemId, type Problem } from './pro
 
 export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
-  explainTask: WhyTask;
+  explainTask: TaskExplainer;
   usage: Usage;
   declarations: Declarations;
   rejectedAgents: RejectedAgents;

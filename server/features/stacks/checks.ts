@@ -20,12 +20,12 @@ import type { ServicesDeps } from '../../swarm/services/parts.ts';
 import { hostNetworksIn, type Rights } from '../../swarm/services/privileged.ts';
 import { whyNeverReplaced } from '../../swarm/services/replacement.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { whyUnacceptable } from '../../swarm/services/unacceptable.ts';
-import type { WhyTask } from '../../swarm/services/why-task.ts';
+import { findServiceValidationFailure } from '../../swarm/services/unacceptable.ts';
+import type { TaskExplainer } from '../../swarm/services/why-task.ts';
 import { type StackStep, withLocation } from './plan.ts';
 import type { StackState } from './present.ts';
 
-export type StacksDeps = ServicesDeps & ManagerDeps & { explainTask: WhyTask };
+export type StacksDeps = ServicesDeps & ManagerDeps & { explainTask: TaskExplainer };
 
 /**
  * Converts a spec to the input of createService, limited to the fields that the checks need. Networks,
@@ -125,7 +125,7 @@ export const checkServiceAcceptable = async (
   before: Service | null,
   stacks: readonly string[] | null,
 ): Promise<Failure | null> =>
-  whyUnacceptable(deps, { clusterId, name, given: toServiceInput(spec), before, stacks });
+  findServiceValidationFailure(deps, { clusterId, name, given: toServiceInput(spec), before, stacks });
 
 /**
  * Returns why the service's new tasks would stay pending forever, or null if they would not or the service no
@@ -151,7 +151,7 @@ export const countDisplacedTasks = (
   clusterId: string,
   { spec }: DesiredObject,
   id: string,
-): number => explainTask.displaced(clusterId, getTaskRequirements(spec.TaskTemplate as Json, []), id);
+): number => explainTask.countDisplaced(clusterId, getTaskRequirements(spec.TaskTemplate as Json, []), id);
 
 /** Explains why some of the service's tasks would not start, or returns null. */
 export const explainPendingTasks = (

@@ -15,7 +15,7 @@ import { rightsOf } from '../../swarm/services/privileged.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { mixedEngines } from '../../swarm/services/warnings.ts';
+import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import { listUnchangedSteps, resumeAfterRestart } from './after-restart.ts';
 import { indexByName } from './by-name.ts';
 import { executeDeployment } from './carry-out.ts';
@@ -185,7 +185,9 @@ export const deployStackAction = (
           ? [{ code: 'NO_NODE_FITS', message: withLocation(place, `${name}: ${waits}`), target: null }]
           : [],
       );
-      return { warnings: [...toStackFileWarnings(stack), ...placementWarnings, ...mixedEngines(cluster)] };
+      return {
+        warnings: [...toStackFileWarnings(stack), ...placementWarnings, ...warnOfMixedEngines(cluster)],
+      };
     },
     execute: async (run, plan) => {
       const deployInput = inputsByPlan.get(plan);

@@ -7,7 +7,7 @@ import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/fi
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
-import { mixedEngines } from '../../swarm/services/warnings.ts';
+import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
 import { stackLockKey } from './deploy.ts';
 import { createStep, type StackStep } from './plan.ts';
@@ -57,7 +57,7 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
   },
   interrupts: isStuck(deps),
   isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
-  validate: async ({ clusterId }) => ({ warnings: mixedEngines(getWritableCluster(deps, clusterId)) }),
+  validate: async ({ clusterId }) => ({ warnings: warnOfMixedEngines(getWritableCluster(deps, clusterId)) }),
   execute: async (run, { clusterId }) => {
     await run.forEachTarget((target) => removeStackObject(deps, run, clusterId, target));
     run.observed(deps.clock.now());

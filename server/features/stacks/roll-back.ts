@@ -13,7 +13,7 @@ import { lockOf } from '../../swarm/services/parts.ts';
 import { rightsOf } from '../../swarm/services/privileged.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { createSum } from '../../swarm/services/sum.ts';
-import { mixedEngines } from '../../swarm/services/warnings.ts';
+import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
 import { stackLockKey } from './deploy.ts';
@@ -91,7 +91,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
               : `the labels of ${name} stay as they are`,
           target: id,
         })),
-        ...mixedEngines(getWritableCluster(deps, clusterId)),
+        ...warnOfMixedEngines(getWritableCluster(deps, clusterId)),
       ],
     };
   },

@@ -26,8 +26,8 @@ import { findHostAccess, type Rights, rightsIn, rightsOf } from './privileged.ts
 import { assertAlone, givenOf, specInput } from './raw-spec.ts';
 import { checkSwapSupport, setsSwap, swapDroppedFailure } from './swap.ts';
 import { setByPeople } from './swarm-service.ts';
-import { whyUnacceptable } from './unacceptable.ts';
-import { ignoredPreferences, mixedEngines, tooMany } from './warnings.ts';
+import { findServiceValidationFailure } from './unacceptable.ts';
+import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const { image: _, ...otherInputs } = optionInputs;
 /** All that a service is made of, but its environment. */
@@ -182,7 +182,12 @@ export const createServiceAction = (deps: ServicesDeps) => {
         plan,
       );
       findSuitableManagers(managers, cluster, ['CreateService', ...plan.allowances]);
-      const unacceptable = await whyUnacceptable(deps, { clusterId, name, given: wanted, before: null });
+      const unacceptable = await findServiceValidationFailure(deps, {
+        clusterId,
+        name,
+        given: wanted,
+        before: null,
+      });
       if (unacceptable) throw unacceptable;
       const reached = {
         networks: wanted.networks ?? [],
@@ -201,9 +206,9 @@ export const createServiceAction = (deps: ServicesDeps) => {
             before: null,
           },
         ),
-        ...ignoredPreferences(wanted.preferences),
-        ...tooMany(cluster, name, wanted.replicas),
-        ...mixedEngines(cluster),
+        ...warnOfIgnoredPreferences(wanted.preferences),
+        ...warnOfManyTasks(cluster, name, wanted.replicas),
+        ...warnOfMixedEngines(cluster),
         ...checkSwapSupport(cluster, plan.spec),
         ...unanswered(deps, clusterId, reached),
       ];

@@ -10,13 +10,13 @@ import { findWritableCluster } from '../clusters/find.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
-import type { WhyTask } from './why-task.ts';
+import type { TaskExplainer } from './why-task.ts';
 
 export type ServicesDeps = ObjectDeps & {
   hosts: Hosts;
   registries: Registries;
   services: ReadServices;
-  explainTask: WhyTask;
+  explainTask: TaskExplainer;
   authorize: Authorize;
 };
 

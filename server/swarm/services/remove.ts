@@ -15,7 +15,7 @@ import { deadlineInput, serviceRef } from './input.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { isStuck } from './stuck.ts';
 import { setByPeople } from './swarm-service.ts';
-import { mixedEngines } from './warnings.ts';
+import { warnOfMixedEngines } from './warnings.ts';
 
 const input = z.object({ cluster: z.string(), service: serviceRef, deadlineSeconds: deadlineInput });
 
@@ -42,7 +42,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
       // Once the service is gone its tasks are found by their nodes alone.
       plan.nodeIds = [...new Set(tasks.filter(hasNotEnded).flatMap(({ nodeId }) => nodeId ?? []))];
       findSuitableManagers(deps.managers, cluster, ['RemoveService']);
-      return { warnings: mixedEngines(cluster) };
+      return { warnings: warnOfMixedEngines(cluster) };
     },
     execute: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>
       run.forEachTarget(async (target) => {

@@ -13,7 +13,7 @@ import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { rightsIn, rightsOf } from './privileged.ts';
 import { allAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
-import { mixedEngines } from './warnings.ts';
+import { warnOfMixedEngines } from './warnings.ts';
 
 const input = z.object({
   cluster: z.string(),
@@ -65,7 +65,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
       const warnings = [
         ...changedByRollback(service, networks),
         ...allAtOnce(service, 'rollbackConfig'),
-        ...mixedEngines(cluster),
+        ...warnOfMixedEngines(cluster),
       ];
       return { warnings };
     },

@@ -29,7 +29,7 @@ import { moveOver, type RotationPlan } from './move-over.ts';
 import { hasOtherThanFiles, nextName } from './new-version.ts';
 import { lockOf, presentService, type ServicesDeps } from './parts.ts';
 import { rightsOf } from './privileged.ts';
-import { mixedEngines } from './warnings.ts';
+import { warnOfMixedEngines } from './warnings.ts';
 
 const fields = z.object({
   cluster: z.string().min(1),
@@ -110,7 +110,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
     const message = `${namesOf(staying)} is not updated and still uses ${old.name}`;
     return {
       warnings: [
-        ...mixedEngines(cluster),
+        ...warnOfMixedEngines(cluster),
         ...(staying.length > 0 ? [{ code: 'STILL_USED', message, target: old.id }] : []),
       ],
     };

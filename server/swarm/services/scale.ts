@@ -13,7 +13,7 @@ import { lockOf, namedService, presentService, type ServicesDeps } from './parts
 import { warnOfPlacement } from './placement-warnings.ts';
 import { isStuck } from './stuck.ts';
 import { createSum } from './sum.ts';
-import { mixedEngines, tooMany } from './warnings.ts';
+import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const input = z.object({
   cluster: z.string(),
@@ -69,7 +69,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
             'leave it out',
           );
         warnings.push(
-          ...tooMany(cluster, service.name, wanted),
+          ...warnOfManyTasks(cluster, service.name, wanted),
           ...warnOfPlacement(
             deps,
             clusterId,
@@ -79,7 +79,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
         );
       }
       findSuitableManagers(deps.managers, cluster, ['UpdateService']);
-      return { warnings: [...warnings, ...mixedEngines(cluster)] };
+      return { warnings: [...warnings, ...warnOfMixedEngines(cluster)] };
     },
     execute: (run, { clusterId, replicas, deadlineSeconds, detach }) => {
       const sum = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));

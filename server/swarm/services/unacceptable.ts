@@ -1,5 +1,5 @@
-// What the managers would refuse of a service, said before it is sent, in dry runs too. The rules are those of swarmkit
-// manager/controlapi/service.go.
+// Detects service specs that the managers would reject, before sending them and also in dry runs. The rules
+// follow swarmkit manager/controlapi/service.go.
 
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
@@ -11,8 +11,11 @@ import type { Given } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
 import type { Service } from './swarm-service.ts';
 
-/** With what is given; of a service that is there, the rest is as it was. */
-export type Wanted = {
+/**
+ * The service to validate. `given` holds the requested options. For an existing service, the other options
+ * come from `before`.
+ */
+export type ServiceCandidate = {
   clusterId: string;
   name: string;
   given: Given;
@@ -21,8 +24,8 @@ export type Wanted = {
   stacks?: readonly string[] | null;
 };
 
-/** Networks of each engine itself, which a service may name. */
-const predefined = ['host', 'bridge', 'none'];
+/** The networks that every engine has built in, which a service may use. */
+const predefinedNetworks = ['host', 'bridge', 'none'];
 
 const findDuplicate = (names: readonly string[]): string | undefined => {
   const seen = new Set<string>();
@@ -33,8 +36,11 @@ const findDuplicate = (names: readonly string[]): string | undefined => {
   return undefined;
 };
 
-/** Docker's reference grammar (distribution/reference): the path is in lower case, a registry before it need not be. */
-const whyNoImage = (image: string | null): string | null => {
+/**
+ * In Docker's reference grammar (distribution/reference), the path must be lower case, but the registry need
+ * not be.
+ */
+const findImageError = (image: string | null): string | null => {
   const [, registry = '', rest = ''] = /^((?:[^/]*[.:][^/]*|localhost)\/)?(.*)$/.exec(image ?? '') ?? [];
   const path = rest.replace(/@.*$/, '').replace(/:[^/:]*$/, '');
   return path === path.toLowerCase()
@@ -42,24 +48,28 @@ const whyNoImage = (image: string | null): string | null => {
     : `image ${image}: repository names are lower case; did you mean ${registry}${path.toLowerCase()}?`;
 };
 
-const whyNoPorts = (
-  { given, before, stacks = null }: Wanted,
+const findPortError = (
+  { given, before, stacks = null }: ServiceCandidate,
   services: readonly Service[],
 ): string | Failure | null => {
   const ports = given.ports ?? before?.ports ?? [];
   const endpointMode = given.endpointMode ?? before?.endpointMode;
   if (endpointMode === 'dnsrr' && ports.some(({ mode }) => mode === 'ingress'))
     return 'ingress ports do not work with endpoint mode dnsrr; publish them in host mode';
-  const opened = ports.filter(({ published }) => published !== null);
-  const same = findDuplicate(opened.map(({ published, protocol }) => `${published}/${protocol}`));
-  if (same !== undefined) return `port ${same} is published twice`;
-  if (opened.length === 0) return null;
-  const modes = new Map(opened.map(({ published, protocol, mode }) => [`${published}/${protocol}`, mode]));
+  const publishedPorts = ports.filter(({ published }) => published !== null);
+  const duplicate = findDuplicate(
+    publishedPorts.map(({ published, protocol }) => `${published}/${protocol}`),
+  );
+  if (duplicate !== undefined) return `port ${duplicate} is published twice`;
+  if (publishedPorts.length === 0) return null;
+  const modes = new Map(
+    publishedPorts.map(({ published, protocol, mode }) => [`${published}/${protocol}`, mode]),
+  );
   for (const service of services) {
     if (service.id === before?.id) continue;
     const taken = service.ports.find((other) => {
       const mode = modes.get(`${other.published}/${other.protocol}`);
-      // Several services may have it in host mode, on different nodes.
+      // Several services can publish the same port in host mode, on different nodes.
       return mode !== undefined && (mode === 'ingress' || other.mode === 'ingress');
     });
     if (!taken) continue;
@@ -73,37 +83,48 @@ const whyNoPorts = (
   return null;
 };
 
-const whyNoNetworks = async (deps: ManagerDeps, { clusterId, given: { networks }, before }: Wanted) => {
+const findNetworkError = async (
+  deps: ManagerDeps,
+  { clusterId, given: { networks }, before }: ServiceCandidate,
+) => {
   // The swarm does not list the predefined networks, which a stored spec has by id.
-  const own = networks?.filter((ref) => !predefined.includes(ref) && !before?.networks.includes(ref)) ?? [];
-  if (own.length === 0) return null;
-  // What cannot be read here may be there: the managers decide.
+  const newNetworks =
+    networks?.filter((ref) => !predefinedNetworks.includes(ref) && !before?.networks.includes(ref)) ?? [];
+  if (newNetworks.length === 0) return null;
+  // If the networks cannot be read, the check is left to the managers.
   const read = await readNetworks(deps, clusterId).catch(ignoreFailure);
   const missing =
-    read && own.find((ref) => !read.networks.some(({ id, name }) => ref === id || ref === name));
+    read && newNetworks.find((ref) => !read.networks.some(({ id, name }) => ref === id || ref === name));
   return missing ? `the cluster has no network ${missing}; see: skep network ls` : null;
 };
 
-const whyNoFiles = async (deps: ManagerDeps, { clusterId, given: wanted }: Wanted, kind: KeptKind) => {
+const findFileReferenceError = async (
+  deps: ManagerDeps,
+  { clusterId, given: options }: ServiceCandidate,
+  kind: KeptKind,
+) => {
   const { singular, all } = keptKinds[kind];
-  const files = wanted[all];
+  const files = options[all];
   if (!files || files.length === 0) return null;
-  const same = findDuplicate(files.map(({ ref, fileName }) => fileName ?? ref));
-  if (same !== undefined) return `two ${all} have the same file: ${same}`;
+  const duplicate = findDuplicate(files.map(({ ref, fileName }) => fileName ?? ref));
+  if (duplicate !== undefined) return `two ${all} have the same file: ${duplicate}`;
   const read = await readKept(deps, kind, clusterId).catch(ignoreFailure);
   const missing =
     read && files.find(({ ref }) => !read.kept.some(({ id, name }) => ref === id || ref === name));
   return missing ? `the cluster has no ${singular} ${missing.ref}; see: skep ${singular} ls` : null;
 };
 
-/** @returns null: the managers take it, as far as is known. */
-export const whyUnacceptable = async (deps: ServicesDeps, wanted: Wanted): Promise<Failure | null> => {
-  const { clusterId, name, given, before } = wanted;
-  const asksOfOthers = before === null || given.ports !== null;
-  const services = asksOfOthers ? await deps.services.all(clusterId) : [];
+/** @returns null if the managers are expected to accept the service. */
+export const findServiceValidationFailure = async (
+  deps: ServicesDeps,
+  candidate: ServiceCandidate,
+): Promise<Failure | null> => {
+  const { clusterId, name, given, before } = candidate;
+  const needsOtherServices = before === null || given.ports !== null;
+  const services = needsOtherServices ? await deps.services.all(clusterId) : [];
   const taken =
     before === null ? services.find((other) => other.name.toLowerCase() === name.toLowerCase()) : undefined;
-  if (taken && !isInStacks(wanted.stacks ?? null, taken))
+  if (taken && !isInStacks(candidate.stacks ?? null, taken))
     return new Failure(
       'NAME_TAKEN',
       `a key for stacks cannot use the service name ${name}`,
@@ -116,13 +137,13 @@ export const whyUnacceptable = async (deps: ServicesDeps, wanted: Wanted): Promi
       `choose another name, or change the existing one: skep service update ${taken.name}`,
       { conflictingService: taken.name },
     );
-  const mount = findDuplicate((given.mounts ?? []).map(({ target }) => target));
-  const why =
-    whyNoImage(given.image) ??
-    (mount === undefined ? null : `two mounts have the same target: ${mount}`) ??
-    (given.ports || given.endpointMode ? whyNoPorts(wanted, services) : null) ??
-    (await whyNoNetworks(deps, wanted)) ??
-    (await whyNoFiles(deps, wanted, 'SECRET')) ??
-    (await whyNoFiles(deps, wanted, 'CONFIG'));
-  return typeof why === 'string' ? new Failure('INVALID_ARGUMENT', why) : why;
+  const duplicateMount = findDuplicate((given.mounts ?? []).map(({ target }) => target));
+  const error =
+    findImageError(given.image) ??
+    (duplicateMount === undefined ? null : `two mounts have the same target: ${duplicateMount}`) ??
+    (given.ports || given.endpointMode ? findPortError(candidate, services) : null) ??
+    (await findNetworkError(deps, candidate)) ??
+    (await findFileReferenceError(deps, candidate, 'SECRET')) ??
+    (await findFileReferenceError(deps, candidate, 'CONFIG'));
+  return typeof error === 'string' ? new Failure('INVALID_ARGUMENT', error) : error;
 };

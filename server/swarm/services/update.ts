@@ -1,5 +1,5 @@
-// updateService: docker service update. What is given is changed, all else stays; done when the update has ended.
-// https://docs.docker.com/engine/swarm/services/#update-a-service
+// updateService, the equivalent of `docker service update`. It changes only the fields that are set, and
+// completes when the update has ended. https://docs.docker.com/engine/swarm/services/#update-a-service
 
 import * as z from 'zod';
 import { getAtPath, type Json } from '../../../shared/json.ts';
@@ -30,10 +30,10 @@ import { allAtOnce, whyNeverReplaced } from './replacement.ts';
 import { isStuck } from './stuck.ts';
 import { checkSwapSupport } from './swap.ts';
 import { envName } from './swarm-service.ts';
-import { whyUnacceptable } from './unacceptable.ts';
-import { ignoredPreferences, mixedEngines, tooMany } from './warnings.ts';
+import { findServiceValidationFailure } from './unacceptable.ts';
+import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
-const input = z.object({
+const inputSchema = z.object({
   cluster: z.string(),
   service: serviceRef,
   env: envInput,
@@ -48,61 +48,64 @@ const input = z.object({
   detach: detachInput,
 });
 
-type Edit = { from: Json; spec: Json };
+type SpecEdit = { from: Json; spec: Json };
 
-/** An edit never removes the Placement, which older agents would write as it is. */
-const keepPlacement = ({ from, spec }: Edit): Json =>
+/** An edit never removes the Placement, because older agents would write the spec without one. */
+const keepPlacement = ({ from, spec }: SpecEdit): Json =>
   hasPlacement(from) || getAtPath(spec, 'TaskTemplate.Placement') === null ? withPlacement(spec) : spec;
 
-/** The change that is both checked and sent. */
+/** Builds the change. The same value is validated and sent. */
 const buildChange = (
-  { edit, pinned }: { edit: Edit | null; pinned: PinnedImage | null },
-  given: Given,
+  { edit, pinned }: { edit: SpecEdit | null; pinned: PinnedImage | null },
+  options: Given,
 ): Json =>
   withPlatforms(
-    edit ? changedBy(keepPlacement(edit), changeOf({ image: given.image })) : changeOf(given),
+    edit ? changedBy(keepPlacement(edit), changeOf({ image: options.image })) : changeOf(options),
     pinned?.platforms,
   );
 
-/** The spec that the agent will make of the change, apart from the environment and the ids of references. */
-const applyTo = ({ stored }: ServiceRead, edit: Edit | null, change: Json): Json =>
+/**
+ * Computes the spec that the agent will produce from the change, except for the environment and the ids of
+ * references.
+ */
+const computeResultingSpec = ({ stored }: ServiceRead, edit: SpecEdit | null, change: Json): Json =>
   edit ? applySpecDifference(stored.spec, edit.from, change) : applySpecChange(stored.spec, change);
 
 export const updateServiceAction = (deps: ServicesDeps) =>
   defineAction({
     name: 'updateService',
     permission: 'service:write',
-    input,
+    input: inputSchema,
     secrets: ['env', 'setEnv', 'credentials'],
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async (
-      { cluster, service, env, setEnv, removeEnv, spec, from, forceUpdate, deadlineSeconds, detach, ...more },
+      { cluster, service, env, setEnv, removeEnv, spec, from, forceUpdate, deadlineSeconds, detach, ...rest },
       requester,
     ) => {
-      const { credentials, resolveImage, image, ...others } = more;
+      const { credentials, resolveImage, image, ...optionFields } = rest;
       const edit = [setEnv, removeEnv, spec, from].some((value) => value !== null)
         ? { from: from ?? {}, spec: spec ?? {}, removeEnv, setsEnv: setEnv !== null }
         : null;
-      if (edit) assertAlone(others);
-      const given = edit ? { ...givenOf(edit.spec, edit.from), image } : { ...others, image };
-      const asked =
+      if (edit) assertAlone(optionFields);
+      const options = edit ? { ...givenOf(edit.spec, edit.from), image } : { ...optionFields, image };
+      const hasChange =
         edit !== null ||
         forceUpdate ||
         env !== null ||
         credentials !== null ||
-        Object.values(given).some((value) => value !== null);
-      if (!asked)
+        Object.values(options).some((value) => value !== null);
+      if (!hasChange)
         throw new Failure(
           'BAD_USER_INPUT',
           'input has no change',
           'set at least one field, or forceUpdate to restart its tasks',
         );
       const resolved = await resolveService(deps, { cluster, service }, requester, {
-        given,
-        /** What differs between two specifications, in the place of all that is given but the image. */
+        given: options,
+        /** The difference between two specs. If set, it replaces all options in `given` except the image. */
         edit,
         credentialsGiven: credentials !== null,
-        /** A new image. */
+        /** The resolved image, if the update sets a new one. */
         pinned: null as PinnedImage | null,
         envGiven: env !== null,
         envNames: env === null ? null : (JSON.parse(env) as string[]).map(envName),
@@ -110,20 +113,20 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         ...rightsOf(deps, requester, cluster),
         deadlineSeconds,
         detach,
-        /** What the agent must allow, as checked. */
+        /** What the agent must allow. Validation fills this in. */
         allowances: [] as string[],
       });
       const { plan } = resolved;
       if (image !== null) {
         const { service: before } = await presentService(deps, cluster, plan.serviceId, resolved.targets);
-        const labels = edit ? labelsAfter(before.labels, edit.from, edit.spec) : given.labels;
+        const labels = edit ? labelsAfter(before.labels, edit.from, edit.spec) : options.labels;
         plan.pinned = await pinImage(deps, cluster, {
           wanted: { image, labels },
           before,
           credentials,
           resolveImage,
         });
-        plan.given = { ...given, image: plan.pinned.image };
+        plan.given = { ...options, image: plan.pinned.image };
       }
       return resolved;
     },
@@ -131,26 +134,27 @@ export const updateServiceAction = (deps: ServicesDeps) =>
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { dryRun, actor, targets }) => {
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
-      const wanted = givenIn(plan, false);
+      const desired = givenIn(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
       const read = await presentService(deps, clusterId, serviceId, targets);
       const { service } = read;
-      if (wanted.replicas !== null && service.mode !== 'REPLICATED')
+      if (desired.replicas !== null && service.mode !== 'REPLICATED')
         throw new Failure(
           'INVALID_ARGUMENT',
           `${service.name} is not a replicated service`,
           'leave out replicas',
         );
-      // Who gives another image or command to a service with a bind mount has what is mounted.
-      const edited = edit && (edit.setsEnv || edit.removeEnv !== null || hasTasks(edit.from, edit.spec));
-      const replaces = edited || isWorkload(wanted, envGiven, forceUpdate);
-      const spec = applyTo(read, edit, buildChange(plan, wanted));
+      // A user who changes the image or command of a service with a bind mount gains access to the mounted
+      // files.
+      const editsTasks = edit && (edit.setsEnv || edit.removeEnv !== null || hasTasks(edit.from, edit.spec));
+      const replacesTasks = editsTasks || isWorkload(desired, envGiven, forceUpdate);
+      const spec = computeResultingSpec(read, edit, buildChange(plan, desired));
       const restarts = envGiven || forceUpdate || edit?.setsEnv || edit?.removeEnv != null;
       const findings = [
         ...(restarts || changesHostAccess(read.stored.spec, spec)
           ? await findHostAccess(deps, clusterId, spec, read.stored)
           : []),
-        ...(replaces ? service.privileged : []).map((description) => ({
+        ...(replacesTasks ? service.privileged : []).map((description) => ({
           level: 'privileged' as const,
           description,
         })),
@@ -161,43 +165,45 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         ...(edit ? ['CheckRegistryLogin'] : []),
         ...plan.allowances,
       ]);
-      const unacceptable = await whyUnacceptable(deps, {
+      const validationFailure = await findServiceValidationFailure(deps, {
         clusterId,
         name: service.name,
-        given: wanted,
+        given: desired,
         before: service,
       });
-      if (unacceptable) throw unacceptable;
-      const never = replaces ? whyNeverReplaced(cluster, read, wanted) : null;
-      if (never) throw never;
-      const asksForReach = wanted.networks ?? wanted.endpointMode ?? wanted.ports;
-      const reached = {
-        networks: wanted.networks ?? service.networks,
-        endpointMode: wanted.endpointMode ?? service.endpointMode,
-        ports: wanted.ports ?? service.ports,
+      if (validationFailure) throw validationFailure;
+      const replacementFailure = replacesTasks ? whyNeverReplaced(cluster, read, desired) : null;
+      if (replacementFailure) throw replacementFailure;
+      const networkingChange = desired.networks ?? desired.endpointMode ?? desired.ports;
+      const networking = {
+        networks: desired.networks ?? service.networks,
+        endpointMode: desired.endpointMode ?? service.endpointMode,
+        ports: desired.ports ?? service.ports,
       };
-      const networks = wanted.networks
+      const networks = desired.networks
         ? (await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure)).networks
         : [];
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
-        ...(edit ? [] : removedBy(service, wanted, plan.envNames ?? null, networks)),
+        ...(edit ? [] : removedBy(service, desired, plan.envNames ?? null, networks)),
         ...warnOfPlacement(
           deps,
           clusterId,
           { dryRun, actor },
           {
-            wanted,
-            replicas: service.mode === 'REPLICATED' ? (wanted.replicas ?? service.replicas) : null,
+            wanted: desired,
+            replicas: service.mode === 'REPLICATED' ? (desired.replicas ?? service.replicas) : null,
             before: read,
           },
         ),
-        ...(replaces && wanted.updateConfig?.parallelism == null ? allAtOnce(service, 'updateConfig') : []),
-        ...ignoredPreferences(wanted.preferences),
-        ...tooMany(cluster, service.name, wanted.replicas),
-        ...mixedEngines(cluster),
+        ...(replacesTasks && desired.updateConfig?.parallelism == null
+          ? allAtOnce(service, 'updateConfig')
+          : []),
+        ...warnOfIgnoredPreferences(desired.preferences),
+        ...warnOfManyTasks(cluster, service.name, desired.replicas),
+        ...warnOfMixedEngines(cluster),
         ...checkSwapSupport(cluster, edit?.spec, edit?.from),
-        ...(asksForReach === null ? [] : unanswered(deps, clusterId, reached)),
+        ...(networkingChange === null ? [] : unanswered(deps, clusterId, networking)),
       ];
       return { warnings };
     },
@@ -207,12 +213,12 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         const env = givenEnv(run.secrets);
         const credentials = run.secrets.credentials ?? null;
         const setEnv = givenEnv(run.secrets, 'setEnv');
-        const isLost =
+        const areSecretsLost =
           (plan.envGiven && env === null) ||
           (edit?.setsEnv && setEnv === null) ||
           (plan.credentialsGiven && credentials === null);
-        if (isLost) throw withoutSecrets(run.resumed);
-        const given = givenIn(plan, run.resumed);
+        if (areSecretsLost) throw createLostSecretsFailure(run.resumed);
+        const options = givenIn(plan, run.resumed);
         await changeService(deps, run, target, {
           clusterId,
           deadlineSeconds,
@@ -221,7 +227,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
           body: {
             kind: 'UpdateService',
             service: serviceId,
-            change: buildChange(plan, given),
+            change: buildChange(plan, options),
             ...(edit && { before: edit.from, setEnv, removeEnv: edit.removeEnv }),
             env,
             forceUpdate,
@@ -234,8 +240,8 @@ export const updateServiceAction = (deps: ServicesDeps) =>
       }),
   });
 
-const withoutSecrets = (begun: boolean): Failure =>
-  begun
+const createLostSecretsFailure = (hasStarted: boolean): Failure =>
+  hasStarted
     ? new Failure(
         'OUTCOME_UNKNOWN',
         'the server restarted and does not store environment variables or credentials, so it is unknown whether the change was made',

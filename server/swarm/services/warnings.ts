@@ -1,17 +1,20 @@
-// What is said of a change of a service before it is made, for it can be done and may surprise.
+// Warnings for service changes that are valid but may have unexpected effects.
 import type { Warning } from '../../operations/operation.ts';
 import { type Cluster, findLeader } from '../clusters/cluster.ts';
 import { compareVersions } from '../clusters/managers/suitable-managers.ts';
 
-const versionsOf = (cluster: Cluster): { leader: string | null; newest: string | null } => {
+const getManagerVersions = (cluster: Cluster): { leader: string | null; newest: string | null } => {
   const managers = [...cluster.nodes.values()].filter(({ managerStatus }) => managerStatus !== null);
   const versions = managers.map(({ engineVersion }) => engineVersion).sort(compareVersions);
   return { leader: findLeader(cluster)?.engineVersion ?? null, newest: versions.at(-1) ?? null };
 };
 
-/** Where the leader is older than another manager: what only the newer one knows is lost, whoever writes. */
-export const mixedEngines = (cluster: Cluster): Warning[] => {
-  const { leader, newest } = versionsOf(cluster);
+/**
+ * Warns if the leader's engine is older than another manager's. Settings that only the newer engine supports
+ * are then lost, whichever manager receives the write.
+ */
+export const warnOfMixedEngines = (cluster: Cluster): Warning[] => {
+  const { leader, newest } = getManagerVersions(cluster);
   if (leader === null || newest === null || compareVersions(leader, newest) >= 0) return [];
   return [
     {
@@ -22,18 +25,21 @@ export const mixedEngines = (cluster: Cluster): Warning[] => {
   ];
 };
 
-/** More than this for each node is probably a slip of the finger. */
-const manyPerNode = 100;
+/** More tasks per node than this is probably a typo. */
+const maxTasksPerNode = 100;
 
-export const tooMany = (cluster: Cluster, service: string, replicas: number | null): Warning[] => {
-  const each = Math.ceil((replicas ?? 0) / Math.max(1, cluster.nodes.size));
-  if (each <= manyPerNode) return [];
-  const message = `${service}: ${replicas} tasks on ${cluster.nodes.size} nodes are ${each} per node`;
+export const warnOfManyTasks = (cluster: Cluster, service: string, replicas: number | null): Warning[] => {
+  const tasksPerNode = Math.ceil((replicas ?? 0) / Math.max(1, cluster.nodes.size));
+  if (tasksPerNode <= maxTasksPerNode) return [];
+  const message = `${service}: ${replicas} tasks on ${cluster.nodes.size} nodes are ${tasksPerNode} per node`;
   return [{ code: 'MANY_TASKS', message, target: null }];
 };
 
-/** The scheduler spreads over labels, and ignores everything else (swarmkit manager/scheduler/nodeset.go). */
-export const ignoredPreferences = (preferences: readonly string[] | null): Warning[] => {
+/**
+ * The scheduler spreads only over labels and ignores other preferences (swarmkit
+ * manager/scheduler/nodeset.go).
+ */
+export const warnOfIgnoredPreferences = (preferences: readonly string[] | null): Warning[] => {
   const ignored = (preferences ?? []).filter((text) => !/^(?:node|engine)\.labels\../i.test(text));
   if (ignored.length === 0) return [];
   const message = `Docker ignores the placement preference ${ignored.join(', ')}; it spreads only over labels, and always over nodes`;

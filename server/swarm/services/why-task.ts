@@ -1,4 +1,5 @@
-// Why a task does not run, from what is known in memory: where it waits, what ended it, or why no node takes it.
+// Explains from in-memory state why a task is not running: what it is waiting for, what ended it, or why no
+// node accepts it.
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -16,42 +17,64 @@ import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
 import type { Task } from '../nodes/tasks.ts';
 import type { SwarmState } from './state.ts';
 
-/** `nodes`: how many were looked at; 0: it does not wait for a node. */
+/** `nodes` is the number of nodes that were evaluated, or 0 if the task is not waiting for a node. */
 export type TaskReason = Cause & { excluded: ExcludedNode[]; nodes: number };
 
-/** The stacks that a caller is limited to, or null. Its reasons name no other service, and no user. */
-type Stacks = readonly string[] | null;
+/**
+ * The stacks that a caller is limited to, or null for no limit. A limited caller's reasons name no other
+ * service and no user.
+ */
+type StackScope = readonly string[] | null;
 
-export type WhyTask = {
-  /** Null: it runs, or ended as it should. */
-  of(clusterId: string, task: Task, stacks?: Stacks): Promise<TaskReason | null>;
-  /** Where tasks with these needs could run. @param instead the service whose tasks they replace */
-  placement(clusterId: string, needs: TaskRequirements, instead: string | null, stacks?: Stacks): Placement;
-  /** How many running tasks of the service are on nodes that these needs exclude: the managers end them. */
-  displaced(clusterId: string, needs: TaskRequirements, serviceId: string): number;
+export type TaskExplainer = {
+  /** Returns null if the task is running or ended normally. */
+  explain(clusterId: string, task: Task, stacks?: StackScope): Promise<TaskReason | null>;
+  /**
+   * Computes where tasks with these requirements could run.
+   * @param replacedServiceId the service whose tasks they replace.
+   */
+  placement(
+    clusterId: string,
+    requirements: TaskRequirements,
+    replacedServiceId: string | null,
+    stacks?: StackScope,
+  ): Placement;
+  /**
+   * Counts the service's running tasks on nodes that these requirements exclude. The managers shut those
+   * tasks down.
+   */
+  countDisplaced(clusterId: string, requirements: TaskRequirements, serviceId: string): number;
 };
 
-/** Swarmkit counts a task as a replica as long as it is not meant to be past COMPLETE. */
-const endings: ReadonlySet<string> = new Set(['SHUTDOWN', 'REMOVE']);
+/** Swarmkit counts a task as a replica until its desired state is past COMPLETE. */
+const endingStates: ReadonlySet<string> = new Set(['SHUTDOWN', 'REMOVE']);
 const placedTasks = new WeakMap<Task, PlacedTask>();
-const placed = (task: Task): PlacedTask => {
-  const known = placedTasks.get(task);
-  if (known) return known;
+const toPlacedTask = (task: Task): PlacedTask => {
+  const cached = placedTasks.get(task);
+  if (cached) return cached;
   const { nanoCpus, memoryBytes, generic } = getTaskRequirements(task.spec, []);
   const { serviceId, nodeId, state, desiredState } = task;
-  const isEnding = endings.has(desiredState);
-  const made = { serviceId, nodeId, state, isEnding, nanoCpus, memoryBytes, ...(generic && { generic }) };
-  placedTasks.set(task, made);
-  return made;
+  const isEnding = endingStates.has(desiredState);
+  const placedTask = {
+    serviceId,
+    nodeId,
+    state,
+    isEnding,
+    nanoCpus,
+    memoryBytes,
+    ...(generic && { generic }),
+  };
+  placedTasks.set(task, placedTask);
+  return placedTask;
 };
 
-type Known = {
-  of: ReadonlyMap<string, ObservedNode>;
-  rooms: NodeCapacity[];
+type ClusterCache = {
+  nodes: ReadonlyMap<string, ObservedNode>;
+  capacities: NodeCapacity[];
   placements: Map<string, Placement>;
 };
 
-export const createWhyTask = ({
+export const createTaskExplainer = ({
   clusters,
   state,
   findLabelLoss,
@@ -59,57 +82,61 @@ export const createWhyTask = ({
   clusters: Clusters;
   state: SwarmState;
   findLabelLoss: FindLabelLoss;
-}): WhyTask => {
-  const known = new Map<string, Known>();
+}): TaskExplainer => {
+  const known = new Map<string, ClusterCache>();
   state.onChange((clusterId) => void known.delete(clusterId));
   clusters.onForgotten((clusterId) => void known.delete(clusterId));
 
-  /** @param without the tasks of this service */
-  const roomsNow = (clusterId: string, without: string | null): NodeCapacity[] =>
+  /** @param excludedServiceId the service whose tasks are not counted. */
+  const getCurrentCapacities = (clusterId: string, excludedServiceId: string | null): NodeCapacity[] =>
     computeCapacities(
       [...(clusters.find(clusterId)?.nodes.values() ?? [])],
       state.services(clusterId).map(({ id, name, ports }) => ({ id, name, hostPorts: getHostPorts(ports) })),
       state
         .tasks(clusterId)
-        .filter(({ serviceId }) => without === null || serviceId !== without)
-        .map(placed),
+        .filter(({ serviceId }) => excludedServiceId === null || serviceId !== excludedServiceId)
+        .map(toPlacedTask),
     );
 
-  const withVisibleNames = (clusterId: string, rooms: NodeCapacity[], stacks: Stacks): NodeCapacity[] => {
-    if (stacks === null) return rooms;
+  const withVisibleNames = (
+    clusterId: string,
+    capacities: NodeCapacity[],
+    stacks: StackScope,
+  ): NodeCapacity[] => {
+    if (stacks === null) return capacities;
     const visibleName = createNameFilter(stacks, state.services(clusterId));
-    return rooms.map((room) => ({
-      ...room,
-      ports: new Map([...room.ports].map(([port, name]) => [port, visibleName(name)])),
+    return capacities.map((capacity) => ({
+      ...capacity,
+      ports: new Map([...capacity.ports].map(([port, name]) => [port, visibleName(name)])),
     }));
   };
 
-  const knownOf = (clusterId: string): Known => {
+  const getClusterCache = (clusterId: string): ClusterCache => {
     const nodes = clusters.find(clusterId)?.nodes ?? new Map();
-    const before = known.get(clusterId);
-    if (before?.of === nodes) return before;
-    const made = { of: nodes, rooms: roomsNow(clusterId, null), placements: new Map() };
-    known.set(clusterId, made);
-    return made;
+    const cached = known.get(clusterId);
+    if (cached?.nodes === nodes) return cached;
+    const entry = { of: nodes, rooms: getCurrentCapacities(clusterId, null), placements: new Map() };
+    known.set(clusterId, entry);
+    return entry;
   };
 
   /** A task of a global service already has its node, and can run only there. */
-  const placement = (
+  const getTaskPlacement = (
     clusterId: string,
-    needs: TaskRequirements,
+    requirements: TaskRequirements,
     { serviceId, nodeId }: Task,
-    stacks: Stacks,
+    stacks: StackScope,
   ): Placement => {
-    const { rooms, placements } = knownOf(clusterId);
-    const key = JSON.stringify([serviceId, nodeId, needs, stacks]);
+    const { capacities, placements } = getClusterCache(clusterId);
+    const key = JSON.stringify([serviceId, nodeId, requirements, stacks]);
     const found =
       placements.get(key) ??
       computePlacement(
-        needs,
+        requirements,
         serviceId,
         withVisibleNames(
           clusterId,
-          nodeId === null ? rooms : rooms.filter(({ node }) => node.id === nodeId),
+          nodeId === null ? capacities : capacities.filter(({ node }) => node.id === nodeId),
           stacks,
         ),
       );
@@ -117,17 +144,17 @@ export const createWhyTask = ({
     return found;
   };
 
-  /** The same for all tasks with this placement; which lasts until something changes. */
+  /** All tasks with the same placement share one reason. A placement is cached until the cluster changes. */
   const reasons = new WeakMap<Placement, Promise<TaskReason>>();
-  const reasonOf = async (
+  const explainPlacement = async (
     found: Placement,
     cluster: string,
     service: string,
-    stacks: Stacks,
+    stacks: StackScope,
   ): Promise<TaskReason> => {
     const { excluded, nodes } = found;
-    const why = explainUnschedulable(found);
-    if (why === null) {
+    const explanation = explainUnschedulable(found);
+    if (explanation === null) {
       const summary = 'waits for a node';
       return {
         summary,
@@ -137,54 +164,67 @@ export const createWhyTask = ({
         nodes,
       };
     }
-    const label = excluded.flatMap(({ refusals }) => refusals.flatMap((each) => each.label ?? []))[0];
-    const known = clusters.find(cluster)?.nodes;
-    const loss = label && stacks === null ? await findLabelLoss([...(known?.values() ?? [])], label) : null;
-    const lost = loss?.nodes.map(({ id }) => id);
+    const label = excluded.flatMap(({ refusals }) => refusals.flatMap((refusal) => refusal.label ?? []))[0];
+    const clusterNodes = clusters.find(cluster)?.nodes;
+    const loss =
+      label && stacks === null ? await findLabelLoss([...(clusterNodes?.values() ?? [])], label) : null;
+    const lostNodeIds = loss?.nodes.map(({ id }) => id);
     return {
-      summary: why.summary,
-      text: `${why.text}${loss && label ? `. ${formatLabelLoss(loss, label)}` : ''}`,
-      next: suggestPlacementStep(found, { cluster, service }, lost),
+      summary: explanation.summary,
+      text: `${explanation.text}${loss && label ? `. ${formatLabelLoss(loss, label)}` : ''}`,
+      next: suggestPlacementStep(found, { cluster, service }, lostNodeIds),
       excluded,
       nodes,
     };
   };
 
-  const ofPending = async (clusterId: string, task: Task, stacks: Stacks): Promise<TaskReason> => {
+  const explainPendingTask = async (
+    clusterId: string,
+    task: Task,
+    stacks: StackScope,
+  ): Promise<TaskReason> => {
     const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
-    const needs = getTaskRequirements(task.spec, service?.ports ?? []);
-    const found = placement(clusterId, needs, task, stacks);
-    const known =
-      reasons.get(found) ?? reasonOf(found, clusterId, service?.name ?? task.serviceId ?? '', stacks);
-    reasons.set(found, known);
+    const requirements = getTaskRequirements(task.spec, service?.ports ?? []);
+    const found = getTaskPlacement(clusterId, requirements, task, stacks);
+    const reasonPromise =
+      reasons.get(found) ?? explainPlacement(found, clusterId, service?.name ?? task.serviceId ?? '', stacks);
+    reasons.set(found, reasonPromise);
     const isReplacing = (old: Task): boolean =>
       old.state === 'RUNNING' && (task.slot ? old.slot === task.slot : old.nodeId === task.nodeId);
     const stopFirst =
       service?.updateConfig?.order === 'start-first' && state.tasks(clusterId, service.id).some(isReplacing)
         ? suggestStopFirst(found, { cluster: clusterId, service: service.name })
         : null;
-    const reason = stopFirst ? { ...(await known), next: stopFirst } : await known;
-    // For a rule that is not evaluated here, such as cluster volumes, the engine's words are all there is.
+    const reason = stopFirst ? { ...(await reasonPromise), next: stopFirst } : await reasonPromise;
+    // For a rule that is not evaluated here, such as cluster volumes, the engine's error is the only
+    // explanation.
     const isUnexplained = found.excluded.length < found.nodes && task.error !== null;
     return isUnexplained ? { ...reason, text: `${reason.text}: ${task.error}` } : reason;
   };
 
   return {
-    placement: (clusterId, needs, instead, stacks = null) => {
-      // A plan asks this for each of its services. Without tasks to leave out, the cached rooms are the same.
-      const hasTasks = instead !== null && state.tasks(clusterId, instead).length > 0;
-      const rooms = hasTasks ? roomsNow(clusterId, instead) : knownOf(clusterId).rooms;
-      return computePlacement(needs, instead, withVisibleNames(clusterId, rooms, stacks));
+    placement: (clusterId, requirements, replacedServiceId, stacks = null) => {
+      // A plan calls this for each of its services. If there are no tasks to exclude, the cached capacities
+      // apply.
+      const hasTasks = replacedServiceId !== null && state.tasks(clusterId, replacedServiceId).length > 0;
+      const capacities = hasTasks
+        ? getCurrentCapacities(clusterId, replacedServiceId)
+        : getClusterCache(clusterId).capacities;
+      return computePlacement(
+        requirements,
+        replacedServiceId,
+        withVisibleNames(clusterId, capacities, stacks),
+      );
     },
-    displaced: (clusterId, needs, serviceId) => {
+    countDisplaced: (clusterId, requirements, serviceId) => {
       const nodes = clusters.find(clusterId)?.nodes;
       return state.tasks(clusterId, serviceId).filter((task) => {
         const node = nodes?.get(task.nodeId ?? '');
-        return task.state === 'RUNNING' && node && !isEligibleNode(needs, node);
+        return task.state === 'RUNNING' && node && !isEligibleNode(requirements, node);
       }).length;
     },
-    of: async (clusterId, task, stacks = null) => {
-      if (task.state === 'PENDING') return ofPending(clusterId, task, stacks);
+    explain: async (clusterId, task, stacks = null) => {
+      if (task.state === 'PENDING') return explainPendingTask(clusterId, task, stacks);
       const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
       const node = clusters.find(clusterId)?.nodes.get(task.nodeId ?? '');
       const cause = getTaskCause(task, {

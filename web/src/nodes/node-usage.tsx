@@ -17,24 +17,28 @@ const getTotalTraffic = ({
 const metrics: readonly {
   title: string;
   value: (usage: UsageSample) => number | null;
-  of: (usage: UsageSample, cpus: number) => string;
+  formatCaption: (usage: UsageSample, cpus: number) => string;
   text?: (value: number) => string;
 }[] = [
-  { title: 'CPU', value: ({ cpuPercent }) => cpuPercent, of: (_, cpus) => `of ${plural(cpus, 'core')}` },
+  {
+    title: 'CPU',
+    value: ({ cpuPercent }) => cpuPercent,
+    formatCaption: (_, cpus) => `of ${plural(cpus, 'core')}`,
+  },
   {
     title: 'Memory',
     value: ({ memoryUsedBytes, memoryTotalBytes }) => toPercent(memoryUsedBytes, memoryTotalBytes),
-    of: ({ memoryTotalBytes }) => `of ${formatBytes(memoryTotalBytes ?? 0)}`,
+    formatCaption: ({ memoryTotalBytes }) => `of ${formatBytes(memoryTotalBytes ?? 0)}`,
   },
   {
     title: 'Disk',
     value: ({ diskUsedBytes, diskTotalBytes }) => toPercent(diskUsedBytes, diskTotalBytes),
-    of: ({ diskTotalBytes }) => `of ${formatBytes(diskTotalBytes ?? 0)}`,
+    formatCaption: ({ diskTotalBytes }) => `of ${formatBytes(diskTotalBytes ?? 0)}`,
   },
   {
     title: 'Network',
     value: getTotalTraffic,
-    of: () => 'in and out',
+    formatCaption: () => 'in and out',
     text: (value) => `${formatBytes(value)}/s`,
   },
 ];
@@ -50,12 +54,12 @@ export const NodeUsage = ({ id, cpus }: { id: string; cpus: number }) => {
     <section>
       <h2 className="sr">Usage</h2>
       <div className="charts">
-        {availableMetrics.map(({ title, value, of, text }) => (
+        {availableMetrics.map(({ title, value, formatCaption, text }) => (
           <Chart
             key={title}
             title={title}
             currentValue={text ? text(value(usage) ?? 0) : `${Math.round(value(usage) ?? 0)}%`}
-            caption={of(usage, cpus)}
+            caption={formatCaption(usage, cpus)}
             points={history.map((point) => ({ at: point.at, value: value(point) }))}
             {...(text ? {} : { max: 100 })}
           />

@@ -1,4 +1,4 @@
-// Enums of services: the engine's words in capitals.
+// GraphQL enums for services. Their values are Docker's, in upper case.
 import { builder } from '../../../graphql/builder.ts';
 
 export const ServiceModeEnum = builder.enumType('ServiceMode', {

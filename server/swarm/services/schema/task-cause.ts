@@ -47,7 +47,9 @@ builder.objectField(TaskRef, 'cause', (t) =>
       const cluster = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => task.serviceId !== null && state.tasks(id, task.serviceId).length > 0,
       );
-      return cluster ? explainTask.of(cluster.id, task, principals.getStackScope(requester.actor)) : null;
+      return cluster
+        ? explainTask.explain(cluster.id, task, principals.getStackScope(requester.actor))
+        : null;
     },
   }),
 );

@@ -10,7 +10,7 @@ import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { Service } from '../../../../server/swarm/services/swarm-service.ts';
-import type { WhyTask } from '../../../../server/swarm/services/why-task.ts';
+import type { TaskExplainer } from '../../../../server/swarm/services/why-task.ts';
 
 const now = new Date('2026-12-19T03:12:00Z');
 const ago = (seconds: number): string => new Date(now.getTime() - seconds * 1_000).toISOString();
@@ -57,7 +57,7 @@ const explainTask = {
     nodes: 0,
   }),
   placement: () => ({ nodes: 0, excluded: [], room: 0 }),
-} as unknown as WhyTask;
+} as unknown as TaskExplainer;
 const ofService = (of: Service, own: readonly Task[]): Promise<Finding[]> =>
   detectServiceProblems([of], () => own, { clusterId: 'c', explainTask, now });
 
@@ -329,7 +329,7 @@ it('hosts: agents, engines, certificates, clocks, disks', () => {
 
 it('an update that paused because a node was lost is continued, not rolled back', async () => {
   const lost = task(1, 'SHUTDOWN', 5);
-  const whyNot = { ...explainTask, of: async () => null } as unknown as WhyTask;
+  const whyNot = { ...explainTask, of: async () => null } as unknown as TaskExplainer;
   const updateStatus = {
     ...paused,
     message: `update paused due to failure or early termination of task ${lost.id}`,
