@@ -158,8 +158,8 @@ const loadFile = (
     readEnvFile: ReadEnvFile;
   },
 ): StackFile => {
-  const placeOf = (path: Path): SourceLocation => ({ file: source.name, line: source.find(path).line });
-  const { problems, report, warn } = createDiagnostics(placeOf, budget, warnings);
+  const locate = (path: Path): SourceLocation => ({ file: source.name, line: source.find(path).line });
+  const { problems, report, warn } = createDiagnostics(locate, budget, warnings);
   const context: ParseContext = { version, budget, problems, report, warn };
   const throwIfProblems = (): void => {
     if (problems.length > 0) throw new StackFileError(problems);

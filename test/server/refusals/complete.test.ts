@@ -3,19 +3,19 @@ import { readFileSync } from 'node:fs';
 import { buildSchema } from 'graphql';
 import { expect, it } from 'vitest';
 import { failureCodes, isFailureCode } from '../../../server/platform/failure.ts';
-import { elsewhere, refusals } from './table.ts';
+import { codesTestedElsewhere, refusals } from './table.ts';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
 const mutations = Object.values(schema.getMutationType()?.getFields() ?? {});
 const rows = Object.values(refusals).flat();
 const codesOf = (mutation: string): string[] => [
   ...rows.filter((row) => row.mutation === mutation).map(({ code }) => code),
-  ...(elsewhere[mutation] ?? []),
+  ...(codesTestedElsewhere[mutation] ?? []),
 ];
 
 it('every mutation has its refusals in the table', () => {
   const without = mutations.map(({ name }) => name).filter((name) => codesOf(name).length === 0);
-  expect(without.filter((name) => !(name in elsewhere))).toEqual([]);
+  expect(without.filter((name) => !(name in codesTestedElsewhere))).toEqual([]);
 });
 
 it('every refusal that a mutation’s description names is in the table', () => {

@@ -1,4 +1,5 @@
-// What would cost the cluster its managers, on four real ones, one of them killed; then without a leader.
+// Tests the changes that endanger the quorum on four real managers: with one of them killed, then without a
+// leader.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
@@ -39,7 +40,7 @@ describe(`quorum (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('a demotion or a leave that takes the tolerance away is refused unless overridden', async () => {
+  it('refuses a demotion or leave that removes fault tolerance, unless overridden', async () => {
     const demotion = await demote('NO_FAULT_TOLERANCE', second, third);
     expect(trips(demotion)).toEqual(['NO_FAULT_TOLERANCE']);
     expect(demotion.impact).toMatchObject({ toleratesBefore: 1, toleratesAfter: 0 });
@@ -51,7 +52,7 @@ describe(`quorum (${enginesLabel})`, () => {
     await leave('LAST_MANAGER', first, second, third, dead);
   });
 
-  it('no reachable manager goes while another is dead', async () => {
+  it('refuses to remove a reachable manager while another is dead', async () => {
     await dead.host.kill9();
     await until(async () => {
       const nodes = await leader.nodes();
@@ -74,7 +75,7 @@ describe(`quorum (${enginesLabel})`, () => {
     expect(guards).toMatchObject([{ message: expect.stringContaining(dead.host.hostname) }]);
   });
 
-  it('no override loses the quorum', async () => {
+  it('no override allows losing the quorum', async () => {
     const input = {
       nodes: names(second, third),
       override: ['UNREACHABLE_MANAGER', 'NO_FAULT_TOLERANCE'],
@@ -86,7 +87,7 @@ describe(`quorum (${enginesLabel})`, () => {
     await leave('WOULD_LOSE_QUORUM', second, third);
   });
 
-  it('the dead manager is not removed before it is demoted, and its demotion trips nothing', async () => {
+  it('refuses to remove the dead manager before it is demoted, and demotes it without triggering a guard', async () => {
     await refused('removeNodes', 'NODE_IS_MANAGER', { nodes: names(dead), force: true });
     const done = await perform('demoteNodes', { nodes: names(dead), reason: 'it is dead' });
     expect(done).toMatchObject({ state: 'SUCCEEDED', guards: [] });
@@ -96,7 +97,7 @@ describe(`quorum (${enginesLabel})`, () => {
     expect(Object.values(nodes).filter(({ ManagerStatus }) => ManagerStatus)).toHaveLength(3);
   });
 
-  it('without a leader every change is refused with NO_LEADER, and the cluster says so', async () => {
+  it('without a leader, refuses every change with NO_LEADER and reports that on the cluster', async () => {
     // After 30 seconds the state would be QUORUM_LOST, and a late poll would miss NO_LEADER.
     const state = await system.withFrozenClock(async () => {
       await Promise.all([second, third].map(({ host }) => host.kill9()));

@@ -1,4 +1,4 @@
-// Every refusal of the table, on real engines, situation by situation.
+// Tests every refusal in table.ts on real engines, one situation at a time.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
@@ -6,14 +6,14 @@ import { createPerform, type Perform } from '../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { expectRefusal, lookAtAll } from './expect-refusal.ts';
-import { type Refusal, refusals, type Situation, type World } from './table.ts';
+import { type Refusal, type RefusalFixtures, refusals, type Situation } from './table.ts';
 
 describe(`refusals (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
-  let world: World;
+  let world: RefusalFixtures;
   let apis: EngineApi[];
-  let members: Record<keyof World['hosts'], Member>;
+  let members: Record<keyof RefusalFixtures['hosts'], Member>;
 
   const done = async (mutation: string, input: Record<string, unknown>) => {
     const operation = await perform(mutation, { waitSeconds: 120, ...input });
@@ -147,7 +147,7 @@ describe(`refusals (${enginesLabel})`, () => {
     await expect(answer).rejects.toThrow('AMBIGUOUS_REFERENCE');
   });
 
-  it('what is out of scope is refused as what is not there: the same code and words', async () => {
+  it('an out-of-scope object is refused with the same code and message as a missing one', async () => {
     const { payload } = await done('createApiKey', {
       name: 'scoped',
       role: 'ADMIN',

@@ -1,4 +1,4 @@
-// A refusal names the same cause however slow the server itself is.
+// A refusal names the same cause no matter how slow the server is.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

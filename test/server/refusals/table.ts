@@ -1,15 +1,15 @@
-// Every refusal of every mutation: in which situation, of which input, with which code. A table, so that none is missed.
+// A table of every refusal of every mutation, with its situation, input and code, so that none goes untested.
 
-/** What the rows speak of. Hosts and clusters by id, nodes by id where not said otherwise. */
-export type World = {
-  /** Made by Skep, called `test`. */
+/** The objects that the rows refer to. Hosts, clusters and nodes are ids unless noted otherwise. */
+export type RefusalFixtures = {
+  /** A cluster named `test` that Skep created. */
   cluster: string;
-  /** Found, not adopted. */
+  /** A cluster that was discovered but not adopted. */
   other: { cluster: string; name: string; node: string };
-  /** Hosts. `returned` left by hand and joined again; `stranger` is of the other cluster. */
+  /** `returned` left the swarm manually and rejoined. `stranger` belongs to the other cluster. */
   hosts: { manager: string; worker: string; returned: string; free: string; stranger: string };
   nodes: { manager: string; worker: string; returned: string; gone: string };
-  /** The hostname that two nodes of the cluster have: `returned` and `gone`. */
+  /** The hostname that the nodes `returned` and `gone` share. */
   ambiguous: string;
   workerName: string;
   endedOperation: string;
@@ -27,12 +27,12 @@ export type Situation =
 export type Refusal = {
   mutation: string;
   code: string;
-  /** Names what is refused. */
+  /** Describes what is refused. Test titles print it as `$of`. */
   of: string;
-  input: (world: World) => Record<string, unknown>;
+  input: (fixtures: RefusalFixtures) => Record<string, unknown>;
 };
 
-const nosuch = 'nosuch';
+const unknownId = 'nosuch';
 const nodeMutations: Record<string, Record<string, unknown>> = {
   promoteNodes: {},
   demoteNodes: {},
@@ -43,32 +43,44 @@ const nodeMutations: Record<string, Record<string, unknown>> = {
   decommissionNodes: {},
 };
 
-const ofEachNodeMutation = (code: string, of: string, where: (world: World) => object): Refusal[] =>
+const forNodeMutations = (
+  code: string,
+  description: string,
+  getInput: (fixtures: RefusalFixtures) => object,
+): Refusal[] =>
   Object.entries(nodeMutations).map(([mutation, extra]) => ({
     mutation,
     code,
-    of,
-    input: (world) => ({ ...extra, ...where(world) }),
+    of: description,
+    input: (fixtures) => ({ ...extra, ...getInput(fixtures) }),
   }));
 
-const ofEach = (mutations: readonly string[], code: string, of: string, input: Refusal['input']): Refusal[] =>
-  mutations.map((mutation) => ({ mutation, code, of, input }));
+const forMutations = (
+  mutations: readonly string[],
+  code: string,
+  description: string,
+  input: Refusal['input'],
+): Refusal[] => mutations.map((mutation) => ({ mutation, code, of: description, input }));
 
-/** What changes the swarm's own spec. */
+/** The mutations that change the swarm's own spec. */
 const specMutations: Record<string, Record<string, unknown>> = {
   updateCluster: { taskHistoryLimit: 7 },
   rotateUnlockKey: {},
   rotateCA: {},
 };
-const ofEachSpecMutation = (code: string, of: string, where: (world: World) => object): Refusal[] =>
+const forSpecMutations = (
+  code: string,
+  description: string,
+  getInput: (fixtures: RefusalFixtures) => object,
+): Refusal[] =>
   Object.entries(specMutations).map(([mutation, extra]) => ({
     mutation,
     code,
-    of,
-    input: (world) => ({ ...extra, ...where(world) }),
+    of: description,
+    input: (fixtures) => ({ ...extra, ...getInput(fixtures) }),
   }));
 
-/** What a manager keeps beside nodes: networks, secrets, configs. */
+/** The mutations of networks, secrets and configs. */
 const objectMutations: Record<string, Record<string, unknown>> = {
   createNetwork: { name: 'app' },
   removeNetwork: { network: 'ingress' },
@@ -79,30 +91,39 @@ const objectMutations: Record<string, Record<string, unknown>> = {
   rotateSecret: { secret: 'password', value: 'v' },
   rotateConfig: { config: 'motd', value: 'v' },
 };
-const ofEachObjectMutation = (
+const forObjectMutations = (
   code: string,
-  of: string,
-  where: (world: World) => object,
+  description: string,
+  getInput: (fixtures: RefusalFixtures) => object,
   mutations = objectMutations,
 ): Refusal[] =>
   Object.entries(mutations).map(([mutation, extra]) => ({
     mutation,
     code,
-    of,
-    input: (world) => ({ ...extra, ...where(world) }),
+    of: description,
+    input: (fixtures) => ({ ...extra, ...getInput(fixtures) }),
   }));
-/** What changes one service, or makes one. */
+/** The mutations that change an existing service. */
 const serviceMutations: Record<string, Record<string, unknown>> = {
-  updateService: { service: nosuch, image: 'x' },
-  scaleService: { services: [{ service: nosuch, replicas: 1 }] },
-  rollbackService: { service: nosuch },
-  removeService: { service: nosuch },
+  updateService: { service: unknownId, image: 'x' },
+  scaleService: { services: [{ service: unknownId, replicas: 1 }] },
+  rollbackService: { service: unknownId },
+  removeService: { service: unknownId },
 };
-const ofEachServiceMutation = (code: string, of: string, where: (world: World) => object): Refusal[] =>
+const forServiceMutations = (
+  code: string,
+  description: string,
+  getInput: (fixtures: RefusalFixtures) => object,
+): Refusal[] =>
   Object.entries({ createService: { name: 'web', image: 'x' }, ...serviceMutations }).map(
-    ([mutation, extra]) => ({ mutation, code, of, input: (world) => ({ ...extra, ...where(world) }) }),
+    ([mutation, extra]) => ({
+      mutation,
+      code,
+      of: description,
+      input: (fixtures) => ({ ...extra, ...getInput(fixtures) }),
+    }),
   );
-const mounting = (source: string): Refusal => ({
+const forBindMount = (source: string): Refusal => ({
   mutation: 'createService',
   code: 'NOT_ALLOWED',
   of: `a mount of ${source}`,
@@ -115,43 +136,56 @@ const mounting = (source: string): Refusal => ({
 });
 
 const tokenMutations = ['revealJoinToken', 'revealUnlockKey', 'rotateJoinToken'];
-const ofToken = (mutation: string, cluster: string) => ({
+const toTokenInput = (mutation: string, cluster: string) => ({
   cluster,
   ...(mutation === 'revealUnlockKey' ? {} : { role: 'WORKER' }),
 });
 
-/** A free host: to make a cluster on, and to join. */
-const ofFreeHost = (code: string, of: string): Refusal[] => [
-  { mutation: 'initCluster', code, of, input: ({ hosts }) => ({ host: hosts.free }) },
+/** Rows for the mutations that take a free host: creating a cluster and joining one. */
+const forFreeHostMutations = (code: string, description: string): Refusal[] => [
+  { mutation: 'initCluster', code, of: description, input: ({ hosts }) => ({ host: hosts.free }) },
   {
     mutation: 'joinHosts',
     code,
-    of,
+    of: description,
     input: ({ hosts, cluster }) => ({ cluster, hosts: [{ host: hosts.free }] }),
   },
 ];
 
-/** A host that cannot be asked, whatever it is in. */
-const ofPreflight = (code: string, of: string): Refusal[] => [
-  { mutation: 'preflight', code, of, input: ({ hosts }) => ({ hosts: [{ host: hosts.free }] }) },
+/** Rows for a preflight of a host that cannot be reached. */
+const forPreflight = (code: string, description: string): Refusal[] => [
+  { mutation: 'preflight', code, of: description, input: ({ hosts }) => ({ hosts: [{ host: hosts.free }] }) },
 ];
 
-const ofRecovery = (code: string, of: string, where: (world: World) => object): Refusal[] => [
+const forRecovery = (
+  code: string,
+  description: string,
+  getInput: (fixtures: RefusalFixtures) => object,
+): Refusal[] => [
   {
     mutation: 'recoverCluster',
     code,
-    of,
-    input: (world) => ({
-      cluster: world.cluster,
-      host: world.hosts.manager,
+    of: description,
+    input: (fixtures) => ({
+      cluster: fixtures.cluster,
+      host: fixtures.hosts.manager,
       confirm: 'test',
-      ...where(world),
+      ...getInput(fixtures),
     }),
   },
 ];
 
-const ofMaintenance = (code: string, of: string, where: (world: World) => object): Refusal[] => [
-  { mutation: 'rollMaintenance', code, of, input: (world) => ({ cluster: world.cluster, ...where(world) }) },
+const forMaintenance = (
+  code: string,
+  description: string,
+  getInput: (fixtures: RefusalFixtures) => object,
+): Refusal[] => [
+  {
+    mutation: 'rollMaintenance',
+    code,
+    of: description,
+    input: (fixtures) => ({ cluster: fixtures.cluster, ...getInput(fixtures) }),
+  },
 ];
 
 export const refusals: Record<Situation, readonly Refusal[]> = {
@@ -160,44 +194,48 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'preflight',
       code: 'NOT_FOUND',
       of: 'a host that is not there',
-      input: () => ({ hosts: [{ host: nosuch }] }),
+      input: () => ({ hosts: [{ host: unknownId }] }),
     },
     {
       mutation: 'preflight',
       code: 'NOT_FOUND',
       of: 'a cluster that is not there',
-      input: ({ hosts }) => ({ cluster: nosuch, hosts: [{ host: hosts.free }] }),
+      input: ({ hosts }) => ({ cluster: unknownId, hosts: [{ host: hosts.free }] }),
     },
-    ...ofEachNodeMutation('NOT_FOUND', 'a node that is not there', ({ cluster }) => ({
-      nodes: [nosuch],
+    ...forNodeMutations('NOT_FOUND', 'a node that is not there', ({ cluster }) => ({
+      nodes: [unknownId],
       cluster,
     })),
-    ...ofEachNodeMutation('NOT_FOUND', 'a cluster that is not there', ({ nodes }) => ({
+    ...forNodeMutations('NOT_FOUND', 'a cluster that is not there', ({ nodes }) => ({
       nodes: [nodes.worker],
-      cluster: nosuch,
+      cluster: unknownId,
     })),
-    ...ofEachNodeMutation('NOT_FOUND', 'a hostname without its cluster where there are several', (world) => ({
-      nodes: [world.workerName],
-    })),
-    ...ofEachNodeMutation('AMBIGUOUS_REFERENCE', 'a hostname of two nodes', ({ cluster, ambiguous }) => ({
+    ...forNodeMutations(
+      'NOT_FOUND',
+      'a hostname without its cluster where there are several',
+      (fixtures) => ({
+        nodes: [fixtures.workerName],
+      }),
+    ),
+    ...forNodeMutations('AMBIGUOUS_REFERENCE', 'a hostname of two nodes', ({ cluster, ambiguous }) => ({
       nodes: [ambiguous],
       cluster,
     })),
-    ...ofEachObjectMutation('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: nosuch })),
-    ...ofEachObjectMutation('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
+    ...forObjectMutations('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: unknownId })),
+    ...forObjectMutations('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
       cluster: other.cluster,
     })),
     {
       mutation: 'removeSecret',
       code: 'NOT_FOUND',
       of: 'a secret that is not there',
-      input: ({ cluster }) => ({ cluster, secret: nosuch }),
+      input: ({ cluster }) => ({ cluster, secret: unknownId }),
     },
     {
       mutation: 'removeConfig',
       code: 'NOT_FOUND',
       of: 'a config that is not there',
-      input: ({ cluster }) => ({ cluster, config: nosuch }),
+      input: ({ cluster }) => ({ cluster, config: unknownId }),
     },
     {
       mutation: 'createNetwork',
@@ -221,33 +259,33 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'removeNetwork',
       code: 'NOT_FOUND',
       of: 'a network that is not there',
-      input: ({ cluster }) => ({ cluster, network: nosuch }),
+      input: ({ cluster }) => ({ cluster, network: unknownId }),
     },
-    ...ofEachNodeMutation('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
+    ...forNodeMutations('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
       nodes: [other.node],
     })),
-    ...ofMaintenance('NOT_FOUND', 'a cluster that is not there', ({ nodes }) => ({
-      cluster: nosuch,
+    ...forMaintenance('NOT_FOUND', 'a cluster that is not there', ({ nodes }) => ({
+      cluster: unknownId,
       nodes: [nodes.worker],
     })),
-    ...ofMaintenance('NOT_FOUND', 'a node that is not there', () => ({ nodes: [nosuch] })),
-    ...ofMaintenance('NOT_FOUND', 'a selector that fits nothing', () => ({
-      selector: { labels: [{ key: nosuch, value: 'x' }] },
+    ...forMaintenance('NOT_FOUND', 'a node that is not there', () => ({ nodes: [unknownId] })),
+    ...forMaintenance('NOT_FOUND', 'a selector that fits nothing', () => ({
+      selector: { labels: [{ key: unknownId, value: 'x' }] },
     })),
-    ...ofMaintenance('NOT_FOUND', 'a hook that the server does not have', ({ nodes }) => ({
+    ...forMaintenance('NOT_FOUND', 'a hook that the server does not have', ({ nodes }) => ({
       nodes: [nodes.worker],
       proceed: 'HOOK',
-      hook: nosuch,
+      hook: unknownId,
     })),
-    ...ofMaintenance('AMBIGUOUS_REFERENCE', 'a hostname of two nodes', ({ ambiguous }) => ({
+    ...forMaintenance('AMBIGUOUS_REFERENCE', 'a hostname of two nodes', ({ ambiguous }) => ({
       nodes: [ambiguous],
     })),
-    ...ofMaintenance('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
+    ...forMaintenance('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
       cluster: other.cluster,
       selector: { all: true },
     })),
-    ...ofMaintenance('WOULD_LOSE_QUORUM', 'the only manager', ({ nodes }) => ({ nodes: [nodes.manager] })),
-    ...ofEach(
+    ...forMaintenance('WOULD_LOSE_QUORUM', 'the only manager', ({ nodes }) => ({ nodes: [nodes.manager] })),
+    ...forMutations(
       ['proceedMaintenance', 'pauseMaintenance', 'resumeMaintenance'],
       'NOT_FOUND',
       'an operation that is no maintenance',
@@ -287,7 +325,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'initCluster',
       code: 'NOT_FOUND',
       of: 'a host that is not there',
-      input: () => ({ host: nosuch }),
+      input: () => ({ host: unknownId }),
     },
     {
       mutation: 'initCluster',
@@ -311,13 +349,13 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'joinHosts',
       code: 'NOT_FOUND',
       of: 'a cluster that is not there',
-      input: ({ hosts }) => ({ cluster: nosuch, hosts: [{ host: hosts.free }] }),
+      input: ({ hosts }) => ({ cluster: unknownId, hosts: [{ host: hosts.free }] }),
     },
     {
       mutation: 'joinHosts',
       code: 'NOT_FOUND',
       of: 'a host that is not there, beside one that is',
-      input: ({ cluster, hosts }) => ({ cluster, hosts: [{ host: hosts.free }, { host: nosuch }] }),
+      input: ({ cluster, hosts }) => ({ cluster, hosts: [{ host: hosts.free }, { host: unknownId }] }),
     },
     {
       mutation: 'joinHosts',
@@ -348,28 +386,28 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
         name: 'x',
         url: 'https://receiver.example',
         alarms: ['NODE_DOWN'],
-        clusters: [nosuch],
+        clusters: [unknownId],
       }),
     },
-    ...ofEach(
+    ...forMutations(
       ['updateWebhook', 'rotateWebhookSecret', 'deleteWebhook', 'testWebhook'],
       'NOT_FOUND',
       'a webhook that is not there',
-      () => ({ id: nosuch }),
+      () => ({ id: unknownId }),
     ).map((row) =>
-      row.mutation === 'updateWebhook' ? { ...row, input: () => ({ id: nosuch, enabled: false }) } : row,
+      row.mutation === 'updateWebhook' ? { ...row, input: () => ({ id: unknownId, enabled: false }) } : row,
     ),
     {
       mutation: 'redeliver',
       code: 'NOT_FOUND',
       of: 'a delivery that is not there',
-      input: () => ({ delivery: nosuch }),
+      input: () => ({ delivery: unknownId }),
     },
     {
       mutation: 'leaveSwarm',
       code: 'NOT_FOUND',
       of: 'a host that is not there',
-      input: () => ({ hosts: [nosuch] }),
+      input: () => ({ hosts: [unknownId] }),
     },
     {
       mutation: 'leaveSwarm',
@@ -389,8 +427,8 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       of: 'a cluster that Skep did not make',
       input: ({ hosts }) => ({ hosts: [hosts.stranger] }),
     },
-    ...ofEach(['adoptCluster', 'forgetCluster'], 'NOT_FOUND', 'a cluster that is not there', () => ({
-      cluster: nosuch,
+    ...forMutations(['adoptCluster', 'forgetCluster'], 'NOT_FOUND', 'a cluster that is not there', () => ({
+      cluster: unknownId,
     })),
     {
       mutation: 'adoptCluster',
@@ -408,7 +446,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'renameCluster',
       code: 'NOT_FOUND',
       of: 'a cluster that is not there',
-      input: () => ({ cluster: nosuch, name: 'x' }),
+      input: () => ({ cluster: unknownId, name: 'x' }),
     },
     {
       mutation: 'renameCluster',
@@ -426,7 +464,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'dissolveCluster',
       code: 'NOT_FOUND',
       of: 'a cluster that is not there',
-      input: () => ({ cluster: nosuch, confirm: nosuch }),
+      input: () => ({ cluster: unknownId, confirm: unknownId }),
     },
     {
       mutation: 'dissolveCluster',
@@ -440,28 +478,28 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       of: 'a cluster that Skep did not make',
       input: ({ other }) => ({ cluster: other.cluster, confirm: other.name }),
     },
-    ...ofRecovery('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: nosuch })),
-    ...ofRecovery('NOT_FOUND', 'a host that is not there', () => ({ host: nosuch })),
-    ...ofRecovery('NOT_CONFIRMED', 'another name than the cluster’s', () => ({ confirm: 'Test' })),
-    ...ofRecovery('NOT_MANAGER', 'a worker', ({ hosts }) => ({ host: hosts.worker })),
-    ...ofRecovery('NOT_MANAGER', 'a manager of another cluster', ({ hosts }) => ({ host: hosts.stranger })),
-    ...ofRecovery('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other, hosts }) => ({
+    ...forRecovery('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: unknownId })),
+    ...forRecovery('NOT_FOUND', 'a host that is not there', () => ({ host: unknownId })),
+    ...forRecovery('NOT_CONFIRMED', 'another name than the cluster’s', () => ({ confirm: 'Test' })),
+    ...forRecovery('NOT_MANAGER', 'a worker', ({ hosts }) => ({ host: hosts.worker })),
+    ...forRecovery('NOT_MANAGER', 'a manager of another cluster', ({ hosts }) => ({ host: hosts.stranger })),
+    ...forRecovery('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other, hosts }) => ({
       cluster: other.cluster,
       host: hosts.stranger,
       confirm: other.name,
     })),
-    ...ofRecovery('HAS_QUORUM', 'a cluster that works', () => ({})),
+    ...forRecovery('HAS_QUORUM', 'a cluster that works', () => ({})),
     ...tokenMutations.map((mutation) => ({
       mutation,
       code: 'NOT_FOUND',
       of: 'a cluster that is not there',
-      input: () => ofToken(mutation, nosuch),
+      input: () => toTokenInput(mutation, unknownId),
     })),
     {
       mutation: 'unlockHosts',
       code: 'NOT_FOUND',
       of: 'a host that is not there',
-      input: () => ({ hosts: [nosuch] }),
+      input: () => ({ hosts: [unknownId] }),
     },
     {
       mutation: 'unlockHosts',
@@ -475,8 +513,8 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       of: 'a cluster that Skep did not make',
       input: ({ hosts }) => ({ hosts: [hosts.stranger] }),
     },
-    ...ofEachSpecMutation('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: nosuch })),
-    ...ofEachSpecMutation('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
+    ...forSpecMutations('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: unknownId })),
+    ...forSpecMutations('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
       cluster: other.cluster,
     })),
     {
@@ -495,7 +533,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'renameHost',
       code: 'NOT_FOUND',
       of: 'a host that is not there',
-      input: () => ({ id: nosuch, name: 'x' }),
+      input: () => ({ id: unknownId, name: 'x' }),
     },
     {
       mutation: 'renameHost',
@@ -503,9 +541,14 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       of: 'a name of another host',
       input: ({ hosts, workerName }) => ({ id: hosts.free, name: workerName }),
     },
-    ...ofEach(['revokeHost', 'releaseHost', 'forgetHost'], 'NOT_FOUND', 'a host that is not there', () => ({
-      id: nosuch,
-    })),
+    ...forMutations(
+      ['revokeHost', 'releaseHost', 'forgetHost'],
+      'NOT_FOUND',
+      'a host that is not there',
+      () => ({
+        id: unknownId,
+      }),
+    ),
     {
       mutation: 'updateAgents',
       code: 'NOT_ALLOWED',
@@ -528,7 +571,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'cancelOperation',
       code: 'NOT_FOUND',
       of: 'an operation that is not there',
-      input: () => ({ id: nosuch }),
+      input: () => ({ id: unknownId }),
     },
     {
       mutation: 'cancelOperation',
@@ -540,14 +583,14 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'revokeApiKey',
       code: 'NOT_FOUND',
       of: 'a key that is not there',
-      input: () => ({ id: nosuch }),
+      input: () => ({ id: unknownId }),
     },
     ...['updateAccount', 'deleteAccount', 'setPassword'].map((mutation) => ({
       mutation,
       code: 'NOT_FOUND',
       of: 'an account that is not there',
       input: () => ({
-        account: nosuch,
+        account: unknownId,
         ...(mutation === 'setPassword' ? { password: 'a long password' } : {}),
       }),
     })),
@@ -555,20 +598,26 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       mutation: 'revokeSession',
       code: 'NOT_FOUND',
       of: 'a session that is not there',
-      input: () => ({ id: nosuch }),
+      input: () => ({ id: unknownId }),
     },
-    ...ofEachServiceMutation('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: nosuch })),
-    ...ofEachServiceMutation('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
+    ...forServiceMutations('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: unknownId })),
+    ...forServiceMutations('NOT_ADOPTED', 'a cluster that Skep did not make', ({ other }) => ({
       cluster: other.cluster,
     })),
-    ...ofEach(Object.keys(serviceMutations), 'NOT_FOUND', 'a service that is not there', ({ cluster }) => ({
-      cluster,
-    })).map((row) => ({
+    ...forMutations(
+      Object.keys(serviceMutations),
+      'NOT_FOUND',
+      'a service that is not there',
+      ({ cluster }) => ({
+        cluster,
+      }),
+    ).map((row) => ({
       ...row,
-      input: (world: World) => ({ ...serviceMutations[row.mutation], ...row.input(world) }),
+      input: (fixtures: RefusalFixtures) => ({ ...serviceMutations[row.mutation], ...row.input(fixtures) }),
     })),
-    // Its agents do not allow services:privileged; the others are refused whatever is allowed.
-    ...['/srv/data', '/', '/run/../var//run/docker.sock/', '/var/lib', '/proc/1/root'].map(mounting),
+    // The cluster's agents do not allow services:privileged. The other mounts are refused regardless of what
+    // is allowed.
+    ...['/srv/data', '/', '/run/../var//run/docker.sock/', '/var/lib', '/proc/1/root'].map(forBindMount),
     {
       mutation: 'createService',
       code: 'NOT_ALLOWED',
@@ -582,7 +631,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       input: () => ({ before: '2000-01-01T00:00:00.000Z' }),
     },
   ],
-  // Until a node is Down its managers take it for one that runs tasks.
+  // Until a node is Down, the managers assume that it runs tasks.
   'a node is Down': [
     {
       mutation: 'setNodeAvailability',
@@ -616,8 +665,8 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       of: 'a cluster with a member whose agent is not connected',
       input: ({ cluster }) => ({ cluster, confirm: 'test' }),
     },
-    ...ofFreeHost('HOST_OFFLINE', 'a host whose agent is not connected'),
-    ...ofPreflight('HOST_OFFLINE', 'a host whose agent is not connected'),
+    ...forFreeHostMutations('HOST_OFFLINE', 'a host whose agent is not connected'),
+    ...forPreflight('HOST_OFFLINE', 'a host whose agent is not connected'),
     {
       mutation: 'unlockHosts',
       code: 'HOST_OFFLINE',
@@ -638,17 +687,17 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
     },
   ],
   'the agent of the only manager is stopped': [
-    ...ofRecovery('HOST_OFFLINE', 'a manager whose agent is not connected', () => ({})),
-    ...ofEachNodeMutation('CLUSTER_UNREACHABLE', 'a node', ({ nodes }) => ({ nodes: [nodes.returned] })),
-    ...ofEachSpecMutation('CLUSTER_UNREACHABLE', 'the cluster', ({ cluster }) => ({ cluster })),
-    ...ofEachObjectMutation('CLUSTER_UNREACHABLE', 'the cluster', ({ cluster }) => ({ cluster })),
-    ...ofEachServiceMutation('CLUSTER_UNREACHABLE', 'the cluster', ({ cluster }) => ({ cluster })),
-    ...ofMaintenance('CLUSTER_UNREACHABLE', 'a node', ({ nodes }) => ({ nodes: [nodes.returned] })),
+    ...forRecovery('HOST_OFFLINE', 'a manager whose agent is not connected', () => ({})),
+    ...forNodeMutations('CLUSTER_UNREACHABLE', 'a node', ({ nodes }) => ({ nodes: [nodes.returned] })),
+    ...forSpecMutations('CLUSTER_UNREACHABLE', 'the cluster', ({ cluster }) => ({ cluster })),
+    ...forObjectMutations('CLUSTER_UNREACHABLE', 'the cluster', ({ cluster }) => ({ cluster })),
+    ...forServiceMutations('CLUSTER_UNREACHABLE', 'the cluster', ({ cluster }) => ({ cluster })),
+    ...forMaintenance('CLUSTER_UNREACHABLE', 'a node', ({ nodes }) => ({ nodes: [nodes.returned] })),
     ...tokenMutations.map((mutation) => ({
       mutation,
       code: 'CLUSTER_UNREACHABLE',
       of: 'the cluster',
-      input: ({ cluster }: World) => ofToken(mutation, cluster),
+      input: ({ cluster }: RefusalFixtures) => toTokenInput(mutation, cluster),
     })),
     {
       mutation: 'joinHosts',
@@ -663,17 +712,17 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       input: ({ hosts }) => ({ hosts: [hosts.returned] }),
     },
   ],
-  'a join is pending': ofFreeHost('JOIN_PENDING', 'its host'),
+  'a join is pending': forFreeHostMutations('JOIN_PENDING', 'its host'),
   'an engine is dead': [
-    ...ofFreeHost('ENGINE_UNREACHABLE', 'its host'),
-    ...ofPreflight('ENGINE_UNREACHABLE', 'its host'),
+    ...forFreeHostMutations('ENGINE_UNREACHABLE', 'its host'),
+    ...forPreflight('ENGINE_UNREACHABLE', 'its host'),
   ],
-  'a host is revoked': [...ofFreeHost('HOST_REVOKED', 'it'), ...ofPreflight('HOST_REVOKED', 'it')],
+  'a host is revoked': [...forFreeHostMutations('HOST_REVOKED', 'it'), ...forPreflight('HOST_REVOKED', 'it')],
 };
 
-/** Codes of other files: quorum.test.ts, operations/, access/. */
-export const elsewhere: Record<string, readonly string[]> = {
-  // stacks/deploy.test.ts; STACK_FILE and CHANGED_BY_OTHERS warn.
+/** The codes that other files test, such as quorum.test.ts, operations/ and access/. */
+export const codesTestedElsewhere: Record<string, readonly string[]> = {
+  // stacks/deploy.test.ts; STACK_FILE and CHANGED_BY_OTHERS are warnings.
   deployStack: [
     'BAD_USER_INPUT',
     'INVALID_ARGUMENT',
@@ -696,7 +745,7 @@ export const elsewhere: Record<string, readonly string[]> = {
   createConfig: ['NAME_TAKEN'],
   removeSecret: ['IN_USE'],
   removeConfig: ['IN_USE'],
-  // secrets/rotation.test.ts; STILL_USED warns.
+  // secrets/rotation.test.ts; STILL_USED is a warning.
   ...Object.fromEntries(
     ['rotateSecret', 'rotateConfig'].map((mutation) => [
       mutation,
@@ -715,7 +764,7 @@ export const elsewhere: Record<string, readonly string[]> = {
       ],
     ]),
   ),
-  // registries/credentials.test.ts; two warn.
+  // registries/credentials.test.ts; two are warnings.
   saveRegistryCredentials: ['INVALID_ARGUMENT', 'REGISTRY_NOT_CHECKED', 'NOT_FOUND'],
   removeRegistryCredentials: ['NOT_FOUND', 'SERVICES_KEEP_CREDENTIALS'],
   // services/kernels.test.ts; two are warnings.
@@ -741,7 +790,7 @@ export const elsewhere: Record<string, readonly string[]> = {
   pruneHosts: ['NOT_FOUND', 'HOST_OFFLINE', 'NOT_ALLOWED'],
   // agent/identity.test.ts
   releaseHost: ['ENGINE_CLAIMED'],
-  // It makes something new that has no rules: only the permission and the input can be wrong.
+  // This mutation has no rules of its own: only the permission and the input can be wrong.
   createEnrolment: [],
   // webhooks/
   createWebhook: ['NAME_TAKEN', 'TOO_MANY', 'FORBIDDEN'],
@@ -752,7 +801,7 @@ export const elsewhere: Record<string, readonly string[]> = {
   createAccount: ['NAME_TAKEN'],
   // FORBIDDEN: access/keys.test.ts.
   createApiKey: [],
-  // As createEnrolment.
+  // Like createEnrolment.
   createSignInLink: [],
   // clusters/unlock.test.ts; NOT_LOCKED is a warning.
   unlockHosts: ['UNLOCK_KEY_NEEDED', 'UNLOCK_KEY_INVALID', 'NOT_LOCKED'],
@@ -787,7 +836,8 @@ export const elsewhere: Record<string, readonly string[]> = {
     'NO_SUITABLE_MANAGER',
   ],
   removeService: ['NOT_CONVERGED', 'MIXED_ENGINES', 'NO_SUITABLE_MANAGER'],
-  // The first a warning, not a refusal: membership/membership.test.ts; the others: preflight/join.test.ts.
+  // The first is a warning, tested in membership/membership.test.ts. The others are in
+  // preflight/join.test.ts.
   joinHosts: [
     'ALREADY_MEMBER',
     'PORT_BLOCKED',
@@ -798,7 +848,7 @@ export const elsewhere: Record<string, readonly string[]> = {
   ],
   // nodes/drain.test.ts
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP'],
-  // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's, the last a warning.
+  // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
   rollMaintenance: [
     'NO_FAULT_TOLERANCE',
     'LAST_ACTIVE_NODE',

@@ -1,4 +1,4 @@
-// Changes of a service that follow each other at once: none of them is taken for one that was made without Skep.
+// Back-to-back changes of a service are never mistaken for external changes.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { engines } from '../../support/engines.ts';
@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => system?.stop());
 
-it('a change that follows another at once is still Skep’s own', async () => {
+it('attributes a change that immediately follows another to Skep', async () => {
   const cluster = await system.formSwarm();
   await at(system.members, 0).host.importImage?.();
   const perform = createPerform(system.server.url, system.server.adminKey);

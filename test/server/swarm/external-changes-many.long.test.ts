@@ -1,4 +1,5 @@
-// The promise of EXTERNAL in numbers: hundreds of changes of ours write none, a hundred of somebody else write a hundred.
+// Checks EXTERNAL at scale: hundreds of changes by Skep write no such record, and a hundred external changes
+// write a hundred.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/host.ts';
 import { at } from '../../support/at.ts';
@@ -145,7 +146,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
       30_000,
     );
 
-  it('writes each change of somebody else, among ours, and none of ours', async () => {
+  it('records every external change, and none of Skep’s interleaved changes', async () => {
     const head = await readAuditHead(system.graphql);
     const { host } = at(system.members, 0);
     let paused = false;

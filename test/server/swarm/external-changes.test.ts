@@ -1,4 +1,4 @@
-// What somebody does without Skep reaches subscribers and the audit as EXTERNAL; what Skep does never is.
+// Changes made outside Skep reach subscribers and the audit log as EXTERNAL. Skep's own changes never do.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/host.ts';
 import { at } from '../../support/at.ts';
@@ -131,7 +131,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
       spec: { Role: 'manager' },
       changes: [{ path: 'role', old: 'WORKER', new: 'MANAGER' }],
     },
-  ])('has $what on record and tells it', async ({ command, spec, changes }) => {
+  ])('records and publishes $what', async ({ command, spec, changes }) => {
     const before = events.received.length;
     const record = await externalOf(() =>
       by([...command, worker], () => changeNode(manager, worker, () => spec)),
@@ -150,7 +150,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     expect(told).toMatchObject({ kind: 'UPDATED', node: { id: worker }, operation: null });
   });
 
-  it('has a demotion on record', async () => {
+  it('records a demotion', async () => {
     await until(async () => {
       const { node } = await system.graphql(
         'query($ref: NodeRef!) { node(ref: $ref) { managerStatus { reachability } } }',
@@ -166,7 +166,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     expect(record.changes).toEqual([{ path: 'role', old: 'MANAGER', new: 'WORKER' }]);
   });
 
-  it('has a join by hand and a removal on record, each once', async () => {
+  it('records a manual join and a removal, each once', async () => {
     const { revealJoinToken } = await system.graphql(
       'mutation($input: RevealJoinTokenInput!) { revealJoinToken(input: $input) { token operation { state } } }',
       { input: { cluster, role: 'WORKER', reason: 'to join by hand' } },
@@ -201,7 +201,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     await events.next(({ kind, node }) => kind === 'REMOVED' && node.id === id, 'the removal’s event');
   });
 
-  it('has a rotated token and a changed spec on record', async () => {
+  it('records a rotated token and a changed spec', async () => {
     const update = (query: string, change: (spec: any) => object) => async (): Promise<void> => {
       const { Version, Spec } = await callDocker<{ Version: { Index: number }; Spec: object }>(
         manager,
@@ -230,7 +230,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     ]);
   });
 
-  it('has nothing of it when Skep does the same', async () => {
+  it('records nothing as external when Skep makes the same changes', async () => {
     const head = await readAuditHead(system.graphql);
     const act = async (mutation: string, input: object): Promise<void> => {
       const name = `${mutation[0]?.toUpperCase()}${mutation.slice(1)}`;
@@ -277,7 +277,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 
-  it('has on record what was done while the server was stopped', async () => {
+  it('records changes made while the server was stopped', async () => {
     const head = await readAuditHead(system.graphql);
     await system.server.stop();
     const stopped = system.now().getTime();

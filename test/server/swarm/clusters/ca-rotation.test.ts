@@ -1,4 +1,4 @@
-// Which new root is the end of a rotation that Skep began, and which is not.
+// Checks whether a new root CA is the result of a rotation that Skep started.
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { createCertificateAuthority } from '../../../../lab/simulated/certificate-authority.ts';
@@ -39,18 +39,18 @@ const announced: CaRotation = { ...begun, issuer: ours.issuerPublicKey };
 const follow = (caRotation: CaRotation | null, swarm: SwarmObservation) =>
   followRotation({ caRotation, caDigest: digestOf(old) }, swarm);
 
-it('without a rotation, or before it is in the spec, the pin stays', () => {
+it('keeps the pin without a rotation, or before the rotation is in the spec', () => {
   expect(follow(null, seen(other))).toMatchObject({ caDigest: digestOf(old), ended: null });
   expect(follow(begun, seen(other, { count: 2 }))).toMatchObject({ caDigest: digestOf(old), ended: null });
 });
 
-it('while it is open the new root’s key is kept as it was announced first', () => {
+it('keeps the first announced key of the new root while the rotation is open', () => {
   const first = follow(begun, seen(old, { inProgress: true, issuer: ours }));
   expect(first).toEqual({ caRotation: announced, caDigest: digestOf(old), ended: null });
   expect(follow(announced, seen(old, { inProgress: true, issuer: other })).caRotation).toEqual(announced);
 });
 
-it('the announced root ends it, once, and is pinned', () => {
+it('completes the rotation once on the announced root, and pins it', () => {
   const end = follow(announced, seen(ours));
   expect(end).toMatchObject({
     caDigest: digestOf(ours),
@@ -61,7 +61,7 @@ it('the announced root ends it, once, and is pinned', () => {
   expect(after).toMatchObject({ caDigest: digestOf(ours), ended: null });
 });
 
-it('another root than the announced one, or of a later rotation, is not ours', () => {
+it('does not attribute an unannounced root, or that of a later rotation, to Skep', () => {
   expect(follow(announced, seen(other))).toEqual({
     caRotation: announced,
     caDigest: digestOf(old),
@@ -70,7 +70,7 @@ it('another root than the announced one, or of a later rotation, is not ours', (
   expect(follow(announced, seen(ours, { count: 4 }))).toMatchObject({ caDigest: digestOf(old), ended: null });
 });
 
-it('one that was taken back ends with the root of before', () => {
+it('ends a reverted rotation with the previous root', () => {
   expect(follow(announced, seen(old))).toMatchObject({
     caRotation: { to: digestOf(old) },
     caDigest: digestOf(old),
