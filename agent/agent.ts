@@ -17,10 +17,10 @@ import { createWitness } from './link/history-witness.ts';
 import { openIdentity } from './link/identity.ts';
 import { maintainConnection, type Session } from './link/link.ts';
 import type { Log } from './log.ts';
-import { createObserve } from './observe/observe.ts';
+import { createHostObserver } from './observe/observe.ts';
 import { createReporter } from './observe/report.ts';
 import { createReadUsage } from './observe/usage.ts';
-import { createTellUsage } from './observe/usage-report.ts';
+import { createUsageReporter } from './observe/usage-report.ts';
 import { watchEvents } from './observe/watch.ts';
 import { createChannels } from './streams/channels.ts';
 import { readLogs } from './streams/read-logs.ts';
@@ -64,7 +64,7 @@ export async function startAgent({
   const witness = createWitness({ heads, log });
   const engineTrace = createEngineTrace();
   const engine = createEngine({ socketPath: config.dockerSocket, called: engineTrace.recordCall });
-  const observe = createObserve({
+  const observe = createHostObserver({
     engine,
     agentVersion: version,
     allow: [
@@ -84,7 +84,7 @@ export async function startAgent({
     agentPaths: [config.dockerSocket, config.stateFolder],
   });
   const reporter = createReporter({ observe, clock, log });
-  const usageReporter = createTellUsage({
+  const usageReporter = createUsageReporter({
     read: createReadUsage({ engine, hostRoot: config.hostRoot }),
     clock,
     log,
@@ -96,7 +96,7 @@ export async function startAgent({
     traced: engineTrace.trace,
     clock,
     log,
-    onEffect: (isOfNode) => (isOfNode ? reporter.lookSoon() : reporter.look()),
+    onEffect: (isOfNode) => (isOfNode ? reporter.pollSoon() : reporter.poll()),
   });
   const channels = createChannels({
     serve: (body, channel) =>
@@ -147,12 +147,12 @@ export async function startAgent({
     signal: stopping.signal,
     clock,
     lastRead,
-    onBreak: reporter.broke,
+    onBreak: reporter.onEventStreamEnd,
     onNotice: async (notice) => {
       // Without a connection the notice is dropped, because the server reads everything again on reconnect.
       const noticeSent = session?.ask('notice', notice).catch(() => {});
-      if (notice.seen?.length) reporter.lookSoon();
-      else if (notice.gap || notice.nodes.length > 0) reporter.look();
+      if (notice.seen?.length) reporter.pollSoon();
+      else if (notice.gap || notice.nodes.length > 0) reporter.poll();
       await noticeSent;
     },
   });

@@ -1,4 +1,4 @@
-// What the agent sees of its host: the engine, its place in a swarm, the network addresses.
+// Builds the host report: the engine, its swarm membership and the network addresses.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { networkInterfaces, hostname as osHostname, release } from 'node:os';
@@ -15,15 +15,15 @@ import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-shapes.ts';
 import { readKernel } from './kernel.ts';
 
-/** Looks at the host. Never rejects: an engine that does not answer is part of what is seen. */
-export type Observe = () => Promise<HostReport>;
+/** Reads the host's state. An unresponsive engine is part of the report rather than an error. */
+export type ObserveHost = () => Promise<HostReport>;
 
 /**
  * @param extraAddresses - addresses that no interface shows, for example behind NAT
- * @param interfaces - whose addresses are reported; null: all
- * @param hostname - overrides the name that the engine gives itself
+ * @param interfaces - the interfaces to report, or null for all
+ * @param hostname - overrides the engine's hostname
  */
-export function createObserve({
+export function createHostObserver({
   engine,
   agentVersion,
   allow,
@@ -41,20 +41,20 @@ export function createObserve({
   interfaces: ReadonlySet<string> | null;
   hostname: string | undefined;
   bootId?: string | undefined;
-}): Observe {
+}): ObserveHost {
   let engineName: string | undefined;
   let lastVersion: { key: string; apiVersion: string; minApiVersion: string } | undefined;
 
-  // Of the kernel that the agent runs on: an engine in a virtual machine, for example, runs on another one.
+  // Describes the agent's kernel. An engine in a virtual machine, for example, runs on a different one.
   let kernel: KernelReport | undefined;
-  const kernelOf = ({ KernelVersion }: EngineInfo): KernelReport | null => {
+  const getKernelReport = ({ KernelVersion }: EngineInfo): KernelReport | null => {
     if (KernelVersion !== release()) return null;
     kernel ??= readKernel({ release: release() });
     return kernel;
   };
 
   // /version cannot change while the engine's id and version stay.
-  const versionOf = async (info: EngineInfo): Promise<{ apiVersion: string; minApiVersion: string }> => {
+  const getApiVersions = async (info: EngineInfo): Promise<{ apiVersion: string; minApiVersion: string }> => {
     const key = `${info.ID} ${info.ServerVersion}`;
     if (lastVersion?.key !== key) {
       const { ApiVersion: apiVersion, MinAPIVersion: minApiVersion } = await engine.version();
@@ -69,19 +69,19 @@ export function createObserve({
       bootId,
       allow,
       servers,
-      addresses: [...localAddresses(interfaces), ...extraAddresses],
+      addresses: [...listLocalAddresses(interfaces), ...extraAddresses],
     };
     try {
       const info = await engine.info();
-      const versions = await versionOf(info);
+      const versions = await getApiVersions(info);
       engineName = info.Name;
       return {
         ...host,
         hostname: hostname ?? engineName,
-        engine: engineReport(info, versions),
+        engine: toEngineReport(info, versions),
         engineFailure: null,
-        swarm: swarmReport(info),
-        kernel: kernelOf(info),
+        swarm: toSwarmReport(info),
+        kernel: getKernelReport(info),
       };
     } catch (error) {
       if (!(error instanceof CommandFailure)) throw error;
@@ -97,7 +97,7 @@ export function createObserve({
   };
 }
 
-function engineReport(
+function toEngineReport(
   info: EngineInfo,
   versions: { apiVersion: string; minApiVersion: string },
 ): EngineReport {
@@ -119,11 +119,11 @@ function engineReport(
 }
 
 // An engine with this setting refuses a join, and does not start as a member (moby daemon/config, IsSwarmCompatible).
-function incompatible({ LiveRestoreEnabled: liveRestore }: EngineInfo): string | null {
+function findIncompatibility({ LiveRestoreEnabled: liveRestore }: EngineInfo): string | null {
   return liveRestore ? '--live-restore daemon configuration is incompatible with swarm mode' : null;
 }
 
-function swarmReport(info: EngineInfo): SwarmReport {
+function toSwarmReport(info: EngineInfo): SwarmReport {
   const { Swarm: swarm } = info;
   const trustRoot = swarm.Cluster?.TLSInfo?.TrustRoot;
   return {
@@ -133,16 +133,17 @@ function swarmReport(info: EngineInfo): SwarmReport {
     controlAvailable: swarm.ControlAvailable,
     clusterId: swarm.Cluster?.ID || null,
     caDigest: trustRoot ? createHash('sha256').update(trustRoot).digest('hex') : null,
-    // The engine's order flaps from one answer to the next: sorted, so that it is no change.
+    // The engine returns these in varying order, so they are sorted to avoid false changes.
     remoteManagers: (swarm.RemoteManagers ?? [])
       .map(({ NodeID: nodeId, Addr: address }) => ({ nodeId, address }))
       .sort((left, right) => compare(left.nodeId + left.address, right.nodeId + right.address)),
-    error: swarm.Error || incompatible(info),
+    error: swarm.Error || findIncompatibility(info),
   };
 }
 
-// Loopback and link-local addresses reach no other host, and every container brings and takes a link-local one.
-function localAddresses(interfaces: ReadonlySet<string> | null): HostAddress[] {
+// Loopback and link-local addresses are omitted: they reach no other host, and every container adds and
+// removes a link-local one.
+function listLocalAddresses(interfaces: ReadonlySet<string> | null): HostAddress[] {
   return Object.entries(networkInterfaces())
     .filter(([name]) => interfaces === null || interfaces.has(name))
     .flatMap(([name, addresses = []]) =>

@@ -1,21 +1,21 @@
-// Sends what the agent sees of its host, whenever it changed.
+// Polls the host and sends its report whenever it changes.
 
 import type { HostReport } from '../../protocol/report.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Session } from '../link/link.ts';
 import type { Log } from '../log.ts';
-import { engineFailureFields, type Observe } from './observe.ts';
+import { engineFailureFields, type ObserveHost } from './observe.ts';
 
-/** Between two looks: one costs the engine 6 to 9 ms (GET /info). */
+/** The poll interval. Each poll costs the engine 6 to 9 ms (GET /info). */
 const intervalMs = 1000;
-const brokeOff = engineFailureFields({
+const streamEndedFields = engineFailureFields({
   code: 'ENGINE_UNREACHABLE',
   message: 'the engine ended its stream of events',
 });
-const soonMs = 250;
+const pollSoonDelayMs = 250;
 
-export function createReporter({ observe, clock, log }: { observe: Observe; clock: Clock; log: Log }) {
+export function createReporter({ observe, clock, log }: { observe: ObserveHost; clock: Clock; log: Log }) {
   let session: Session | undefined;
   let lastSent: string | undefined;
   let isBroken = false;
@@ -28,20 +28,20 @@ export function createReporter({ observe, clock, log }: { observe: Observe; cloc
     if (receiver === undefined || content === lastSent) return;
     await failpoint('report.beforeSend');
     await receiver.ask('report', report);
-    // Another connection may have begun meanwhile: it has not been told yet.
+    // A new connection may have opened meanwhile, and it has not received this report.
     if (receiver === session) lastSent = content;
   };
 
-  const lookOnce = async (): Promise<void> => {
+  const pollOnce = async (): Promise<void> => {
     if (session === undefined) return;
     const wasBroken = isBroken;
     isBroken = false;
     try {
-      const seen = await observe();
+      const report = await observe();
       await send(
-        wasBroken && seen.engine !== null
-          ? { ...seen, engine: null, ...brokeOff, swarm: null, kernel: null }
-          : seen,
+        wasBroken && report.engine !== null
+          ? { ...report, engine: null, ...streamEndedFields, swarm: null, kernel: null }
+          : report,
       );
     } catch (error) {
       isBroken ||= wasBroken && session !== undefined;
@@ -49,44 +49,50 @@ export function createReporter({ observe, clock, log }: { observe: Observe; cloc
     }
   };
 
-  const look = (): Promise<void> => {
+  const poll = (): Promise<void> => {
     next ??= current.then(() => {
       next = undefined;
-      current = lookOnce();
+      current = pollOnce();
       return current;
     });
     return next;
   };
 
   let cancelSoon: (() => void) | undefined;
-  const cancel = clock.every(intervalMs, () => void look());
+  const cancel = clock.every(intervalMs, () => void poll());
   return {
-    /** Looks, and sends what it sees whatever was sent before. Resolves when the server has it, or could not be told. */
+    /**
+     * Polls and sends a report even if it is unchanged. Resolves when the server has received it or sending
+     * has failed.
+     */
     attached: (next: Session): Promise<void> => {
       session = next;
       lastSent = undefined;
-      return look();
+      return poll();
     },
     detached: (): void => {
       session = undefined;
       isBroken = false;
     },
     /**
-     * The engine broke off what it was telling: it stops, or is gone. The server hears that it was away even when it is back
-     * before anybody can look, as with systemd's socket, which takes connections all the while. Not kept for a later
-     * connection: by then nobody knows any more what it would be taken for.
+     * Called when the engine ends its event stream, because it is stopping or gone. The outage is reported
+     * even if the engine is back before the next poll, as with systemd's socket, which accepts connections
+     * throughout. It is not carried over to a later connection, where it could be misinterpreted.
      */
-    broke: (): void => {
+    onEventStreamEnd: (): void => {
       isBroken = session !== undefined;
-      void look();
+      void poll();
     },
-    /** Look now: something has just happened. Many calls at once are one look, begun after the last of them. */
-    look: (): void => void look(),
-    /** Look in a moment: what happened is told otherwise, and the engine is to have its time for whoever acts on it. */
-    lookSoon: (): void => {
-      cancelSoon ??= clock.after(soonMs, () => {
+    /** Polls now. Concurrent calls share one poll, which starts after the last of them. */
+    poll: (): void => void poll(),
+    /**
+     * Polls after a short delay. The change is already reported another way, and the engine should first
+     * serve the requests that react to it.
+     */
+    pollSoon: (): void => {
+      cancelSoon ??= clock.after(pollSoonDelayMs, () => {
         cancelSoon = undefined;
-        void look();
+        void poll();
       });
     },
     stop: (): void => {

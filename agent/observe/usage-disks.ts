@@ -1,12 +1,13 @@
-// How full the disks with Docker's data are. With the containerd image store, images and container layers are in
-// containerd's folder whatever Docker's data-root is (https://github.com/moby/moby/issues/50517).
+// Reads the usage of the disks that hold Docker's data. With the containerd image store, images and container
+// layers are in containerd's folder regardless of Docker's data-root
+// (https://github.com/moby/moby/issues/50517).
 import { readFileSync, type StatsFs } from 'node:fs';
 import { join } from 'node:path';
 import type { HostAmounts, UnreadableDisk } from '../../protocol/usage.ts';
 import type { EngineInfo } from '../engine/engine-shapes.ts';
 
 export type Statfs = (path: string) => Promise<StatsFs>;
-type Fill = { used: number; total: number };
+type Capacity = { used: number; total: number };
 type DiskReading = { amounts: Partial<HostAmounts>; unreadableDisk?: UnreadableDisk };
 /** `containerPath`: a path on the same disk, for an agent whose container does not see the folder. */
 type DataFolder = { path: string; containerPath: string; isOptional: boolean };
@@ -34,15 +35,16 @@ const listDataFolders = (
   if (!hasContainerdStore || Containerd?.Address?.includes('/docker/')) return folders;
   const [topLevel = ''] = readText(join(hostRoot, 'etc/containerd/config.toml')).split(/^\s*\[/m);
   const path = /^\s*root\s*=\s*["']([^"']+)/m.exec(topLevel)?.[1] ?? '/var/lib/containerd';
-  // The root of a container is a layer in that folder. Engines before 27.0 do not say whose containerd they use.
+  // The root of a container is a layer in that folder. Engines before 27.0 do not report which containerd
+  // they use.
   return [...folders, { path, containerPath: '/', isOptional: true }];
 };
 
 /** A total of 0 means that the file system has no limit. */
-const findFullest = (fills: readonly Fill[]): Fill | undefined =>
-  fills.filter(({ total }) => total > 0).sort((a, b) => b.used / b.total - a.used / a.total)[0];
+const findFullest = (capacities: readonly Capacity[]): Capacity | undefined =>
+  capacities.filter(({ total }) => total > 0).sort((a, b) => b.used / b.total - a.used / a.total)[0];
 
-/** Space and inodes, each of the disk on which they are scarcest. Never rejects. */
+/** Reads space and inode usage, each from the disk where it is highest. It never rejects. */
 export async function readDisks(info: EngineInfo, hostRoot: string, statfs: Statfs): Promise<DiskReading> {
   const disks: StatsFs[] = [];
   let unreadableDisk: UnreadableDisk | undefined;

@@ -1,29 +1,29 @@
-// Tells the server how full this host is, as often as the server asks for.
+// Reports this host's resource usage at the interval that the server requests.
 import type { Clock } from '../../shared/clock.ts';
 import type { Session } from '../link/link.ts';
 import type { Log } from '../log.ts';
 import type { ReadUsage } from './usage.ts';
 
-const leastMs = 1_000;
-const afterFailureMs = 60_000;
+const minIntervalMs = 1_000;
+const retryDelayMs = 60_000;
 
-export function createTellUsage({ read, clock, log }: { read: ReadUsage; clock: Clock; log: Log }): {
+export function createUsageReporter({ read, clock, log }: { read: ReadUsage; clock: Clock; log: Log }): {
   attached(session: Session): void;
   detached(): void;
 } {
   let connection = new AbortController();
   let loggedPath: string | undefined;
 
-  const tell = async (session: Session, { signal }: AbortController): Promise<void> => {
+  const reportLoop = async (session: Session, { signal }: AbortController): Promise<void> => {
     while (!signal.aborted) {
-      let waitMs = afterFailureMs;
+      let waitMs = retryDelayMs;
       try {
-        const told = await read();
-        if (told.unreadableDisk && told.unreadableDisk.path !== loggedPath)
-          log.warn({ ...told.unreadableDisk }, 'cannot read the usage of the disk with this folder');
-        loggedPath = told.unreadableDisk?.path;
-        const { nextInMs } = await session.ask('usage', { ...told, clockMs: clock.now().getTime() });
-        if (nextInMs >= leastMs) waitMs = nextInMs;
+        const usage = await read();
+        if (usage.unreadableDisk && usage.unreadableDisk.path !== loggedPath)
+          log.warn({ ...usage.unreadableDisk }, 'cannot read the usage of the disk with this folder');
+        loggedPath = usage.unreadableDisk?.path;
+        const { nextInMs } = await session.ask('usage', { ...usage, clockMs: clock.now().getTime() });
+        if (nextInMs >= minIntervalMs) waitMs = nextInMs;
       } catch (error) {
         if (signal.aborted) return;
         log.debug(
@@ -39,7 +39,7 @@ export function createTellUsage({ read, clock, log }: { read: ReadUsage; clock: 
     attached: (session) => {
       connection.abort();
       connection = new AbortController();
-      void tell(session, connection);
+      void reportLoop(session, connection);
     },
     detached: () => connection.abort(),
   };

@@ -1,4 +1,5 @@
-// CPU and memory of this host's tasks, from their control groups: a tenth of what `docker stats` costs, or less.
+// Reads the CPU and memory usage of this host's tasks from their cgroups, at a tenth of the cost of `docker
+// stats` or less.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Usage } from '../../protocol/usage.ts';
@@ -11,14 +12,14 @@ interface Task {
   readonly serviceName: string;
 }
 
-/** Folders that are looked at, at most, to find where the engine keeps its containers. */
+/** The maximum number of folders to search for the engine's container cgroups. */
 const maxFolders = 2_000;
-const deepest = 4;
-/** More than any machine has: v1 says so where there is no limit. */
+const maxDepth = 4;
+/** cgroup v1 reports "no limit" as a value above any real memory size. */
 const noLimit = 2 ** 60;
 
 /** `docker-ID.scope` with systemd, `ID` without. */
-const containerOf = (name: string): string | undefined =>
+const parseContainerId = (name: string): string | undefined =>
   /^(?:docker-)?([0-9a-f]{64})(?:\.scope)?$/.exec(name)?.[1];
 
 const toTask = (labels: Readonly<Record<string, string>>): Task | null => {
@@ -28,7 +29,7 @@ const toTask = (labels: Readonly<Record<string, string>>): Task | null => {
   return id && service ? { id, service, serviceName } : null;
 };
 
-const foldersIn = (path: string): string[] => {
+const listFolders = (path: string): string[] => {
   try {
     return readdirSync(path, { withFileTypes: true }).flatMap((entry) =>
       entry.isDirectory() ? [entry.name] : [],
@@ -38,17 +39,19 @@ const foldersIn = (path: string): string[] => {
   }
 };
 
-/** The folder with the group of a container, and so of all tasks: `docker`, `system.slice`, or the engine’s own choice. */
+/**
+ * Finds the parent cgroup of a container, which all tasks share: `docker`, `system.slice`, or a custom one.
+ */
 const findParent = (root: string, container: string): string | undefined => {
   let level = [''];
-  let seen = 0;
-  for (let depth = 0; depth <= deepest && seen < maxFolders; depth += 1) {
+  let visited = 0;
+  for (let depth = 0; depth <= maxDepth && visited < maxFolders; depth += 1) {
     const next: string[] = [];
     for (const folder of level) {
-      const inside = foldersIn(join(root, folder));
-      if (inside.some((name) => containerOf(name) === container)) return folder;
-      seen += inside.length;
-      next.push(...inside.map((name) => join(folder, name)));
+      const children = listFolders(join(root, folder));
+      if (children.some((name) => parseContainerId(name) === container)) return folder;
+      visited += children.length;
+      next.push(...children.map((name) => join(folder, name)));
     }
     level = next;
   }
@@ -56,8 +59,10 @@ const findParent = (root: string, container: string): string | undefined => {
 };
 
 /**
- * @param cgroups - the host’s /sys/fs/cgroup. Without it, as in a container that sees only its own, there are no tasks.
- * @returns reads, given what tells the seconds since the machine’s start. Rejects when the engine does not answer.
+ * @param cgroups - the host's /sys/fs/cgroup. If it is not visible, as in a container that sees only its own
+ * cgroup, no tasks are reported.
+ * @returns a reader that takes a function for the machine's uptime in seconds. It rejects if the engine does
+ * not respond.
  */
 export function createReadTasks({ engine, cgroups }: { engine: Engine; cgroups: string }) {
   const isV2 = existsSync(join(cgroups, 'cgroup.controllers'));
@@ -65,78 +70,79 @@ export function createReadTasks({ engine, cgroups }: { engine: Engine; cgroups: 
     ? [cgroups, cgroups]
     : [join(cgroups, 'cpuacct'), join(cgroups, 'memory')];
   let parent: string | undefined;
-  /** Of each container that runs; null: it is no task. */
-  let known = new Map<string, Task | null>();
-  let before = new Map<string, { seconds: number; cpuSeconds: number }>();
+  /** The task of each running container, or null if it belongs to none. */
+  let taskByContainer = new Map<string, Task | null>();
+  let previousSamples = new Map<string, { seconds: number; cpuSeconds: number }>();
 
-  const text = (...path: string[]): string => {
+  const readText = (...path: string[]): string => {
     try {
       return readFileSync(join(...path), 'utf8');
     } catch {
       return '';
     }
   };
-  const number = (found: string | undefined): number | null =>
-    found !== undefined && /^\d/.test(found) ? Number.parseInt(found, 10) : null;
+  const parseNumber = (value: string | undefined): number | null =>
+    value !== undefined && /^\d/.test(value) ? Number.parseInt(value, 10) : null;
 
   const readCpuSeconds = (group: string): number | null => {
     if (!isV2) {
-      const nanoseconds = number(text(cpuRoot, group, 'cpuacct.usage'));
+      const nanoseconds = parseNumber(readText(cpuRoot, group, 'cpuacct.usage'));
       return nanoseconds === null ? null : nanoseconds / 1e9;
     }
-    const microseconds = number(/^usage_usec (\d+)/m.exec(text(cpuRoot, group, 'cpu.stat'))?.[1]);
+    const microseconds = parseNumber(/^usage_usec (\d+)/m.exec(readText(cpuRoot, group, 'cpu.stat'))?.[1]);
     return microseconds === null ? null : microseconds / 1e6;
   };
   const readMemory = (group: string): Pick<TaskUsage, 'memoryUsedBytes' | 'memoryLimitBytes'> => {
-    const used = number(text(memoryRoot, group, isV2 ? 'memory.current' : 'memory.usage_in_bytes'));
-    const limit = number(text(memoryRoot, group, isV2 ? 'memory.max' : 'memory.limit_in_bytes'));
-    const wanted = isV2 ? /^inactive_file (\d+)/m : /^total_inactive_file (\d+)/m;
-    const cache = number(wanted.exec(text(memoryRoot, group, 'memory.stat'))?.[1]) ?? 0;
+    const used = parseNumber(readText(memoryRoot, group, isV2 ? 'memory.current' : 'memory.usage_in_bytes'));
+    const limit = parseNumber(readText(memoryRoot, group, isV2 ? 'memory.max' : 'memory.limit_in_bytes'));
+    const cachePattern = isV2 ? /^inactive_file (\d+)/m : /^total_inactive_file (\d+)/m;
+    const cache = parseNumber(cachePattern.exec(readText(memoryRoot, group, 'memory.stat'))?.[1]) ?? 0;
     return {
       memoryUsedBytes: used !== null && cache < used ? used - cache : used,
       memoryLimitBytes: limit !== null && limit < noLimit ? limit : null,
     };
   };
 
-  /** Asks the engine only when there is a container that it has not told of. */
-  const groupsOfTasks = async (): Promise<{ container: string; group: string; task: Task }[]> => {
-    let names = parent === undefined ? [] : foldersIn(join(memoryRoot, parent));
-    const isNew = (name: string): boolean => !known.has(containerOf(name) ?? name) && !!containerOf(name);
+  /** Queries the engine only when an unknown container appears. */
+  const listTaskGroups = async (): Promise<{ container: string; group: string; task: Task }[]> => {
+    let names = parent === undefined ? [] : listFolders(join(memoryRoot, parent));
+    const isNew = (name: string): boolean =>
+      !taskByContainer.has(parseContainerId(name) ?? name) && !!parseContainerId(name);
     if (names.length === 0 || names.some(isNew)) {
       const containers = await engine.containers();
-      known = new Map(containers.map(({ Id, Labels }) => [Id, toTask(Labels)]));
-      const first = [...known].find(([, task]) => task !== null)?.[0];
-      if (first !== undefined && !names.some((name) => containerOf(name) === first)) {
+      taskByContainer = new Map(containers.map(({ Id, Labels }) => [Id, toTask(Labels)]));
+      const first = [...taskByContainer].find(([, task]) => task !== null)?.[0];
+      if (first !== undefined && !names.some((name) => parseContainerId(name) === first)) {
         parent = findParent(memoryRoot, first);
-        names = parent === undefined ? [] : foldersIn(join(memoryRoot, parent));
+        names = parent === undefined ? [] : listFolders(join(memoryRoot, parent));
       }
       // A container gets its control group before the engine lists it as running.
       if (names.some(isNew))
         for (const { Id, State, Labels } of await engine.allContainers())
-          if (State === 'created' || State === 'running') known.set(Id, toTask(Labels));
-      // One that ended meanwhile, or of which the engine never tells: not asked for again.
-      for (const name of names.filter(isNew)) known.set(containerOf(name) ?? name, null);
+          if (State === 'created' || State === 'running') taskByContainer.set(Id, toTask(Labels));
+      // Containers that exited meanwhile, or that the engine never lists, are not queried again.
+      for (const name of names.filter(isNew)) taskByContainer.set(parseContainerId(name) ?? name, null);
     }
     return names.flatMap((name) => {
-      const container = containerOf(name);
-      const task = container === undefined ? null : known.get(container);
+      const container = parseContainerId(name);
+      const task = container === undefined ? null : taskByContainer.get(container);
       return container && task ? [{ container, task, group: join(parent ?? '', name) }] : [];
     });
   };
 
   const isPaused = (group: string): boolean =>
     isV2
-      ? text(cgroups, group, 'cgroup.freeze').startsWith('1')
-      : text(cgroups, 'freezer', group, 'freezer.state').startsWith('FROZEN');
+      ? readText(cgroups, group, 'cgroup.freeze').startsWith('1')
+      : readText(cgroups, 'freezer', group, 'freezer.state').startsWith('FROZEN');
 
   return async (readSeconds: () => number | null): Promise<TaskUsage[]> => {
-    const groups = await groupsOfTasks();
-    // At the moment of the counters: the engine may have taken its time.
+    const groups = await listTaskGroups();
+    // Read the uptime together with the counters, because the engine call may have been slow.
     const seconds = readSeconds();
-    const next: typeof before = new Map();
+    const next: typeof previousSamples = new Map();
     const tasks = groups.map(({ container, group, task }) => {
       const cpuSeconds = readCpuSeconds(group);
-      const last = before.get(container);
+      const last = previousSamples.get(container);
       if (cpuSeconds !== null && seconds !== null) next.set(container, { seconds, cpuSeconds });
       const isLater = last !== undefined && seconds !== null && seconds > last.seconds;
       return {
@@ -149,7 +155,7 @@ export function createReadTasks({ engine, cgroups }: { engine: Engine; cgroups: 
         ...(isPaused(group) ? { isPaused: true } : {}),
       };
     });
-    before = next;
+    previousSamples = next;
     return tasks;
   };
 }

@@ -1,4 +1,4 @@
-// How full this host is: CPU, memory, disk and network, from the kernel's files.
+// Reads this host's CPU, memory, disk and network usage from the kernel's files.
 import { readFileSync } from 'node:fs';
 import { statfs as statfsOfHost } from 'node:fs/promises';
 import { release } from 'node:os';
@@ -9,10 +9,10 @@ import type { EngineInfo } from '../engine/engine-shapes.ts';
 import { readDisks, type Statfs } from './usage-disks.ts';
 import { createReadTasks } from './usage-tasks.ts';
 
-/** Never rejects: what cannot be told is null. */
+/** It never rejects. Unknown amounts are null. */
 export type ReadUsage = () => Promise<Usage>;
 
-/** What only grows, as it was at the last reading. */
+/** A reading of the monotonic counters. */
 interface Counters {
   readonly seconds: number | null;
   readonly busyTicks: number | null;
@@ -21,7 +21,7 @@ interface Counters {
   readonly sent: number | null;
 }
 
-const nothing: HostAmounts = {
+const unknownAmounts: HostAmounts = {
   cpuPercent: null,
   memoryUsedBytes: null,
   memoryTotalBytes: null,
@@ -33,17 +33,17 @@ const nothing: HostAmounts = {
   sentBytesPerSecond: null,
 };
 
-/** Their traffic passes a network card as well, or stays on this host. */
-const virtual =
+/** Virtual interfaces are ignored, because their traffic also passes a network card or stays on this host. */
+const virtualInterfacePattern =
   /^(?:lo|veth|br-|br\d|docker|virbr|bond|team|vlan|vxlan|vx-|ov-|wg|tun|tap|dummy|ifb|cni|flannel|cali)|[.@]/;
 
-/** The growth of a counter; null: unknown, or it began anew. */
-const growth = (now: number | null, before: number | null | undefined): number | null =>
+/** Returns the increase of a counter, or null if it is unknown or was reset. */
+const counterDelta = (now: number | null, before: number | null | undefined): number | null =>
   now === null || before === null || before === undefined || now < before ? null : now - before;
-const per = (amount: number | null, whole: number | null): number | null =>
-  amount === null || !whole ? null : amount / whole;
+const divide = (amount: number | null, divisor: number | null): number | null =>
+  amount === null || !divisor ? null : amount / divisor;
 
-/** @param hostRoot - where `proc` and `sys` of the host are */
+/** @param hostRoot - the folder that contains the host's `proc` and `sys` */
 export function createReadUsage({
   engine,
   hostRoot,
@@ -54,7 +54,7 @@ export function createReadUsage({
   statfs?: Statfs;
 }): ReadUsage {
   const isMounted = hostRoot !== '/';
-  const text = (path: string): string => {
+  const readText = (path: string): string => {
     try {
       return readFileSync(join(hostRoot, path), 'utf8');
     } catch {
@@ -63,38 +63,40 @@ export function createReadUsage({
   };
   const readTasks = createReadTasks({ engine, cgroups: join(hostRoot, 'sys/fs/cgroup') });
 
-  /** Since the machine’s start. */
-  const readSeconds = (): number | null => Number.parseFloat(text('proc/uptime')) || null;
+  /** Returns the machine's uptime. */
+  const readSeconds = (): number | null => Number.parseFloat(readText('proc/uptime')) || null;
 
-  const count = (): Counters => {
-    const ticks = /^cpu +(.*)$/m.exec(text('proc/stat'))?.[1]?.split(' ').slice(0, 8).map(Number);
-    const all = ticks?.reduce((sum, each) => sum + each, 0) ?? null;
-    const [, , , idle = 0, waiting = 0] = ticks ?? [];
-    // Of a mounted /proc, `net` is that of the reader.
-    const cards = text(isMounted ? 'proc/1/net/dev' : 'proc/net/dev')
+  const readCounters = (): Counters => {
+    const ticks = /^cpu +(.*)$/m.exec(readText('proc/stat'))?.[1]?.split(' ').slice(0, 8).map(Number);
+    const totalTicks = ticks?.reduce((sum, value) => sum + value, 0) ?? null;
+    const [, , , idle = 0, ioWait = 0] = ticks ?? [];
+    // In a mounted /proc, `net` still shows the reader's own namespace.
+    const cards = readText(isMounted ? 'proc/1/net/dev' : 'proc/net/dev')
       .split('\n')
       .flatMap((line) => {
         const [name = '', amounts] = line.trim().split(':');
-        return amounts === undefined || virtual.test(name) ? [] : [amounts.trim().split(/ +/).map(Number)];
+        return amounts === undefined || virtualInterfacePattern.test(name)
+          ? []
+          : [amounts.trim().split(/ +/).map(Number)];
       });
     const sum = (column: number): number | null =>
-      cards.length === 0 ? null : cards.reduce((total, each) => total + (each[column] ?? 0), 0);
+      cards.length === 0 ? null : cards.reduce((total, value) => total + (value[column] ?? 0), 0);
     return {
       seconds: readSeconds(),
-      busyTicks: all === null ? null : all - idle - waiting,
-      ticks: all,
+      busyTicks: totalTicks === null ? null : totalTicks - idle - ioWait,
+      ticks: totalTicks,
       received: sum(0),
       sent: sum(8),
     };
   };
 
   const readMemory = (): Pick<HostAmounts, 'memoryUsedBytes' | 'memoryTotalBytes'> => {
-    const lines = text('proc/meminfo');
-    const bytesOf = (name: string): number | null => {
+    const lines = readText('proc/meminfo');
+    const readBytes = (name: string): number | null => {
       const kilobytes = new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(lines)?.[1];
       return kilobytes === undefined ? null : Number(kilobytes) * 1024;
     };
-    const [total, available] = [bytesOf('MemTotal'), bytesOf('MemAvailable')];
+    const [total, available] = [readBytes('MemTotal'), readBytes('MemAvailable')];
     return {
       memoryTotalBytes: total,
       memoryUsedBytes: total === null || available === null ? null : Math.max(0, total - available),
@@ -104,28 +106,31 @@ export function createReadUsage({
   let info: EngineInfo | undefined;
   let before: Counters | undefined;
   return async () => {
-    // Without a leader a manager takes 20 seconds: what it said before is as good.
-    const asked = engine.info().then(
-      (answer) => {
-        info = answer;
+    // A manager without a leader takes 20 seconds to respond, so the previous response is used meanwhile.
+    const infoRequest = engine.info().then(
+      (response) => {
+        info = response;
       },
       () => {},
     );
-    if (info === undefined) await asked;
-    // An engine in a virtual machine has another kernel, of which nothing is known here.
+    if (info === undefined) await infoRequest;
+    // An engine in a virtual machine runs on another kernel, whose usage cannot be read here.
     if (!isMounted && info !== undefined && info.KernelVersion !== release())
-      return { host: nothing, tasks: [] };
-    const now = count();
-    const seconds = growth(now.seconds, before?.seconds);
-    const busy = per(growth(now.busyTicks, before?.busyTicks), growth(now.ticks, before?.ticks));
+      return { host: unknownAmounts, tasks: [] };
+    const now = readCounters();
+    const seconds = counterDelta(now.seconds, before?.seconds);
+    const busy = divide(
+      counterDelta(now.busyTicks, before?.busyTicks),
+      counterDelta(now.ticks, before?.ticks),
+    );
     const disks = info && (await readDisks(info, hostRoot, statfs));
     const host = {
-      ...nothing,
+      ...unknownAmounts,
       cpuPercent: busy === null ? null : busy * 100,
       ...readMemory(),
       ...disks?.amounts,
-      receivedBytesPerSecond: per(growth(now.received, before?.received), seconds),
-      sentBytesPerSecond: per(growth(now.sent, before?.sent), seconds),
+      receivedBytesPerSecond: divide(counterDelta(now.received, before?.received), seconds),
+      sentBytesPerSecond: divide(counterDelta(now.sent, before?.sent), seconds),
     };
     before = now;
     const tasks = await readTasks(readSeconds).catch(() => []);

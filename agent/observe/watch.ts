@@ -9,7 +9,7 @@ import type { Engine } from '../engine/engine.ts';
 import { eventSchema } from '../engine/engine-shapes.ts';
 import type { NodeCache } from '../engine/last-read.ts';
 import type { Log } from '../log.ts';
-import { taskEventOf } from './task-container.ts';
+import { toContainerEvent } from './task-container.ts';
 
 /** A dead engine can leave its stream open and silent: `_ping` tells. */
 const pingMs = 10_000;
@@ -108,7 +108,7 @@ export async function watchEvents({
       if (!lastRead.consumeOwnEvent(actor.ID)) hear(actor.ID);
       return;
     }
-    const happened = type === 'container' ? taskEventOf(event.data) : null;
+    const happened = type === 'container' ? toContainerEvent(event.data) : null;
     if (happened) containers.push(happened);
     else if (scope === 'swarm') objects.add(type.toUpperCase());
     else return;

@@ -182,7 +182,7 @@ export const createShellEndpoint = ({
 
   return {
     upgrade: (request, socket, head) => {
-      const status = mayConnect(request) ? admission.refuses(sourceOf(request)) : 403;
+      const status = mayConnect(request) ? admission.getRejectionStatus(sourceOf(request)) : 403;
       if (status !== null) refuseUpgrade(socket, status);
       else {
         if (socket instanceof Socket) socket.setKeepAlive(true, pingIntervalMs);

@@ -321,7 +321,7 @@ export const executeDeployment = async (
     plan,
     ...validated,
     credentials,
-    renewed: new Map(),
+    recreatedNetworks: new Map(),
     written: new Map(),
   };
   await deploy(context, validated.stack);

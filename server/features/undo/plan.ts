@@ -17,7 +17,7 @@ import { planStackUndo } from './stacks.ts';
 
 export type UndoDeps = {
   db: Database;
-  change: Pick<NodeUpdater, 'readForChange' | 'reachable'>;
+  change: Pick<NodeUpdater, 'readForChange' | 'isReachable'>;
   services: Pick<ReadServices, 'one'>;
 };
 
