@@ -39,7 +39,7 @@ const verdictOf = (parse: () => unknown, isRefusal: (error: Error) => boolean): 
 const checks: { [Name in Target]: (input: InputOf<Name>) => Verdict } = {
   stackFiles: (texts) => {
     const files = texts.map((text, index) => ({ name: `${index}.yml`, text: expand(text) }));
-    const surroundings = { folder: '/', variable: lookup, read: () => Buffer.from('A=1\n') };
+    const surroundings = { folder: '/', getVariable: lookup, readFile: () => Buffer.from('A=1\n') };
     return verdictOf(
       () => structuredClone(readStack('s', files, surroundings)),
       (error) => error instanceof StackFileError && /^\d\.yml:[1-9]\d*: /.test(error.message),
