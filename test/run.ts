@@ -16,7 +16,7 @@ const isCI = process.env.CI === 'true';
 const totals = { passed: 0, failed: 0, skipped: 0 };
 
 const log = (line: string): void => console.log(`test: ${line}`);
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** Runs Vitest and adds its results to the totals. */
 const runVitest = async (filters: string[], options: CliOptions): Promise<void> => {
@@ -33,7 +33,7 @@ const runVitest = async (filters: string[], options: CliOptions): Promise<void> 
 };
 
 /** @returns why the engine is unavailable, or null if it is ready */
-const prepare = async (version: string): Promise<string | null> => {
+const prepareEngineVersion = async (version: string): Promise<string | null> => {
   if (!isEngineVersion(version)) return null;
   const reason = findRealEngineBlocker();
   if (reason !== null) return reason;
@@ -41,7 +41,7 @@ const prepare = async (version: string): Promise<string | null> => {
     log(`using Docker Engine ${getRootVersion(await prepareEngine({ dir: getLabFolder(), version }))}`);
     return null;
   } catch (error) {
-    return messageOf(error);
+    return getErrorMessage(error);
   }
 };
 
@@ -54,7 +54,7 @@ const runTargets = async (
   run: (names: string[], options?: CliOptions) => Promise<void>,
 ): Promise<void> => {
   const versions = [...new Set(targets.map(({ engines }) => engines))];
-  const reasons = await Promise.all(versions.map(prepare));
+  const reasons = await Promise.all(versions.map(prepareEngineVersion));
   const prepared = targets.map(({ name, engines }) => ({ name, reason: reasons[versions.indexOf(engines)] }));
   const available = prepared.filter(({ reason }) => reason === null).map(({ name }) => name);
   const unavailable = prepared.filter(({ reason }) => reason !== null);
@@ -96,7 +96,7 @@ const main = async (args: readonly string[]): Promise<void> => {
 try {
   await main(process.argv.slice(2));
 } catch (error) {
-  log(messageOf(error));
+  log(getErrorMessage(error));
   totals.failed += 1;
 }
 const { passed, failed, skipped } = totals;

@@ -39,7 +39,7 @@ const longestFiles = [
   'nodes/drain-own-host',
 ];
 
-const fileRank = ({ moduleId }: TestSpecification): number => {
+const getFileRank = ({ moduleId }: TestSpecification): number => {
   const index = longestFiles.findIndex((name) => moduleId.endsWith(`/${name}.test.ts`));
   return index === -1 ? longestFiles.length : index;
 };
@@ -47,9 +47,9 @@ const fileRank = ({ moduleId }: TestSpecification): number => {
 /** Keeps the files of a project together, because a worker is reused only within a project. */
 export class LongestFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const projectRank = ({ project }: TestSpecification): number => this.ctx.projects.indexOf(project);
+    const getProjectRank = ({ project }: TestSpecification): number => this.ctx.projects.indexOf(project);
     return (await super.sort(files)).sort(
-      (a, b) => projectRank(a) - projectRank(b) || fileRank(a) - fileRank(b),
+      (a, b) => getProjectRank(a) - getProjectRank(b) || getFileRank(a) - getFileRank(b),
     );
   }
 }

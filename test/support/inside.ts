@@ -80,7 +80,7 @@ export const startInProcessServer = async ({
     const log = createLog({ level: config.logLevel, destination: { write: writeLog } });
     const clock = createClockFromSpec(config.clockSpeed, log);
     freezable = createFreezableClock(
-      hasRealTimeouts ? { ...clock, patienceMs: (ms) => clock.patienceMs(ms, ms) } : clock,
+      hasRealTimeouts ? { ...clock, workTimeoutMs: (ms) => clock.workTimeoutMs(ms, ms) } : clock,
     );
     app = await createApp({
       config,

@@ -1,4 +1,4 @@
-// Enrolment: one secret, one host, for fifteen minutes, and no way to guess or overhear one.
+// An enrolment secret is valid for one host and fifteen minutes, and cannot be guessed or intercepted.
 
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -29,14 +29,14 @@ const count = async (): Promise<number> =>
 const enrol = (secret: string, engineId: string | null = null) =>
   enrolFakeAgent(url, createAgentKey(), secret, { engineId });
 
-test('a secret is good for one host', async () => {
+test('a secret is valid for one host', async () => {
   const secret = await server.createEnrolment();
   await enrol(secret);
   await expect(enrol(secret)).rejects.toThrow('NOT_FOUND');
   expect(await count()).toBe(1);
 });
 
-test('a key that is a host’s, or was one’s before it was revoked, is not enrolled again', async () => {
+test('the key of an existing or revoked host cannot be enrolled again', async () => {
   const key = await enrolFakeAgent(url, createAgentKey(), await server.createEnrolment(), {
     engineId: 'engine-1',
   });
@@ -49,7 +49,7 @@ test('a key that is a host’s, or was one’s before it was revoked, is not enr
   expect(await count()).toBe(2);
 });
 
-test('a secret that is wrong in one letter, unknown or malformed is nothing', async () => {
+test('a secret that is wrong in one letter, unknown or malformed is refused', async () => {
   const secret = await server.createEnrolment();
   const [id = '', text = '', pin = ''] = secret.split('.');
   const other = text.startsWith('A') ? `B${text.slice(1)}` : `A${text.slice(1)}`;
@@ -60,7 +60,7 @@ test('a secret that is wrong in one letter, unknown or malformed is nothing', as
   await enrol(secret);
 });
 
-test('a secret ends after fifteen minutes', async () => {
+test('a secret expires after fifteen minutes', async () => {
   const secret = await server.createEnrolment();
   const [ages] = await queryDatabase(folder, 'SELECT "expiresAt", "createdAt" FROM "Enrolment"');
   expect(Date.parse(ages?.expiresAt) - Date.parse(ages?.createdAt)).toBe(15 * 60_000);
@@ -82,7 +82,7 @@ test('of a hundred that try one secret at once, one is enrolled', async () => {
   expect(await count()).toBe(1);
 });
 
-test('wrong secrets are limited by where they come from, and are on record without what was tried', async () => {
+test('wrong secrets are rate limited by source, and recorded without their value', async () => {
   const [, text = '', pin = ''] = (await server.createEnrolment()).split('.');
   const wrong = `skep_enr_000000000000.${text}.${pin}`;
   const codes: string[] = [];
@@ -99,7 +99,7 @@ test('wrong secrets are limited by where they come from, and are on record witho
   expect(JSON.stringify(records)).not.toContain(text);
 });
 
-test('the command of an enrolment does not have the secret, and asks for it', async () => {
+test('the command of an enrolment does not contain the secret, and prompts for it', async () => {
   const { createEnrolment } = await server.graphql(
     'mutation { createEnrolment(input: {}) { secret command } }',
   );
@@ -112,7 +112,7 @@ test('the command of an enrolment does not have the secret, and asks for it', as
   expect(status).toBe(2);
 });
 
-test('a secret for two hosts is good for two, each once, and an agent that asks again is the same host', async () => {
+test('a secret for two hosts is valid for two, each once, and an agent that retries is the same host', async () => {
   const { createEnrolment } = await server.graphql(
     'mutation { createEnrolment(input: { hosts: 2, minutes: 60 }) { secret enrolment { createdAt expiresAt } } }',
   );

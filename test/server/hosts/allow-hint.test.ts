@@ -1,4 +1,4 @@
-// The hint of a refusal that an agent lacks a right: the whole value to set, which allows nothing else.
+// When an agent lacks a permission, the hint gives the complete value to set, which allows nothing else.
 import { expect, test } from 'vitest';
 import { readConfig } from '../../../agent/config.ts';
 import { buildAllowHint, buildAllowValue } from '../../../server/hosts/agents/allow-hint.ts';
@@ -23,26 +23,26 @@ test.each([
   [allowedBy('reads'), ['ReadServices'], 'reads,ReadServices'],
   [allowedBy('reads,UpdateNode'), ['CreateService'], 'reads,services,UpdateNode'],
   [allowedBy('reads,nodes'), ['CreateNetwork'], 'reads,nodes,networks'],
-])('%#: the value keeps what there is and adds what is lacking', (allow, lacking, value) => {
+])('%#: the value keeps the current permissions and adds the missing ones', (allow, lacking, value) => {
   expect(buildAllowValue(allow, lacking)).toBe(value);
   expect(allowedBy(value)).toEqual(expect.arrayContaining([...allow, ...lacking]));
 });
 
-test('what the line for a host can allow is done by pasting it', () => {
+test('permissions that the install command supports are granted by running it', () => {
   const hosts = ['a', 'b'].map((name) => ({ name, report: { allow: allowedBy('default,services') } }));
   expect(buildAllowHint(hosts as never, ['services:privileged'])).toBe(
     'run skep host add --hosts 2 --allow services:privileged, and paste its line on a, b',
   );
 });
 
-test('other rights are set in the settings file of the agent', () => {
+test('other permissions are set in the settings file of the agent', () => {
   const hosts = [{ name: 'a', report: { allow: allowedBy('default,update') } }];
   expect(buildAllowHint(hosts as never, ['CreateService'])).toBe(
     'set SKEP_AGENT_ALLOW=default,services,update in /etc/skep/agent.env on a, and restart its agent',
   );
 });
 
-test('a restricted agent does not gain rights by an update', () => {
+test('a restricted agent does not gain permissions by an update', () => {
   expect(allowedBy('reads')).toEqual(['ReadCluster', 'ReadContainers', 'ReadTasks', 'ReadWorkload']);
   expect(allowedBy('default')).toContain('ReadServices');
   expect(allowedBy('default')).not.toContain('UpdateService');

@@ -1,4 +1,5 @@
-// Many agents at once: all that have their keys come in, nobody else does, and no change of a host is lost.
+// Many agents connect at once: all with valid keys are accepted, no others are, and no change of a host is
+// lost.
 import { sign } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
-// Every mutation with random arguments that fit the schema: a result or an expected refusal, never a defect, and the server stays up.
+// Runs every mutation with random arguments that match the schema. Each ends with a result or an expected
+// refusal, never an internal error, and the server stays up.
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import {
@@ -136,7 +137,7 @@ const fitting = (type: GraphQLInputType, name = '', depth = 0): fc.Arbitrary<unk
   }
 };
 
-it('whatever a mutation is given, it ends with a result or an expected refusal', async () => {
+it('a mutation ends with a result or an expected refusal, whatever its input', async () => {
   let taken = 0;
   // One of each, all at once.
   const all = fc.tuple(

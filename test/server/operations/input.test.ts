@@ -1,4 +1,4 @@
-// Input that is malformed or contradicts itself: a top-level error with a code, and nothing on record.
+// Malformed or contradictory input produces a top-level error with a code, and nothing is recorded.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postGraphQL } from '../../../lab/client.ts';
 import { engines } from '../../support/engines.ts';
@@ -79,7 +79,7 @@ describe('bad input', () => {
   });
   afterAll(() => system?.stop());
 
-  it.each(malformed)('%s with %s is BAD_USER_INPUT, and nothing is on record', async (mutation, _, input) => {
+  it.each(malformed)('%s with %s is BAD_USER_INPUT, and nothing is recorded', async (mutation, _, input) => {
     const before = await onRecord();
     const { code, message } = await perform.error(mutation, input);
     expect(code).toBe('BAD_USER_INPUT');
@@ -87,7 +87,7 @@ describe('bad input', () => {
     expect(await onRecord()).toEqual(before);
   });
 
-  it.each(documents)('%s is BAD_USER_INPUT, and nothing is on record', async (_, query) => {
+  it.each(documents)('%s is BAD_USER_INPUT, and nothing is recorded', async (_, query) => {
     const before = await onRecord();
     const { body } = await postGraphQL(system.server.url, system.server.adminKey, query);
     expect(body.errors?.map(({ extensions }) => extensions?.code)).toContain('BAD_USER_INPUT');
@@ -103,7 +103,7 @@ describe('bad input', () => {
     expect(response.status).toBe(413);
   });
 
-  it('a mutation is not taken by GET', async () => {
+  it('a mutation is not accepted over GET', async () => {
     const query = encodeURIComponent('mutation { createEnrolment(input: {}) { secret } }');
     const response = await fetch(`${system.server.url}?query=${query}`, {
       headers: { accept: 'application/json', authorization: `Bearer ${system.server.adminKey}` },

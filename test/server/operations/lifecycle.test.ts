@@ -1,4 +1,5 @@
-// What holds for every change: dry runs, idempotency keys, waiting, queueing, cancelling, a client that goes away.
+// What holds for every change: dry runs, idempotency keys, waiting, queueing, cancelling, and a client that
+// disconnects.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -9,7 +10,7 @@ import { type Member, operationFields, type System, startSystem } from '../../su
 import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
-describe(`the one door for change (${enginesLabel})`, () => {
+describe(`the operation lifecycle (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -55,7 +56,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('a dry run gives the verdict, does nothing and is not on record', async () => {
+  it('a dry run returns the validation result, changes nothing and is not recorded', async () => {
     const before = await readSwarmSettings(api);
     const { verifyAudit } = await system.graphql('{ verifyAudit { head { seq } } }');
     const dry = await perform('promoteNodes', { nodes: [name(second), name(third)], dryRun: true });
@@ -78,7 +79,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
   describe('an idempotency key', () => {
     const input = { set: [{ key: 'once', value: '1' }], idempotencyKey: 'deploy-1' };
 
-    it('stands for one operation: asked again, also at the same moment, nothing is done twice', async () => {
+    it('identifies one operation: repeated, even concurrently, it does nothing twice', async () => {
       const ask = () => perform('updateNodeLabels', { nodes: [name(second)], ...input });
       const [one, other] = await Promise.all([ask(), ask()]);
       const { Version } = await api.get(`/nodes/${name(second)}`);
@@ -91,14 +92,14 @@ describe(`the one door for change (${enginesLabel})`, () => {
       expect(readFileSync(join(system.dir, 'server.log'), 'utf8')).not.toContain('could not be recorded');
     });
 
-    it('with another input is a conflict, and nothing is on record', async () => {
+    it('with another input is a conflict, and nothing is recorded', async () => {
       const before = await readAuditRecords(system.graphql);
       const error = await perform.error('updateNodeLabels', { nodes: [name(third)], ...input });
       expect(error.code).toBe('IDEMPOTENCY_CONFLICT');
       expect(await readAuditRecords(system.graphql)).toEqual(before);
     });
 
-    it('is one’s own, and of one mutation', async () => {
+    it('is scoped to the caller and to one mutation', async () => {
       const made = await perform('createApiKey', { name: 'another', role: 'OPERATOR' });
       const another = createPerform(system.server.url, made.payload.key);
       const mine = await perform('updateNodeLabels', { nodes: [name(second)], ...input });
@@ -159,7 +160,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     expect(nodes[name(third)].Spec.Role).toBe('worker');
   });
 
-  it('a cancelled operation finishes what it began and leaves the rest', async () => {
+  it('a cancelled operation finishes what it started and skips the rest', async () => {
     await third.host.pause();
     const open = await perform('promoteNodes', {
       nodes: [name(third), name(fourth)],
@@ -184,7 +185,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     expect(outcome).toMatchObject({ phase: 'OUTCOME', outcome: 'CANCELLED' });
   });
 
-  it('an operation that is cancelled while it is judged, or waits, does nothing', async () => {
+  it('an operation that is cancelled while it is validated or waiting does nothing', async () => {
     const before = await readSwarmSettings(api);
     // All managers: whoever is asked does not answer.
     const managers = [first, second, third].map(({ host }) => host);
@@ -212,7 +213,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     await until(isWhole, 'the managers that were paused answer again, and their agents have said so');
   });
 
-  it('a client that goes away changes nothing', async () => {
+  it('a client that disconnects does not affect the operation', async () => {
     const operationId = await system.whileHolding('promotion', async () => {
       const stop = new AbortController();
       const call = fetch(system.server.url, {

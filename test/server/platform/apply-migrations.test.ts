@@ -1,4 +1,5 @@
-// Migrations at start: all or none, and none on a database whose history is not the one of this program.
+// Migrations at startup are applied all or none, and never to a database whose migration history differs from
+// this program's.
 
 import {
   cpSync,
@@ -67,7 +68,7 @@ describe('applies', () => {
     expect(await applyMigrations({ file, folder })).toEqual({ applied: [], backup: null });
   });
 
-  it('what is new to a database with data, after a copy that can be started from', async () => {
+  it('new migrations to a database with data, after making a copy that a server can start from', async () => {
     const { file, folder, write } = firstOnly();
     await applyMigrations({ file, folder });
     inFile(file, (db) => db.exec('INSERT INTO Bee VALUES (2)'));
@@ -85,7 +86,7 @@ describe('applies', () => {
     expect(inFile(file, (db) => db.prepare('SELECT * FROM Bee').all())).toHaveLength(2);
   });
 
-  it('exactly as Prisma does: each takes the database of the other as its own', async () => {
+  it('exactly as Prisma does: each accepts the database of the other', async () => {
     const schema = readFileSync(
       fileURLToPath(new URL('../../../prisma/schema.prisma', import.meta.url)),
       'utf8',
@@ -170,7 +171,7 @@ describe('refuses, and changes nothing', () => {
     await expect(applyMigrations(it)).rejects.toMatchObject({ code: 'MIGRATION_FAILED_BEFORE' });
   });
 
-  it('a database of something else', async () => {
+  it('a database of another application', async () => {
     const it = firstOnly();
     mkdirSync(join(it.file, '..'), { recursive: true });
     inFile(it.file, (db) => db.exec('CREATE TABLE theirs (id)'));
@@ -178,7 +179,7 @@ describe('refuses, and changes nothing', () => {
     expect(tablesOf(it.file)).toEqual(['theirs']);
   });
 
-  it('a folder that is not there, or that lacks a file', async () => {
+  it('a folder that is missing, or that lacks a file', async () => {
     const { file, folder } = firstOnly();
     await expect(applyMigrations({ file, folder: `${folder}-x` })).rejects.toMatchObject({
       code: 'MIGRATION_FOLDER_INVALID',
@@ -225,7 +226,7 @@ describe('a migration that fails leaves nothing half done', () => {
   });
 });
 
-it('undoes those before one that fails too: the version of before goes on, and there is one copy to go back to', async () => {
+it('also rolls back the migrations before a failing one: the previous version still runs, and there is one copy to go back to', async () => {
   const it = firstOnly();
   await applyMigrations(it);
   it.write(SECOND, 'CREATE TABLE "Second" ("id" INTEGER);');
@@ -244,7 +245,7 @@ it('undoes those before one that fails too: the version of before goes on, and t
   expect(await applyMigrations(it)).toEqual({ applied: [], backup: null });
 });
 
-it('is whole or not there after a kill in the middle', async () => {
+it('is complete or absent after a kill in the middle', async () => {
   const template = firstOnly();
   await applyMigrations(template);
   // Too big for its cache, so that SQLite writes to the log before the commit: the kill leaves a part of it there.

@@ -1,4 +1,5 @@
-// The audit history can only grow, one record after the other, and no server starts on a database where it could shrink.
+// The audit log can only grow, one record after the other, and no server starts on a database where it could
+// shrink.
 
 import { describe, expect, it } from 'vitest';
 import { AUDIT_TRIGGERS, SELECT_TRIGGERS } from '../../../server/platform/database/audit-triggers.ts';
@@ -94,7 +95,7 @@ describe('refuses', () => {
     expect(await db.read.auditRecord.count()).toBe(1);
   });
 
-  it('nothing that belongs there', async () => {
+  it('no legitimate write', async () => {
     const { db, run } = await twoRecords();
     await run(`INSERT ${record('3', 'hash-2')}`);
     await run(`INSERT INTO AuditTarget (seq, kind, targetId) VALUES (3, 'HOST', 'h1')`);

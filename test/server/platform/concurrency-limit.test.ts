@@ -1,4 +1,4 @@
-// The limit on the commands of a deployment that are on their way at the same time.
+// The limit on a deployment's commands that are in flight at the same time.
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { createConcurrencyLimit } from '../../../server/platform/concurrency-limit.ts';

@@ -1,4 +1,4 @@
-// kill -9 in the middle of writes: nothing acknowledged is lost, nothing is half there, and the lock is free again.
+// After kill -9 during writes, nothing acknowledged is lost, no write is partial, and the lock is free again.
 
 import { copyFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -71,7 +71,7 @@ it.skipIf(postgresLacks('a file that another program can lock'))(
 );
 
 it.skipIf(postgresLacks('a file that another program can lock'))(
-  'refuses a second opening in the same process, and after it failed the first one still holds',
+  'refuses a second open in the same process, and the first keeps its lock afterwards',
   async () => {
     const { file, db } = await temporaryDatabase();
     await expect(createDatabase({ file })).rejects.toMatchObject({ code: 'DATABASE_IN_USE' });

@@ -1,4 +1,5 @@
-// The promises of the database: an acknowledged write is kept, an unacknowledged one leaves nothing, readers see neither half.
+// The guarantees of the database: an acknowledged write is durable, an unacknowledged one leaves nothing, and
+// readers never see a partial one.
 
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -43,7 +44,7 @@ describe('writes', () => {
     expect(await db.read.setting.count({ where: { key: 'gone' } })).toBe(0);
   });
 
-  it('shows an acknowledged write to the next read, even beside an older snapshot', async () => {
+  it('shows an acknowledged write to the next read, even while an older snapshot is open', async () => {
     const { db } = await temporaryDatabase();
     await db.read.$transaction(async (snapshot) => {
       expect(await snapshot.setting.count()).toBe(0);
@@ -54,7 +55,7 @@ describe('writes', () => {
   });
 
   it.skipIf(postgresLacks('a connection that answers at once'))(
-    'runs committed after the commit, in order, and before the next write begins',
+    'runs committed after the commit, in order, and before the next write starts',
     async () => {
       const { db, file } = await temporaryDatabase();
       const outside = openSqlite(file, { readonly: true });
@@ -111,7 +112,7 @@ describe('writes', () => {
     expect(called).toBe(false);
   });
 
-  it('lets the event loop turn between writes', async () => {
+  it('yields to the event loop between writes', async () => {
     const { db } = await temporaryDatabase();
     // Each write takes longer than the queue goes on without a turn, however fast the machine is.
     const busyMs = 2;
@@ -136,7 +137,7 @@ describe('writes', () => {
   });
 });
 
-describe('what cannot be done', () => {
+describe('misuse', () => {
   it('refuses a write through read', async () => {
     const { db } = await temporaryDatabase();
     await expect(db.read.setting.create(setting('a'))).rejects.toThrow(/read-?only/);
@@ -155,7 +156,7 @@ describe('what cannot be done', () => {
     expect(await db.read.setting.findMany()).toEqual([{ key: 'own', value: '' }]);
   });
 
-  it('never runs a query that nobody awaited in the next transaction', async () => {
+  it('never runs an unawaited query in the next transaction', async () => {
     const { db } = await temporaryDatabase();
     const stray: Promise<string>[] = [];
     for (let i = 0; i < 20; i++) {
@@ -192,7 +193,7 @@ describe('what cannot be done', () => {
 });
 
 it.skipIf(postgresLacks('NUL characters'))(
-  'keeps a text with a NUL character whole, also one that an earlier driver wrote',
+  'preserves a string with a NUL character, also one that an earlier driver wrote',
   async () => {
     const { db, file } = await temporaryDatabase();
     const text = 'before\0after';
@@ -266,7 +267,7 @@ describe('faults', () => {
     },
   );
 
-  it('rolls back a write that hangs, and goes on with the next', async () => {
+  it('rolls back a write that hangs, and continues with the next', async () => {
     const { db } = await temporaryDatabase({ writeTimeoutMs: 500 });
     const hung = db.write(async (tx) => {
       await tx.setting.create(setting('hung'));
@@ -279,7 +280,7 @@ describe('faults', () => {
   });
 
   it.skipIf(postgresLacks('transactions that go on after an error'))(
-    'passes on broken constraints as they are, and the transaction can go on after one',
+    'passes on constraint violations unchanged, and the transaction can continue after one',
     async () => {
       const { db } = await temporaryDatabase();
       await db.write(async (tx) => {
@@ -315,22 +316,27 @@ describe('files', () => {
 });
 
 describe('connections', () => {
-  it.skipIf(postgresLacks('PRAGMA'))('runs each with the settings that the promises rest on', async () => {
-    const { db } = await temporaryDatabase();
-    const settings = async (client: { $queryRawUnsafe<T>(query: string): Promise<T> }) => {
-      const names = [
-        'journal_mode',
-        'synchronous',
-        'foreign_keys',
-        'trusted_schema',
-        'cell_size_check',
-        'busy_timeout',
-      ];
-      const rows = await Promise.all(names.map((name) => client.$queryRawUnsafe<object[]>(`PRAGMA ${name}`)));
-      return rows.map(([row]) => String(Object.values(row ?? {})[0]));
-    };
-    const expected = ['wal', '2', '1', '0', '1', '50'];
-    expect(await settings(db.read)).toEqual(expected);
-    expect(await db.write(settings)).toEqual(expected);
-  });
+  it.skipIf(postgresLacks('PRAGMA'))(
+    'runs each with the settings that the guarantees depend on',
+    async () => {
+      const { db } = await temporaryDatabase();
+      const settings = async (client: { $queryRawUnsafe<T>(query: string): Promise<T> }) => {
+        const names = [
+          'journal_mode',
+          'synchronous',
+          'foreign_keys',
+          'trusted_schema',
+          'cell_size_check',
+          'busy_timeout',
+        ];
+        const rows = await Promise.all(
+          names.map((name) => client.$queryRawUnsafe<object[]>(`PRAGMA ${name}`)),
+        );
+        return rows.map(([row]) => String(Object.values(row ?? {})[0]));
+      };
+      const expected = ['wal', '2', '1', '0', '1', '50'];
+      expect(await settings(db.read)).toEqual(expected);
+      expect(await db.write(settings)).toEqual(expected);
+    },
+  );
 });

@@ -1,4 +1,5 @@
-// Events are read by page: from the newest in memory, from the table, and over the seam of the two, never with a gap.
+// Events are read in pages, without gaps: the newest from memory, older ones from the table, and across the
+// boundary between them.
 import { expect, it } from 'vitest';
 import type { StoredEvent, Topic } from '../../../server/platform/events/event.ts';
 import { pageSize } from '../../../server/platform/events/event-reader.ts';
@@ -12,7 +13,7 @@ const random = createRandom();
 console.log(`SKEP_TEST_SEED=${random.seed}`);
 const topics: readonly Topic[] = ['NODE', 'HOST', 'AUDIT'];
 
-it('from any cursor on, all of a topic, once and in order, as it was written', async () => {
+it('returns all events of a topic from any cursor, once, in order and as written', async () => {
   const { db } = await temporaryDatabase();
   const clock = createClock();
   const events = await createEvents({ db, clock, generation: 'g' });

@@ -1,4 +1,5 @@
-// Failpoints: refused when misspelt, off by default, and each of them stands in the code and is reached.
+// Failpoints are refused when misspelt and off by default, and each of them exists in the code and is
+// reached.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -45,7 +46,7 @@ describe.each([
     expect(pass(at(failpointNames, 1))).toBeUndefined();
   });
 
-  it('hit the nth time alone, or by chance, or sleep, and say so loudly', async () => {
+  it('trigger only on the nth hit, or at random, or sleep, and log a warning', async () => {
     const lines: unknown[] = [];
     armFailpoints(`${first}=throw@2; ${at(failpointNames, 1)}=sleep(1); *=note@0.5`, {
       warn: (...line: unknown[]) => void lines.push(line),
@@ -62,7 +63,7 @@ describe.each([
     expect(lines.length).toBeLessThan(700);
   });
 
-  it('come and go with a file that names them', () => {
+  it('are enabled and disabled by a file that names them', () => {
     const folder = mkdtempSync(join(tmpdir(), 'skep-'));
     const file = join(folder, 'failpoints');
     try {
@@ -79,7 +80,7 @@ describe.each([
     expect(pass(first)).toBeUndefined();
   });
 
-  it('stand in the code, each once', () => {
+  it('appear in the code, each once', () => {
     const sources = readdirSync(join(root, who), { recursive: true, encoding: 'utf8' })
       .filter((path) => path.endsWith('.ts') && !path.endsWith('failpoints.ts'))
       .map((path) => readFileSync(join(root, who, path), 'utf8'))
@@ -142,7 +143,7 @@ describe('failpoints, on SIMULATED engines', () => {
     },
   );
 
-  it('end a server at its start when one is misspelt', async () => {
+  it('stop a server at startup when one is misspelt', async () => {
     await expect(
       startSystem({
         processes: 'all',

@@ -38,7 +38,7 @@ const traces = (secret: string) =>
     ? secret.split('\n').filter((line) => line && !line.startsWith('-----'))
     : [secret, secret.slice(-20), ...secret.split(/[.]/).slice(1)];
 
-it.each(Object.entries(SECRETS))('scrubs %s wherever it stands', (_, secret) => {
+it.each(Object.entries(SECRETS))('scrubs %s wherever it appears', (_, secret) => {
   for (const pretty of [false, true]) {
     const { log, lines } = logged({ pretty });
     log.info(`joined with ${secret}, then more`);
@@ -77,7 +77,7 @@ it('scrubs a private key that was cut off', () => {
   );
 });
 
-it('takes a long line in a moment', () => {
+it('handles a long line quickly', () => {
   const text = '-----BEGIN '.repeat(20_000) + 'SWMKEY-1-'.repeat(20_000) + 'skep_enr_a.'.repeat(20_000);
   const before = process.cpuUsage();
   expect(scrubSecrets(text).length).toBeLessThan(text.length);

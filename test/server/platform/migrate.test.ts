@@ -1,4 +1,5 @@
-// The developer's tool: the folder of migrations and schema.prisma agree, and no change drops a trigger unseen.
+// The migration tool for developers checks that the migrations and schema.prisma agree, and that no change
+// silently drops a trigger.
 import { execFile } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +38,7 @@ it('finds that the SQLite migrations and schema.prisma agree', async () => {
   expect(await draftNextMigration({ schema: SCHEMA, folder: MIGRATIONS })).toMatchObject({ sql: '' });
 });
 
-it('exits 2 with the SQL when a migration lacks, and writes it when told', async () => {
+it('exits 2 with the SQL when a migration is missing, and writes it on request', async () => {
   const { root, folder, edit, args, create } = copy();
   edit(/model Setting \{/, 'model Setting {\n  note String?');
   const check = await migrate('check', ...args);
@@ -53,7 +54,7 @@ it('exits 2 with the SQL when a migration lacks, and writes it when told', async
   });
 });
 
-it('makes the triggers again that a rebuilt table loses, and names them', async () => {
+it('recreates the triggers that a rebuilt table loses, and names them', async () => {
   const { root, folder, edit, create } = copy();
   edit(/phase( +)String\b/, 'phase$1String?');
   expect(await create('phase_optional')).toMatchObject({
@@ -69,7 +70,7 @@ it('makes the triggers again that a rebuilt table loses, and names them', async 
   await db.close();
 });
 
-it('explains itself', async () => {
+it('prints its usage', async () => {
   expect(await migrate('create', '../outside')).toMatchObject({
     code: 64,
     stderr: expect.stringContaining('Usage'),

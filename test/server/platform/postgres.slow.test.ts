@@ -1,5 +1,5 @@
-// What goes wrong between a server and its PostgreSQL: commits that nobody can vouch for, copies that are away, an old
-// primary that comes back, and databases that were set up in another way.
+// Failures between a server and its PostgreSQL: commits with an unknown outcome, offline replicas, an old
+// primary that returns, and databases that are configured differently.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -59,7 +59,7 @@ const open = async (url: string): Promise<Opened> => {
 const write = (db: Database, key: string) =>
   db.write(async (tx) => void (await tx.setting.create({ data: { key, value: '' } })));
 const keysOf = async (url: string) => (await admin(url, 'SELECT "key" FROM "Setting"')).map(({ key }) => key);
-it('says nothing of a write when the connection is lost during its COMMIT', async () => {
+it('reports no outcome for a write when the connection is lost during its COMMIT', async () => {
   const url = await postgres.createDatabase('doubt');
   const relay = await startRelay(postgres.port);
   onTestFinished(() => relay.close());

@@ -1,4 +1,4 @@
-// Subnets as people write them, and as engines answer them.
+// Subnets as users write them, and as engines return them.
 import { expect, it } from 'vitest';
 import { isCidr, normalizeSubnet } from '../../../server/platform/subnet.ts';
 
@@ -15,4 +15,4 @@ it.each([
   ['::/0', '::/0'],
 ])('%s is %s', (written, answered) => expect(normalizeSubnet(written)).toBe(answered));
 
-it('an address with a zone is none of a subnet', () => expect(isCidr('fe80::1%eth0/64')).toBe(false));
+it('an address with a zone is not valid in a subnet', () => expect(isCidr('fe80::1%eth0/64')).toBe(false));

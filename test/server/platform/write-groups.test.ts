@@ -1,4 +1,4 @@
-// Writes that wait are committed together: each is whole or not there, whatever becomes of its neighbours.
+// Waiting writes are committed together. Each is atomic, whatever happens to the others in its group.
 
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
@@ -172,7 +172,7 @@ itWatched('lets no query of one write into another of its group', async () => {
   expect(seen()).toEqual(['own']);
 });
 
-it('leaves a whole chain, and just what was acknowledged, of any writes and failures', async () => {
+it('leaves an intact chain and exactly the acknowledged writes, for any mix of writes and failures', async () => {
   const step = fc.record({
     records: fc.integer({ min: 0, max: 3 }),
     ending: fc.constantFrom('kept', 'kept', 'kept', 'thrown', 'broken'),

@@ -1,4 +1,4 @@
-// No mutation without a row, and no refusal that the schema names without one.
+// Every mutation, and every refusal that the schema names, has a row in the refusal table.
 import { readFileSync } from 'node:fs';
 import { buildSchema } from 'graphql';
 import { expect, it } from 'vitest';
@@ -25,7 +25,7 @@ it('every refusal that a mutation’s description names is in the table', () => 
   }
 });
 
-it('every row is of a mutation and a code that there are', () => {
+it('every row names an existing mutation and code', () => {
   const names = mutations.map(({ name }) => name);
   for (const { mutation, code } of rows) {
     expect(names).toContain(mutation);

@@ -1,4 +1,5 @@
-// A host whose clock is two hours behind: refused by a join and its dry run, before its engine tries in vain. Simulated.
+// A join and its dry run refuse a host whose clock is two hours behind, before its engine tries and fails.
+// Simulated.
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';

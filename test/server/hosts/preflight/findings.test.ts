@@ -1,4 +1,5 @@
-// What a preflight makes of what agents told: addresses, engines, clocks, MTUs, names, and who is paired with whom.
+// The findings that a preflight derives from agent reports: addresses, engines, clocks, MTUs, names, and
+// which hosts are paired.
 import { describe, expect, it } from 'vitest';
 import type { HostReport } from '../../../../protocol/report.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
@@ -42,14 +43,14 @@ describe('addresses', () => {
   const one = hostOf('one', { eth0: '10.0.0.1', docker0: '172.17.0.1' });
   const two = hostOf('two', { eth0: '10.0.0.2', eth1: '192.168.7.2' });
 
-  it('the only one is taken, also for the data path', () => {
+  it('a single address is used, also for the data path', () => {
     expect(resolveHostAddresses(one, nowhere, [])).toEqual({
       address: '10.0.0.1',
       dataPath: '10.0.0.1',
       findings: [],
     });
   });
-  it('of several the one in a network of the others is probed, and a finding says to name it', () => {
+  it('of several, the one in a network of the other hosts is probed, and a finding advises specifying it', () => {
     const beside = resolveHostAddresses(two, nowhere, ['192.168.7.9']);
     expect([beside.address, codes(beside.findings)]).toEqual(['192.168.7.2', ['WARNS ADDRESS_AMBIGUOUS']]);
     const none = resolveHostAddresses(two, nowhere, ['172.31.0.1']);
@@ -88,7 +89,7 @@ describe('hosts', () => {
     ...more,
   });
 
-  it('nothing is said of what is well', () => {
+  it('a healthy host has no findings', () => {
     expect(checkHosts([ready('a'), ready('b', { clockAheadMs: null, mtu: null })])).toEqual([]);
   });
   it('findings have the same group key if only their host differs', () => {
@@ -100,7 +101,7 @@ describe('hosts', () => {
     expect(a?.groupKey).toBe(b?.groupKey);
     expect(a?.groupKey).not.toBe(c?.groupKey);
   });
-  it('clocks: beyond a second, with what an hour does', () => {
+  it('clocks: warns beyond a second, and explains the effect of an hour', () => {
     const [late, early] = checkHosts([
       ready('a', { clockAheadMs: -1_500 }),
       ready('b', { clockAheadMs: 3_700_000 }),
@@ -109,7 +110,7 @@ describe('hosts', () => {
     expect(late?.message).toContain('1.5 s behind the server’s');
     expect(early?.message).toContain('a join fails');
   });
-  it('clocks: alone more than an hour off blocks too, and where the server’s is wrong none does', () => {
+  it('clocks: a single host more than an hour off blocks too, and none does if the server’s clock is wrong', () => {
     expect(codes(checkHosts([ready('a', { clockAheadMs: -7_199_960 })]))).toEqual([
       'BLOCKS CLOCK_DIFFERENCE',
     ]);
@@ -117,7 +118,7 @@ describe('hosts', () => {
       codes(checkHosts([ready('a', { clockAheadMs: 7_200_000 }), ready('b', { clockAheadMs: 7_200_010 })])),
     ).toEqual(['WARNS CLOCK_DIFFERENCE', 'WARNS CLOCK_DIFFERENCE']);
   });
-  it('an IPv6 address among IPv4 ones blocks, also of the data path alone', () => {
+  it('an IPv6 address among IPv4 ones blocks, even if only for the data path', () => {
     const others = ['a', 'b'].map((name, index) => ready(name, { address: `10.0.0.${index + 1}` }));
     for (const place of [{ address: 'fd00::5' }, { address: '10.0.0.5', dataPathAddress: 'fd00::5' }])
       expect(checkHosts([...others, ready('c', place)])).toMatchObject([
@@ -130,7 +131,7 @@ describe('hosts', () => {
     expect(findings[0]?.remedy).toContain('com.docker.network.driver.mtu=1350');
     expect(findings[1]?.message).toContain('1400 (b); 1500 (a)');
   });
-  it('engines: faults with their source, and what is too old', () => {
+  it('engines: known bugs with their source, and versions that are too old', () => {
     expect(
       codes(
         checkHosts([ready('a', { engineVersion: '20.10.23' }), ready('b', { engineVersion: '19.03.15' })]),
@@ -161,7 +162,7 @@ describe('hosts', () => {
   ])('join address of %s: %s', (version, has) => {
     expect(hasEngineFault(version, 'JOIN_ADDRESS')).toBe(has);
   });
-  it('one hostname of two hosts names neither', () => {
+  it('a hostname that two hosts share identifies neither', () => {
     const hosts = [hostOf('a', {}, 'web'), hostOf('b', {}, 'web'), hostOf('c', {})];
     expect(checkHostnames(hosts)).toMatchObject([
       { severity: 'WARNS', code: 'HOSTNAME_TWICE', message: expect.stringContaining('a and b') },
@@ -217,7 +218,7 @@ describe('ports', () => {
       { code: 'PORT_BLOCKED', hostId: 'host_a' },
     ]);
   });
-  it('a host without a network is told once, not each port of each other host', () => {
+  it('a host without a network is reported once, not for each port of each other host', () => {
     const pairs = [0, 1, 2].flatMap((from) =>
       [0, 1, 2].filter((to) => to !== from).map((to) => [from, to] as const),
     );
@@ -246,7 +247,7 @@ describe('ports', () => {
       'WARNS PORT_BLOCKED',
     ]);
   });
-  it('a missing route and the sender’s own firewall are mended elsewhere', () => {
+  it('a missing route and the sender’s own firewall get a different remedy', () => {
     const [route, firewall] = checkBlockedPorts(ends, [
       link(0, 1, { sendFailure: 'NO_ROUTE', detail: 'no route to the host' }),
       link(2, 1, { sendFailure: 'OWN_FIREWALL', detail: 'the sender’s own firewall blocks it' }),

@@ -1,4 +1,5 @@
-// Joins are judged by their ports: a closed one refuses and is named, unless it is meant; what was not probed warns.
+// A join validates its ports: a closed one is named and refuses the join unless overridden, and one that was
+// not probed produces a warning.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -39,8 +40,8 @@ describe(`ports before a join (${enginesLabel})`, () => {
   afterAll(() => system?.stop());
 
   describe.skipIf(whyNotClosed !== null)(`with a firewall${whyNotClosed ? ` (${whyNotClosed})` : ''}`, () => {
-    const atManager = { port: 2_377, protocol: 'tcp', how: 'DROP' } as const;
-    const atHost = { port: 7_946, protocol: 'udp', how: 'DROP' } as const;
+    const atManager = { port: 2_377, protocol: 'tcp', target: 'DROP' } as const;
+    const atHost = { port: 7_946, protocol: 'udp', target: 'DROP' } as const;
 
     it('a join refuses where 2377 of a manager is filtered, also a dry run, and nothing is sent to the engine', async () => {
       const open = await closePort(manager.host, { from: joining.host.address, ...atManager });
@@ -64,7 +65,7 @@ describe(`ports before a join (${enginesLabel})`, () => {
       await open();
     });
 
-    it('a join refuses where 7946 of the host is filtered, and takes it when it is meant', async () => {
+    it('a join refuses where 7946 of the host is filtered, and proceeds with an override', async () => {
       const open = await closePort(joining.host, { from: manager.host.address, ...atHost });
       const refused = await join(joining);
       expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'PORT_BLOCKED' } });
@@ -91,7 +92,7 @@ describe(`ports before a join (${enginesLabel})`, () => {
     expect(await stateOf(old)).toBe('active');
   });
 
-  it('preflight with a cluster: what the engine holds is OPEN by TCP and UNTESTABLE by UDP', async () => {
+  it('preflight with a cluster: the engine’s ports are OPEN by TCP and UNTESTABLE by UDP', async () => {
     const { payload } = await perform('preflight', { cluster, hosts: [{ host: joining.hostId }] });
     const { links, findings } = payload.readiness;
     expect(findings).toContainEqual(

@@ -1,4 +1,4 @@
-// An agent on a busy machine answers late: its ports are open, and a join is not refused because of it.
+// An agent on a busy machine responds late. Its ports count as open, and a join is not refused because of it.
 import { expect, it } from 'vitest';
 import type { CommandBody } from '../../../../protocol/commands.ts';
 import type { Commands } from '../../../../server/hosts/agents/commands.ts';
@@ -47,10 +47,10 @@ const probeWith = (answersAfterMs: number) => {
   return probePorts(ends, links);
 };
 
-it('a port that answers late is open', async () => {
+it('a port that responds late is open', async () => {
   expect((await probeWith(2_000)).links.map(({ result }) => result)).toEqual(['OPEN', 'OPEN']);
 });
 
-it('a port that never answers is filtered', async () => {
+it('a port that never responds is filtered', async () => {
   expect((await probeWith(60_000)).links.map(({ result }) => result)).toEqual(['FILTERED', 'FILTERED']);
 });

@@ -1,4 +1,4 @@
-// Preflight on hosts: the matrix, and a port that somebody closed, by its name.
+// Preflight on hosts returns the matrix and names a closed port.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { closePort, getFirewallSkipReason } from '../../../support/firewall.ts';
@@ -46,7 +46,7 @@ describe(`preflight (${enginesLabel})`, () => {
     expect({ state, readiness: payload.readiness }).toEqual({ state: 'SUCCEEDED', readiness: null });
   });
 
-  it('two hosts in no swarm: every port in both directions, kept with the operation', async () => {
+  it('two hosts in no swarm: every port in both directions, stored with the operation', async () => {
     const { id, state, payload, observedAt } = await perform('preflight', { hosts: of([a, b]) });
     expect(state).toBe('SUCCEEDED');
     expect(observedAt).not.toBeNull();

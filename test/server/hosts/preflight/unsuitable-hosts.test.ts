@@ -1,4 +1,5 @@
-// Hosts that would not work in a swarm: what a join, its dry run and a preflight say before anything is sent. Simulated.
+// What a join, its dry run and a preflight report about hosts that would not work in a swarm, before anything
+// is sent. Simulated.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
@@ -46,7 +47,7 @@ beforeAll(async () => {
 });
 afterAll(() => system?.stop());
 
-it('an expired certificate: the list says so, a join says to leave, and leaving and joining helps', async () => {
+it('an expired certificate is listed, a join advises leaving, and leaving and joining fixes it', async () => {
   expect(await join(1)).toMatchObject({ state: 'SUCCEEDED' });
   engine(1).expireCertificate();
   await until(async () => (await swarmOf(1)).localState === 'ERROR', 'the agent reports it');
@@ -64,7 +65,7 @@ it('an expired certificate: the list says so, a join says to leave, and leaving 
   expect((await createEngineApi(member(1).host).get('/info')).Swarm.LocalNodeState).toBe('active');
 });
 
-it('an engine with live-restore joins no swarm: preflight, init and join say so with the setting', async () => {
+it('an engine with live-restore joins no swarm: preflight, init and join name the setting', async () => {
   const setting = 'live-restore';
   engine(2).setDaemonSetting(setting);
   await until(async () => (await swarmOf(2)).error?.includes(setting), 'the agent reports it');
@@ -108,7 +109,7 @@ it('an IPv6 address among IPv4 managers is refused by a dry run, and blocks in a
   expect(payload.readiness).toMatchObject({ ready: false });
 });
 
-it('a host that joins again is told what its previous node had, and gets it with --restore', async () => {
+it('a rejoining host is shown the settings of its previous node, and gets them with --restore', async () => {
   const { hostname } = member(1).host;
   const alive = async (): Promise<Record<string, any>> => {
     const nodes: Record<string, any>[] = await createEngineApi(member(0).host).get('/nodes');
