@@ -17,7 +17,7 @@ import { requiredAllowances } from '../../swarm/clusters/object-rules/host-acces
 import { converge } from '../../swarm/services/converge.ts';
 import { rightsIn } from '../../swarm/services/privileged.ts';
 import { standingOf } from '../../swarm/services/standing.ts';
-import { createSum } from '../../swarm/services/sum.ts';
+import { createProgressAggregator } from '../../swarm/services/sum.ts';
 import { indexByName } from './by-name.ts';
 import { checkServiceAccess, createClassifier, type StacksDeps } from './checks.ts';
 import { withDeployedImage } from './compare.ts';
@@ -221,7 +221,7 @@ const deployService = async (
 };
 
 export const createTaskProgress = (run: Run): TaskProgressListener =>
-  createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
+  createProgressAggregator((done, total) => run.progress({ done, total, unit: 'tasks' }));
 
 /**
  * Removes the secret and config versions that no service needs, even for a rollback. A failed removal is only

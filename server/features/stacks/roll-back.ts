@@ -12,7 +12,7 @@ import { deadlineInput } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { rightsOf } from '../../swarm/services/privileged.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
-import { createSum } from '../../swarm/services/sum.ts';
+import { createProgressAggregator } from '../../swarm/services/sum.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
@@ -97,7 +97,9 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
   },
   execute: async (run, plan) => {
     const limited = withConcurrencyLimits(deps);
-    const reportProgress = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
+    const reportProgress = createProgressAggregator((done, total) =>
+      run.progress({ done, total, unit: 'tasks' }),
+    );
     const { targets } = run.operation;
     const restore = (target: (typeof targets)[number]): Promise<void> =>
       run.runTarget(target, async (current) => {

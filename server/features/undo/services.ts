@@ -5,7 +5,7 @@ import type { Operation } from '../../operations/operation.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
-import { type Service, setByPeople } from '../../swarm/services/swarm-service.ts';
+import { getUserSetFields, type Service } from '../../swarm/services/swarm-service.ts';
 import type { ChangedObject } from './recorded.ts';
 import { compareWithChange, type DescribeLaterChange, formatUndoValue, type UndoSteps } from './restore.ts';
 
@@ -42,7 +42,7 @@ const areSameChanges = (changes: readonly Change[], other: readonly Change[]): b
 const isPreviousSpec = (service: Service, changes: readonly Change[]): boolean =>
   service.previous !== null &&
   areSameChanges(
-    diffValues(setByPeople(service.previous), setByPeople(service)),
+    diffValues(getUserSetFields(service.previous), getUserSetFields(service)),
     // Capitalized paths are raw Docker fields, which are not among those compared here.
     changes.filter(({ path }) => !/^[A-Z]/.test(path)),
   );
@@ -63,7 +63,7 @@ export const planServiceUndo = async (
   if (!service) return cannotUndo(`${name} is no longer a service of the cluster`);
   const after = operations.at(-1)?.endedAt ?? new Date(0);
   const common = { kind: 'SERVICE' as const, things: [{ id, name }] };
-  const currentFields = setByPeople(service);
+  const currentFields = getUserSetFields(service);
   const describeResult = (toRestore: readonly Change[], extra: readonly string[] = []): string =>
     `${name} has again: ${[...toRestore.map(({ path, old }) => `${path} ${formatUndoValue(old)}`), ...extra].join(', ') || 'its previous specification'}`;
 

@@ -4,7 +4,7 @@ import { redactedValue } from '../../../shared/redact.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { isSetPart } from '../services/swarm-service.ts';
+import { isUserSettableField } from '../services/swarm-service.ts';
 import type { ObjectKind, Told } from './object.ts';
 
 export type ObjectDifference =
@@ -21,7 +21,7 @@ export const partOf = ({ path }: Change): string => path.split('.')[0] ?? path;
 /** What a person sets, never what the managers say of it. The driver and subnets of a network are given by them later. */
 export const isSetByPeople = (kind: ObjectKind, change: Change): boolean =>
   kind === 'SERVICE'
-    ? isSetPart(partOf(change))
+    ? isUserSettableField(partOf(change))
     : kind !== 'NETWORK' || !['driver', 'subnets', 'scope'].includes(partOf(change));
 
 /** By the field of a digest: the path of its change, and the parts whose own change already accounts for it. */

@@ -5,7 +5,7 @@ import type { Host } from '../../hosts/host.ts';
 import { createWakeSignal } from '../../platform/wake-signal.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import type { KillCache } from '../nodes/out-of-memory.ts';
-import type { KeepState } from '../services/state.ts';
+import type { WritableSwarmState } from '../services/state.ts';
 import { isObjectKind, type ObjectKind, objectKinds } from './object.ts';
 
 /** Since the last read. `services`: that changed; `restless`: whose tasks may have. */
@@ -22,7 +22,7 @@ export const createHints = ({
   clock,
 }: {
   clusterId: string;
-  state: KeepState;
+  state: WritableSwarmState;
   kills: KillCache;
   clock: Clock;
 }) => {

@@ -5,7 +5,7 @@ import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { readNetworks } from '../networks/network.ts';
 import { readKept } from '../secrets/secret-or-config.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
-import { envName, type Service } from '../services/swarm-service.ts';
+import { getEnvName, type Service } from '../services/swarm-service.ts';
 import type { ObjectKind, Told } from './object.ts';
 
 /** `gone`: ids of those that were removed; null: all that are not in `seen`. `taken`: to be called when it is published. */
@@ -37,7 +37,7 @@ export const createReadObjects = ({
     clusterId: string,
     { previous, missingToRollBack, driverOptions, ...service }: Service,
   ): Told => ({
-    ...JSON.parse(JSON.stringify({ ...service, env: service.env.map(envName) })),
+    ...JSON.parse(JSON.stringify({ ...service, env: service.env.map(getEnvName) })),
     clusterId,
     envDigest: digest(service.env),
     driverOptionsDigest: digest(driverOptions),

@@ -7,7 +7,7 @@ import type { ClusterDeps } from '../clusters/deps.ts';
 import type { KillCache } from '../nodes/out-of-memory.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
-import type { KeepState } from '../services/state.ts';
+import type { WritableSwarmState } from '../services/state.ts';
 import type { Service } from '../services/swarm-service.ts';
 import { createHints, type Hints } from './hints.ts';
 import { type ObjectKind, objectKinds } from './object.ts';
@@ -50,7 +50,7 @@ export const createWatchObjects = ({
 }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock' | 'log'> & {
   read: ReadObjects;
   changes: ReadChanges;
-  state: KeepState;
+  state: WritableSwarmState;
   kills: KillCache;
   publish: PublishObjects;
   intervalMs: number;

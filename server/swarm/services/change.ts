@@ -17,7 +17,7 @@ import { optionsIn, seenOf } from './options.ts';
 import { presentService, type ServicesDeps } from './parts.ts';
 import { pulledWith } from './pin-image.ts';
 import { labelsAfter, otherChanges } from './raw-spec.ts';
-import { type Service, setByPeople } from './swarm-service.ts';
+import { getUserSetFields, type Service } from './swarm-service.ts';
 
 export type Change = {
   clusterId: string;
@@ -126,7 +126,7 @@ export const changeService = async (
     run.changed(serviceId, [
       ...(run.resumed && !unchanged
         ? changesBefore(seen.service, body)
-        : diffValues(setByPeople(before.service), setByPeople(seen.service))),
+        : diffValues(getUserSetFields(before.service), getUserSetFields(seen.service))),
       ...(body.kind === 'UpdateService' && body.before ? otherChanges(body.before, body.change) : []),
     ]);
 };
@@ -135,7 +135,7 @@ export const changeService = async (
 const changesBefore = (service: Service, body: Change['body']): SeenChange[] => {
   const own = body.kind === 'UpdateService' ? new Set<string>(optionsIn(body.change)) : null;
   if (service.previous === null) return [];
-  const changes = diffValues(setByPeople(service.previous), setByPeople(service));
+  const changes = diffValues(getUserSetFields(service.previous), getUserSetFields(service));
   return changes.filter(({ path }) => own?.has(path.split('.')[0] ?? path) ?? true);
 };
 

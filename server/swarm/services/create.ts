@@ -25,7 +25,7 @@ import { warnOfPlacement } from './placement-warnings.ts';
 import { findHostAccess, type Rights, rightsIn, rightsOf } from './privileged.ts';
 import { assertAlone, givenOf, specInput } from './raw-spec.ts';
 import { checkSwapSupport, setsSwap, swapDroppedFailure } from './swap.ts';
-import { setByPeople } from './swarm-service.ts';
+import { getUserSetFields } from './swarm-service.ts';
 import { findServiceValidationFailure } from './unacceptable.ts';
 import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
@@ -239,7 +239,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
             (done, total) => run.progress({ done, total, unit: 'tasks' }),
           ),
         );
-        if (seen) run.changed(serviceId, diffValues(null, setByPeople(seen.service)));
+        if (seen) run.changed(serviceId, diffValues(null, getUserSetFields(seen.service)));
       }),
   });
 };

@@ -4,21 +4,21 @@ import type { Network } from '../../../protocol/results/networks.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Given } from './options.ts';
-import { envName, type Service, type SettableParts, setByPeople } from './swarm-service.ts';
+import { getEnvName, getUserSetFields, type Service, type SettableFields } from './swarm-service.ts';
 
 /** `keys`: what it can be named by. */
 type Entry = { keys: readonly string[]; text: string };
 
-const labelsOf = (labels: SettableParts['labels']): Entry[] =>
+const labelsOf = (labels: SettableFields['labels']): Entry[] =>
   labels.map(({ key, value }) => ({ keys: [key], text: `${key}=${value}` }));
-const filesOf = (files: SettableParts['secrets']): Entry[] =>
+const filesOf = (files: SettableFields['secrets']): Entry[] =>
   files.map(({ id, name }) => ({ keys: [id, name], text: name }));
 const wordsOf = (words: readonly string[]): Entry[] => words.map((text) => ({ keys: [text], text }));
 
-const listsOf = (of: SettableParts, networks: readonly Network[]) => ({
+const listsOf = (of: SettableFields, networks: readonly Network[]) => ({
   labels: labelsOf(of.labels),
   containerLabels: labelsOf(of.containerLabels),
-  env: wordsOf(of.env.map(envName)),
+  env: wordsOf(of.env.map(getEnvName)),
   mounts: of.mounts.map(({ source, target }) => ({
     keys: [target],
     text: source === null ? target : `${source}:${target}`,
@@ -101,7 +101,7 @@ export const changedByRollback = (service: Service, networks: readonly Network[]
   });
   const hasOtherValues =
     ofLists.every(({ part }) => part !== 'env') && service.env.join('\0') !== previous.env.join('\0');
-  const ofValues = diffValues(setByPeople(service), setByPeople(previous))
+  const ofValues = diffValues(getUserSetFields(service), getUserSetFields(previous))
     .filter(({ path }) => !parts.includes(path as keyof typeof now))
     .map(({ path, old, new: next }) => `${path} ${shown(old)} → ${shown(next)}`);
   const changes = [

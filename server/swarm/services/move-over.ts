@@ -15,7 +15,7 @@ import { filesWith, uses } from './new-version.ts';
 import { changeOf } from './options.ts';
 import { presentService, type ServicesDeps } from './parts.ts';
 import { type Rights, rightsIn } from './privileged.ts';
-import { createSum } from './sum.ts';
+import { createProgressAggregator } from './sum.ts';
 
 /** Never the value. The targets of the operation: the new version, the services, and the old one if it is to go. */
 export type RotationPlan = {
@@ -62,7 +62,7 @@ export const moveOver = async (
   const { clusterId, old, deadlineSeconds } = plan;
   const { targets } = run.operation;
   const made = targets[0] as Target;
-  const progress = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
+  const progress = createProgressAggregator((done, total) => run.progress({ done, total, unit: 'tasks' }));
 
   const move = async (target: Target): Promise<void> => {
     const serviceId = target.id ?? '';

@@ -3,9 +3,9 @@ import { type Action, defineAction } from '../../operations/action.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import type { ServicesDeps } from './parts.ts';
-import type { SettableParts } from './swarm-service.ts';
+import type { SettableFields } from './swarm-service.ts';
 
-const idsOf = ({ networks, secrets, configs }: SettableParts): string[] => [
+const idsOf = ({ networks, secrets, configs }: SettableFields): string[] => [
   ...networks,
   ...[...secrets, ...configs].map(({ id }) => id),
 ];

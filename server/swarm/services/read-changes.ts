@@ -4,8 +4,8 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks } from '../nodes/tasks.ts';
-import type { KeepState } from './state.ts';
-import { engineService, type Service } from './swarm-service.ts';
+import type { WritableSwarmState } from './state.ts';
+import { engineServiceSchema, type Service } from './swarm-service.ts';
 
 /** `gone`: null: whatever is not in `found` does not exist. */
 export type ChangedServices = { found: readonly Service[]; gone: readonly string[] | null; taken(): void };
@@ -29,7 +29,7 @@ export const createReadChanges = ({
   explainKills,
   clock,
   ...parts
-}: ManagerDeps & { state: KeepState; explainKills: ExplainKills; clock: Clock }) => {
+}: ManagerDeps & { state: WritableSwarmState; explainKills: ExplainKills; clock: Clock }) => {
   const clusters = new Map<string, Marks>();
   parts.clusters.onForgotten((clusterId) => void clusters.delete(clusterId));
   const marksOf = (clusterId: string): Marks => {
@@ -94,7 +94,7 @@ export const createReadChanges = ({
         known: isFirst ? {} : known(marks.services, asked, (id) => state.service(clusterId, id) !== null),
       } as const;
       const answer = await queryManager(parts, clusterId, body);
-      const found = await mapInSlices(answer.services, (service) => engineService.parse(service));
+      const found = await mapInSlices(answer.services, (service) => engineServiceSchema.parse(service));
       const present = new Set(found.map(({ id }) => id));
       const gone = (!isFirst && answer.gone) || asked.filter((id) => !present.has(id));
       state.keepServices(clusterId, { found, gone, at, isWhole });

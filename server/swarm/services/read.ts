@@ -15,8 +15,8 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks, type Task } from '../nodes/tasks.ts';
 import type { StoredSpec } from './privileged.ts';
-import type { KeepState } from './state.ts';
-import { engineService, type Service } from './swarm-service.ts';
+import type { WritableSwarmState } from './state.ts';
+import { engineServiceSchema, type Service } from './swarm-service.ts';
 
 const json = z.record(z.string(), z.unknown());
 const specs = z.object({ Spec: json, PreviousSpec: json.nullish() });
@@ -62,17 +62,17 @@ export const createReadServices = ({
 }: ManagerDeps & {
   explainKills: ExplainKills;
   /** Learns of what is read. */
-  state: KeepState;
+  state: WritableSwarmState;
   clock: Clock;
 }) => {
   const ask = async (clusterId: string, ofService: string | null): Promise<Service[]> => {
     const { services } = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService });
-    return mapInSlices(services, (service) => engineService.parse(service));
+    return mapInSlices(services, (service) => engineServiceSchema.parse(service));
   };
   const one = async (clusterId: string, ref: string): Promise<ServiceRead | null> => {
     const began = clock.now();
     const response = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService: ref });
-    const [service] = response.services.map((each) => engineService.parse(each));
+    const [service] = response.services.map((each) => engineServiceSchema.parse(each));
     const tasks = parseTasks(response.tasks);
     // Who sees what an operation did, and then asks for the list, finds it there.
     if (!service) {

@@ -14,7 +14,7 @@ import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { deadlineInput, serviceRef } from './input.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { isStuck } from './stuck.ts';
-import { setByPeople } from './swarm-service.ts';
+import { getUserSetFields } from './swarm-service.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 
 const input = z.object({ cluster: z.string(), service: serviceRef, deadlineSeconds: deadlineInput });
@@ -81,7 +81,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
           );
         run.setUnknown(false);
         run.observed(gone);
-        if (before) run.changed(serviceId, diffValues(setByPeople(before.service), null));
+        if (before) run.changed(serviceId, diffValues(getUserSetFields(before.service), null));
       }),
   });
 

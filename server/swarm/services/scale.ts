@@ -12,7 +12,7 @@ import { changeOf } from './options.ts';
 import { lockOf, namedService, presentService, type ServicesDeps } from './parts.ts';
 import { warnOfPlacement } from './placement-warnings.ts';
 import { isStuck } from './stuck.ts';
-import { createSum } from './sum.ts';
+import { createProgressAggregator } from './sum.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const input = z.object({
@@ -82,7 +82,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
       return { warnings: [...warnings, ...warnOfMixedEngines(cluster)] };
     },
     execute: (run, { clusterId, replicas, deadlineSeconds, detach }) => {
-      const sum = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
+      const sum = createProgressAggregator((done, total) => run.progress({ done, total, unit: 'tasks' }));
       for (const [id, wanted] of Object.entries(replicas)) sum(id, 0, wanted);
       return run.forEachTarget(
         async (target) => {

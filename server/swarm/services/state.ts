@@ -1,51 +1,64 @@
-// The services and tasks of each cluster as they were seen last, in memory. Guards and changes read the engine instead.
+// An in-memory cache of each cluster's last observed services and tasks. Guards and changes read the engine
+// instead.
 import { isDeepStrictEqual } from 'node:util';
 import type { ContainerEvent } from '../../../protocol/messages.ts';
 import { byName, sortedBy } from '../../platform/order.ts';
 import type { Task } from '../nodes/tasks.ts';
 import type { Service } from './swarm-service.ts';
 
-/** A service with the cluster that it is of. */
-export type KnownService = Service & { clusterId: string };
+/** A service with the id of its cluster. */
+export type CachedService = Service & { clusterId: string };
 
 export type SwarmState = {
-  /** By name. Empty also while they are not known: `readAt` says so. */
-  services(clusterId: string): readonly KnownService[];
-  /** By id or exact name; null: none is known. */
-  service(clusterId: string, ref: string): KnownService | null;
-  /** Of all its services, or of one: also those that ended, as long as Docker lists them. A task that did not change is the same object. */
+  /** Returns the services sorted by name. The list is also empty before the first read; see `readAt`. */
+  services(clusterId: string): readonly CachedService[];
+  /** Finds a service by id or exact name. Returns null if it is not cached. */
+  service(clusterId: string, ref: string): CachedService | null;
+  /**
+   * Returns the tasks of all services or of one, including ended tasks while Docker lists them. An unchanged
+   * task keeps its object identity.
+   */
   tasks(clusterId: string, serviceId?: string): readonly Task[];
-  /** Whether `tasks` has those of the service: not in the moment in which it is new, or its first task is. */
+  /**
+   * Whether `tasks` includes the service's tasks. It briefly does not when the service or its first task is
+   * new.
+   */
   knowsTasks(clusterId: string, serviceId: string): boolean;
-  /** When all of them were last looked at. Null: not yet, or no agent may read them. */
+  /** When all of them were last read. Null before the first read, or if no agent may read them. */
   readAt(clusterId: string): { services: Date | null; tasks: Date | null };
-  /** Whether the last try to read them failed. */
+  /** Whether the last read failed. */
   hasFailed(clusterId: string): boolean;
-  /** Called with the id of a cluster after something of this changed. @returns ends it. */
+  /**
+   * The listener receives the id of a cluster whose state changed.
+   * @returns a function that unsubscribes.
+   */
   onChange(listener: (clusterId: string) => void): () => void;
 };
 
-/** What a read brought, begun at `at`. `gone`: ids of services. `isWhole`: whatever is not in it did not change. */
+/**
+ * The result of a read that started at `at`. `gone` lists the ids of removed services. `isWhole` means that
+ * the services not listed are unchanged.
+ */
 export type ServicesRead = { found: readonly Service[]; gone: readonly string[]; at: Date; isWhole: boolean };
-/** `of`: by the id of their service the ids of all its tasks, of which `found` has those that changed. */
+/** `of` maps each service id to the ids of all its tasks. `found` has the tasks that changed. */
 export type TasksRead = { found: readonly Task[]; of: ReadonlyMap<string, readonly string[]>; at: Date };
 
-export type KeepState = SwarmState & {
+export type WritableSwarmState = SwarmState & {
   keepServices(clusterId: string, read: ServicesRead): void;
-  /** @returns ids of the services for which it was not too old. */
+  /** @returns the ids of the services for which the read was not outdated. */
   keepTasks(clusterId: string, read: TasksRead): string[];
-  /** All tasks were looked at since. */
+  /** Records that all tasks have been read since that time. */
   hasAllTasks(clusterId: string, since: Date): void;
-  /** The agent on a node told of it, before the managers did. */
+  /** Records a container event that a node's agent reported before the managers did. */
   happened(clusterId: string, nodeId: string | null, event: ContainerEvent): void;
   failed(clusterId: string): void;
   forget(clusterId: string): void;
 };
 
 type Known = {
-  services: Map<string, { service: KnownService; at: Date }>;
+  services: Map<string, { service: CachedService; at: Date }>;
   /** Null: to be sorted anew. */
-  sorted: readonly KnownService[] | null;
+  sorted: readonly CachedService[] | null;
   /** By the id of their service. */
   tasks: Map<string, { tasks: readonly Task[]; at: Date }>;
   servicesAt: Date | null;
@@ -53,7 +66,7 @@ type Known = {
   hasFailed: boolean;
 };
 
-export const createSwarmState = (): KeepState => {
+export const createSwarmState = (): WritableSwarmState => {
   const clusters = new Map<string, Known>();
   const listeners = new Set<(clusterId: string) => void>();
   const changed = (clusterId: string): void => {

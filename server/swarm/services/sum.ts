@@ -1,14 +1,14 @@
-// The progress of several services as one.
+// Combines the progress of several services.
 
-/** @param told the sums, after each change of one of them. */
-export const createSum = (told: (done: number, total: number) => void) => {
-  const parts = new Map<string, { done: number; total: number }>();
+/** @param onProgress receives the totals after each update. */
+export const createProgressAggregator = (onProgress: (done: number, total: number) => void) => {
+  const progressById = new Map<string, { done: number; total: number }>();
   const sum = { done: 0, total: 0 };
   return (id: string, done: number, total: number): void => {
-    const before = parts.get(id) ?? { done: 0, total: 0 };
-    parts.set(id, { done, total });
+    const before = progressById.get(id) ?? { done: 0, total: 0 };
+    progressById.set(id, { done, total });
     sum.done += done - before.done;
     sum.total += total - before.total;
-    told(sum.done, sum.total);
+    onProgress(sum.done, sum.total);
   };
 };

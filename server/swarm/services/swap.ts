@@ -9,7 +9,7 @@ import { compareVersions } from '../clusters/managers/suitable-managers.ts';
 const swapPaths = ['TaskTemplate.Resources.SwapBytes', 'TaskTemplate.Resources.MemorySwappiness'];
 const swapFlags = '--memory-swap and --memory-swappiness';
 
-/** A development build without a version number is not taken for an old engine. */
+/** A development build without a version number does not count as an old engine. */
 const isTooOld = (version: string): boolean => /^\d/.test(version) && compareVersions(version, '29') < 0;
 
 /** Whether `spec` has a swap setting that `other` lacks or has with another value. */

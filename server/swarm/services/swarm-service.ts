@@ -1,4 +1,4 @@
-// A service as the managers have it: GET /services of the Docker API.
+// Parses a service as the managers return it from GET /services of the Docker API.
 
 import * as z from 'zod';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
@@ -12,19 +12,24 @@ import {
 import { optional } from '../../operations/input.ts';
 import { type Seen, seenOf } from './options.ts';
 
-const text = z
+const nullableTextSchema = z
   .string()
   .nullish()
   .transform((value) => value || null);
-const number = optional(z.number());
-const texts = optional(z.array(z.string()), []);
-const date = z
+const optionalNumberSchema = optional(z.number());
+const stringListSchema = optional(z.array(z.string()), []);
+const nullableDateSchema = z
   .string()
   .nullish()
   .transform((at) => (at ? new Date(at) : null));
 
-const updateStatus = z
-  .object({ State: text, StartedAt: date, CompletedAt: date, Message: text })
+const updateStatusSchema = z
+  .object({
+    State: nullableTextSchema,
+    StartedAt: nullableDateSchema,
+    CompletedAt: nullableDateSchema,
+    Message: nullableTextSchema,
+  })
   .nullish()
   .transform((found) =>
     found?.State
@@ -45,99 +50,118 @@ const modes = {
 } as const;
 type Mode = (typeof modes)[keyof typeof modes];
 
-const spec = z.looseObject({
+const serviceSpecSchema = z.looseObject({
   Name: z.string(),
   Mode: z.record(z.string(), z.unknown()),
-  TaskTemplate: z.looseObject({ ContainerSpec: z.looseObject({ Env: texts }).nullish() }),
+  TaskTemplate: z.looseObject({ ContainerSpec: z.looseObject({ Env: stringListSchema }).nullish() }),
 });
 
-/** What people set of it. `env` and `driverOptions`: NAME=value, which are secrets. */
-export type SettableParts = Seen & {
+/** The fields that users set. `env` and `driverOptions` hold NAME=value pairs, which are secret. */
+export type SettableFields = Seen & {
   name: string;
   mode: Mode;
   env: readonly string[];
   driverOptions: readonly string[];
 };
 
-const driverOptionsOf = ({
+const getDriverOptions = ({
   LogDriver,
   Networks,
   ContainerSpec,
-}: z.infer<typeof spec>['TaskTemplate']): string[] =>
+}: z.infer<typeof serviceSpecSchema>['TaskTemplate']): string[] =>
   findSensitiveValues({ LogDriver, Networks, Mounts: ContainerSpec?.Mounts }).map((option) =>
     option.join('='),
   );
 
-const partsOf = (found: z.infer<typeof spec>): SettableParts => {
+const toSettableFields = (found: z.infer<typeof serviceSpecSchema>): SettableFields => {
   const [mode] = Object.entries(modes).flatMap(([key, name]) => (found.Mode[key] != null ? [name] : []));
   return {
     name: found.Name,
     mode: mode ?? 'REPLICATED',
     env: found.TaskTemplate.ContainerSpec?.Env ?? [],
-    driverOptions: driverOptionsOf(found.TaskTemplate),
+    driverOptions: getDriverOptions(found.TaskTemplate),
     ...seenOf(found as Json),
   };
 };
 
 type Port = Seen['ports'][number];
 
-/** The ports with those that Docker chose, where people left that to it. Null: they left none to it. */
-const openPorts = (ports: readonly Port[], endpoint: Json): Port[] | null => {
+/** Returns the ports with the published numbers that Docker assigned, or null if the user set them all. */
+const resolveOpenPorts = (ports: readonly Port[], endpoint: Json): Port[] | null => {
   if (ports.every(({ published }) => published !== null)) return null;
   const chosen = seenOf({ EndpointSpec: endpoint }, 'ports').ports.filter(
-    (one) => !ports.some((port) => port.published === one.published && port.protocol === one.protocol),
+    (candidate) =>
+      !ports.some((port) => port.published === candidate.published && port.protocol === candidate.protocol),
   );
   return ports.map((port) => {
     const at = chosen.findIndex(
-      (one) => one.target === port.target && one.protocol === port.protocol && one.mode === port.mode,
+      (candidate) =>
+        candidate.target === port.target &&
+        candidate.protocol === port.protocol &&
+        candidate.mode === port.mode,
     );
     return port.published === null && at !== -1 ? (chosen.splice(at, 1)[0] ?? port) : port;
   });
 };
 
-/** Docker never lowers what it wants of a replicated job, though less of it is left, or nothing. */
-const desiredOf = (desired: number | null, completed: number | null, total: number | null): number | null =>
+/**
+ * Docker never lowers the desired task count of a replicated job, even when fewer completions or none remain.
+ */
+const getDesiredTasks = (
+  desired: number | null,
+  completed: number | null,
+  total: number | null,
+): number | null =>
   desired === null || completed === null || total === null
     ? desired
     : Math.min(desired, Math.max(0, total - completed));
 
-/** GET /services, and what the agent says of it beside. */
-export const engineService = z
+/** A service from GET /services, with the agent's annotations. */
+export const engineServiceSchema = z
   .object({
     ID: z.string(),
     Version: z.object({ Index: z.number() }),
     CreatedAt: z.string(),
     UpdatedAt: z.string(),
-    Spec: spec,
-    PreviousSpec: spec.nullish(),
-    UpdateStatus: updateStatus,
+    Spec: serviceSpecSchema,
+    PreviousSpec: serviceSpecSchema.nullish(),
+    UpdateStatus: updateStatusSchema,
     Endpoint: z.record(z.string(), z.unknown()).nullish(),
-    ServiceStatus: z.object({ RunningTasks: number, DesiredTasks: number, CompletedTasks: number }).nullish(),
+    ServiceStatus: z
+      .object({
+        RunningTasks: optionalNumberSchema,
+        DesiredTasks: optionalNumberSchema,
+        CompletedTasks: optionalNumberSchema,
+      })
+      .nullish(),
     ...serviceAnnotations.shape,
   })
   .transform(({ Spec, PreviousSpec, ...found }) => {
-    const parts = partsOf(Spec);
+    const fields = toSettableFields(Spec);
     const { RunningTasks = null, DesiredTasks = null, CompletedTasks = null } = found.ServiceStatus ?? {};
-    const completedTasks = parts.mode.endsWith('_JOB') ? CompletedTasks : null;
-    // Only an agent can tell the host network by its id.
+    const completedTasks = fields.mode.endsWith('_JOB') ? CompletedTasks : null;
+    // Only an agent can recognize the host network by its id.
     const hostNetworks = new Set(
       found.Privileged?.includes(hostNetworkDescription) ? listSpecNetworks(Spec) : [],
     );
     return {
       id: found.ID,
-      ...parts,
-      openPorts: openPorts(parts.ports, (found.Endpoint ?? {}) as Json),
-      /** In words, what of it reaches into the hosts that it runs on. */
+      ...fields,
+      openPorts: resolveOpenPorts(fields.ports, (found.Endpoint ?? {}) as Json),
+      /** Descriptions of the service's access to the hosts that it runs on. */
       privileged: classifyService(Spec, { hostNetworks }).map(({ description }) => description),
       runningTasks: RunningTasks,
-      desiredTasks: desiredOf(DesiredTasks, completedTasks, parts.replicas),
-      /** Null: it is no job. */
+      desiredTasks: getDesiredTasks(DesiredTasks, completedTasks, fields.replicas),
+      /** Null if the service is not a job. */
       completedTasks,
       updateStatus: found.UpdateStatus,
       canRollBack: PreviousSpec != null,
-      /** As a rollback would make it. */
-      previous: PreviousSpec ? partsOf(PreviousSpec) : null,
-      /** In words, what that needs and the swarm no longer has; known of a service that was read alone. */
+      /** The spec that a rollback would restore. */
+      previous: PreviousSpec ? toSettableFields(PreviousSpec) : null,
+      /**
+       * Descriptions of what the previous spec needs and the swarm no longer has. Only set when a single
+       * service is read.
+       */
       missingToRollBack: found.MissingToRollBack ?? [],
       version: found.Version.Index,
       createdAt: new Date(found.CreatedAt),
@@ -145,13 +169,13 @@ export const engineService = z
     };
   });
 
-export type Service = z.infer<typeof engineService>;
+export type Service = z.infer<typeof engineServiceSchema>;
 
-/** Name of `NAME=value`. */
-export const envName = (variable: string): string => variable.split('=')[0] ?? variable;
+/** Returns the name of `NAME=value`. */
+export const getEnvName = (variable: string): string => variable.split('=')[0] ?? variable;
 
-/** Not set by people, or told apart. */
-const observed: ReadonlySet<string> = new Set([
+/** Fields that users do not set, or that are handled separately. */
+const nonSettableFields: ReadonlySet<string> = new Set([
   'id',
   'env',
   'driverOptions',
@@ -169,12 +193,12 @@ const observed: ReadonlySet<string> = new Set([
   'updatedAt',
 ] satisfies (keyof Service)[]);
 
-/** Whether people set this part of a service. Of an environment: its names. */
-export const isSetPart = (part: string): boolean =>
-  part === 'env' || part === 'driverOptions' || !observed.has(part);
+/** Whether users set this field of a service. For the environment, only the names count. */
+export const isUserSettableField = (field: string): boolean =>
+  field === 'env' || field === 'driverOptions' || !nonSettableFields.has(field);
 
-/** What people set of it, for the record: of the environment the names alone. */
-export const setByPeople = (service: SettableParts): Record<string, unknown> => ({
-  ...Object.fromEntries(Object.entries(service).filter(([key]) => !observed.has(key))),
-  env: service.env.map(envName),
+/** Returns the fields that users set, for audit records. The environment has only its names. */
+export const getUserSetFields = (service: SettableFields): Record<string, unknown> => ({
+  ...Object.fromEntries(Object.entries(service).filter(([key]) => !nonSettableFields.has(key))),
+  env: service.env.map(getEnvName),
 });

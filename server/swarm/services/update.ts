@@ -29,7 +29,7 @@ import type { ServiceRead } from './read.ts';
 import { allAtOnce, whyNeverReplaced } from './replacement.ts';
 import { isStuck } from './stuck.ts';
 import { checkSwapSupport } from './swap.ts';
-import { envName } from './swarm-service.ts';
+import { getEnvName } from './swarm-service.ts';
 import { findServiceValidationFailure } from './unacceptable.ts';
 import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
@@ -108,7 +108,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         /** The resolved image, if the update sets a new one. */
         pinned: null as PinnedImage | null,
         envGiven: env !== null,
-        envNames: env === null ? null : (JSON.parse(env) as string[]).map(envName),
+        envNames: env === null ? null : (JSON.parse(env) as string[]).map(getEnvName),
         forceUpdate,
         ...rightsOf(deps, requester, cluster),
         deadlineSeconds,

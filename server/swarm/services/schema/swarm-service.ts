@@ -6,11 +6,11 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import { LabelRef } from '../../nodes/schema/node.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
 import type { Task } from '../../nodes/tasks.ts';
-import type { KnownService } from '../state.ts';
-import { envName, type Service } from '../swarm-service.ts';
+import type { CachedService } from '../state.ts';
+import { getEnvName, type Service } from '../swarm-service.ts';
 import { ServiceModeEnum } from './enums.ts';
 
-export type ServiceView = KnownService;
+export type ServiceView = CachedService;
 
 const nullable = { nullable: true } as const;
 type ServiceField<Name extends keyof Service> = NonNullable<Service[Name]>;
@@ -170,7 +170,7 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
       type: [EnvRef],
       resolve: ({ env }) =>
         env.map((variable) => {
-          const name = envName(variable);
+          const name = getEnvName(variable);
           return { name, value: variable === name ? null : variable.slice(name.length + 1) };
         }),
     }),

@@ -9,7 +9,7 @@ import type { ServiceEntry } from '../../../../server/features/fleet/document.ts
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
 import { normalizeConstraint, normalizeImage } from '../../../../server/features/fleet/service-parts.ts';
 import { changeOf } from '../../../../server/swarm/services/options.ts';
-import { engineService, type Service } from '../../../../server/swarm/services/swarm-service.ts';
+import { engineServiceSchema, type Service } from '../../../../server/swarm/services/swarm-service.ts';
 import { applySpecChange } from '../../../../shared/spec-policy/apply-change.ts';
 
 const entryOf = (service: object): ServiceEntry => {
@@ -36,7 +36,7 @@ const serviceOf = async ({ desired }: ServiceEntry): Promise<Service> => {
   const Mode = desired.mode === 'GLOBAL' ? { Global: {} } : { Replicated: { Replicas: 1 } };
   const Spec = applySpecChange({ Name: 'web', Mode }, await resolveReferences(engine, changeOf(desired)));
   const at = '2026-01-01T00:00:00Z';
-  return engineService.parse({ ID: 's', Version: { Index: 1 }, CreatedAt: at, UpdatedAt: at, Spec });
+  return engineServiceSchema.parse({ ID: 's', Version: { Index: 1 }, CreatedAt: at, UpdatedAt: at, Spec });
 };
 const pathsOf = (entry: ServiceEntry, service: Service): string[] =>
   compareServices([entry], [service], []).flatMap(({ differences }) => differences.map(({ path }) => path));

@@ -6,7 +6,7 @@ import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe
 import { getHostPorts, getTaskRequirements } from '../../../../server/swarm/nodes/needs.ts';
 import { computeCapacities, findRefusals } from '../../../../server/swarm/nodes/placement.ts';
 import { engineTaskSchema, type Task } from '../../../../server/swarm/nodes/tasks.ts';
-import { engineService } from '../../../../server/swarm/services/swarm-service.ts';
+import { engineServiceSchema } from '../../../../server/swarm/services/swarm-service.ts';
 import { callDocker, changeNode } from '../../../support/docker.ts';
 import { engines } from '../../../support/engines.ts';
 import { createRandom } from '../../../support/random.ts';
@@ -151,7 +151,7 @@ describe.runIf(findRealEngineBlocker() === null)('placement, on real engines', (
     expect(waiting.length).toBeGreaterThan(count / 2);
 
     const services = (await callDocker<object[]>(manager, 'GET', '/services')).map((service) =>
-      engineService.parse(service),
+      engineServiceSchema.parse(service),
     );
     const known = services.map(({ id, name, ports }) => ({ id, name, hostPorts: getHostPorts(ports) }));
     const all = await tasks();
