@@ -11,7 +11,7 @@ export const createKeepAlive = (intervalMs: number) => {
   const buckets = Array.from({ length: bucketCount }, () => new Set<WebSocket>());
   const closeListeners = buckets.map(
     (bucket) =>
-      function closed(this: WebSocket): void {
+      function onClose(this: WebSocket): void {
         bucket.delete(this);
       },
   );

@@ -44,10 +44,10 @@ type Shared = { result: Promise<ExecutionResult> | ExecutionResult; text: string
 
 /** @param mask what callers see of the errors in a result. */
 export const createSubscribe = (
-  holders: Pick<Principals, 'permissionsOf'>,
+  principals: Pick<Principals, 'getPermissions'>,
   mask: (result: ExecutionResult) => ExecutionResult,
 ): Subscribe => {
-  const permissionsKey = createPermissionsKey(holders);
+  const permissionsKey = createPermissionsKey(principals);
   /** By event and key. They are kept for one turn of the event loop: fields may also show the current state. */
   const results = new Map<unknown, Map<string, Shared>>();
 

@@ -3,7 +3,7 @@ import { isOpen } from '../../../shared/operation-states.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isSetByPeople } from '../../swarm/objects/compare.ts';
+import { isUserChange } from '../../swarm/objects/compare.ts';
 import type { AppliedChange } from './restore.ts';
 
 /**
@@ -110,7 +110,7 @@ export const findServicesChangedSince = async (
         ({ at, operationId, changes }) =>
           at > endedAt &&
           operationId !== deploymentId &&
-          changes.some((change) => isSetByPeople('SERVICE', change)),
+          changes.some((change) => isUserChange('SERVICE', change)),
       );
       return isChangedSince ? [name] : [];
     }),

@@ -6,7 +6,7 @@ import type { Database } from '../../platform/database/database.ts';
 import type { StoredEvent, Topic } from '../../platform/events/event.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
 import type { NodeUpdater } from '../../swarm/nodes/change.ts';
-import { isSetByPeople } from '../../swarm/objects/compare.ts';
+import { isUserChange } from '../../swarm/objects/compare.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { planNetworkUndo } from './networks.ts';
 import { planNodeUndo } from './nodes.ts';
@@ -56,7 +56,7 @@ export const createUndoPlanner = ({ db, change, services }: UndoDeps) => {
           (await readEventsAfter('SERVICE', id, after)).some(
             ({ operationId, changes }) =>
               !(operationId !== null && operationIds.has(operationId)) &&
-              changes.some((item) => isSetByPeople('SERVICE', item)),
+              changes.some((item) => isUserChange('SERVICE', item)),
           ),
         );
       case 'NETWORK':

@@ -32,7 +32,7 @@ export const serveAgent = (transport: AgentTransport, session: AgentSession, mas
     await Promise.all([streamCommands(), streamHeads()]);
   };
 
-  const answer = async (id: number, name: string, input: unknown): Promise<void> => {
+  const handleRequest = async (id: number, name: string, input: unknown): Promise<void> => {
     try {
       if (name === 'listen' && isListening) throw new Failure('BAD_USER_INPUT', 'this agent listens already');
       const answer = await session.handleRequest(name, input);
@@ -50,7 +50,7 @@ export const serveAgent = (transport: AgentTransport, session: AgentSession, mas
     if (data === undefined) return transport.close(4400, 'not a message');
     if ('channel' in data) return session.receive(data, text.length);
     if ('ask' in data) {
-      if (isGreeted) await answer(data.id, data.ask, data.input);
+      if (isGreeted) await handleRequest(data.id, data.ask, data.input);
       else transport.close(4401, 'greet first');
       return;
     }

@@ -1,73 +1,82 @@
-// Two reads of the objects of a kind, compared: what is told, and what of it people set.
+// Compares two reads of one kind of object, to find the differences that become events and those that a user
+// caused.
 
 import { redactedValue } from '../../../shared/redact.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { isUserSettableField } from '../services/swarm-service.ts';
-import type { ObjectKind, Told } from './object.ts';
+import type { ObjectKind, ObjectSnapshot } from './object.ts';
 
 export type ObjectDifference =
-  | { type: 'ADDED'; before: null; after: Told; changes: Change[] }
-  | { type: 'UPDATED'; before: Told; after: Told; changes: Change[] }
-  | { type: 'REMOVED'; before: Told; after: Told; changes: Change[] };
+  | { type: 'ADDED'; before: null; after: ObjectSnapshot; changes: Change[] }
+  | { type: 'UPDATED'; before: ObjectSnapshot; after: ObjectSnapshot; changes: Change[] }
+  | { type: 'REMOVED'; before: ObjectSnapshot; after: ObjectSnapshot; changes: Change[] };
 
-/** Moves with each write, and says nothing of its own. */
-const saysNothing: ReadonlySet<string> = new Set(['version', 'updatedAt', 'clusterId', 'privileged']);
+/** Fields that can change without a meaningful change of the object. */
+const ignoredFields: ReadonlySet<string> = new Set(['version', 'updatedAt', 'clusterId', 'privileged']);
 
-/** `labels.zone` is of `labels`. */
-export const partOf = ({ path }: Change): string => path.split('.')[0] ?? path;
+/** Returns `labels` for the path `labels.zone`. */
+export const getTopLevelField = ({ path }: Change): string => path.split('.')[0] ?? path;
 
-/** What a person sets, never what the managers say of it. The driver and subnets of a network are given by them later. */
-export const isSetByPeople = (kind: ObjectKind, change: Change): boolean =>
+/**
+ * Whether users set this field, as opposed to the managers. The managers assign a network's driver and
+ * subnets later.
+ */
+export const isUserChange = (kind: ObjectKind, change: Change): boolean =>
   kind === 'SERVICE'
-    ? isUserSettableField(partOf(change))
-    : kind !== 'NETWORK' || !['driver', 'subnets', 'scope'].includes(partOf(change));
+    ? isUserSettableField(getTopLevelField(change))
+    : kind !== 'NETWORK' || !['driver', 'subnets', 'scope'].includes(getTopLevelField(change));
 
-/** By the field of a digest: the path of its change, and the parts whose own change already accounts for it. */
-const digests = new Map([
+/**
+ * For each digest field: the path to report its change under, and the fields whose own change already
+ * accounts for it.
+ */
+const digestFields = new Map([
   ['envDigest', { path: 'env', impliedBy: ['env'] }],
   ['driverOptionsDigest', { path: 'driverOptions', impliedBy: ['mounts', 'networks'] }],
 ]);
 
-const digestKey = (digest: unknown): string => String(digest ?? '').split(':')[0] ?? '';
+const getDigestKeyId = (digest: unknown): string => String(digest ?? '').split(':')[0] ?? '';
 
-/** Of an environment and of driver options it is told that values changed, and not to what. */
-const withoutDigests = (changes: Change[]): Change[] =>
+/** For environment variables and driver options, reports that values changed but not the values. */
+const redactDigestChanges = (changes: Change[]): Change[] =>
   changes.flatMap((change) => {
-    const digest = digests.get(change.path);
+    const digest = digestFields.get(change.path);
     if (!digest) return [change];
-    const isOther = digestKey(change.old) === digestKey(change.new);
-    return isOther && !changes.some(({ path }) => digest.impliedBy.includes(path))
+    const isSameKey = getDigestKeyId(change.old) === getDigestKeyId(change.new);
+    return isSameKey && !changes.some(({ path }) => digest.impliedBy.includes(path))
       ? [{ path: digest.path, old: redactedValue, new: redactedValue }]
       : [];
   });
 
-const differing = (before: Told | null, after: Told): Change[] =>
-  withoutDigests(diffValues(before, after).filter((change) => !saysNothing.has(partOf(change))));
+const diffObjects = (before: ObjectSnapshot | null, after: ObjectSnapshot): Change[] =>
+  redactDigestChanges(
+    diffValues(before, after).filter((change) => !ignoredFields.has(getTopLevelField(change))),
+  );
 
 /**
- * A read through a manager that lags takes nothing back: the higher version stands.
- * @param gone ids of those that were removed; null: all that are not in `seen`.
+ * Keeps the higher version, so that a read through a lagging manager reverts nothing.
+ * @param removedIds the removed objects, or null for all that are not in `observed`.
  */
 export const compareObjects = async (
-  before: ReadonlyMap<string, Told>,
-  seen: readonly Told[],
-  gone: readonly string[] | null,
-): Promise<{ objects: Map<string, Told>; differences: ObjectDifference[] }> => {
+  before: ReadonlyMap<string, ObjectSnapshot>,
+  observed: readonly ObjectSnapshot[],
+  removedIds: readonly string[] | null,
+): Promise<{ objects: Map<string, ObjectSnapshot>; differences: ObjectDifference[] }> => {
   const objects = new Map(before);
   const differences: ObjectDifference[] = [];
-  await mapInSlices(seen, (now) => {
-    const old = before.get(now.id) ?? null;
-    const after = old !== null && old.version > now.version ? old : now;
+  await mapInSlices(observed, (current) => {
+    const old = before.get(current.id) ?? null;
+    const after = old !== null && old.version > current.version ? old : current;
     objects.set(after.id, after);
     if (old === after) return;
-    const changes = differing(old, after);
+    const changes = diffObjects(old, after);
     if (old === null) differences.push({ type: 'ADDED', before: null, after, changes });
     else if (changes.length > 0) differences.push({ type: 'UPDATED', before: old, after, changes });
   });
-  const present = new Set(seen.map(({ id }) => id));
-  for (const id of gone ?? [...before.keys()].filter((one) => !present.has(one))) {
+  const observedIds = new Set(observed.map(({ id }) => id));
+  for (const id of removedIds ?? [...before.keys()].filter((knownId) => !observedIds.has(knownId))) {
     const old = before.get(id);
     objects.delete(id);
     if (old) differences.push({ type: 'REMOVED', before: old, after: old, changes: [] });

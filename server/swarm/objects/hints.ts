@@ -1,4 +1,4 @@
-// What is to be read again of a cluster, by what agents hear and by what becomes of its nodes.
+// Collects what must be read again in a cluster, based on agents' events and on changes of node state.
 import type { Notice } from '../../../protocol/messages.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -8,14 +8,18 @@ import type { KillCache } from '../nodes/out-of-memory.ts';
 import type { WritableSwarmState } from '../services/state.ts';
 import { isObjectKind, type ObjectKind, objectKinds } from './object.ts';
 
-/** Since the last read. `services`: that changed; `restless`: whose tasks may have. */
-type Named = { kinds: Set<ObjectKind>; services: Set<string>; restless: Set<string> };
+/** Accumulated since the last read. `services` have changed, and `taskServices` may have changed tasks. */
+type PendingReads = { kinds: Set<ObjectKind>; services: Set<string>; taskServices: Set<string> };
 
-const nothing = (): Named => ({ kinds: new Set(), services: new Set(), restless: new Set() });
+const createPendingReads = (): PendingReads => ({
+  kinds: new Set(),
+  services: new Set(),
+  taskServices: new Set(),
+});
 
-export type Hints = ReturnType<typeof createHints>;
+export type ReadHints = ReturnType<typeof createReadHints>;
 
-export const createHints = ({
+export const createReadHints = ({
   clusterId,
   state,
   kills,
@@ -27,49 +31,53 @@ export const createHints = ({
   clock: Clock;
 }) => {
   const wakeSignal = createWakeSignal(clock);
-  let named = nothing();
-  const states = new Map<string, string>();
+  let pending = createPendingReads();
+  const nodeStates = new Map<string, string>();
 
-  const stir = (nodeId: string): void => {
+  const markNodeTasks = (nodeId: string): void => {
     for (const task of state.tasks(clusterId))
-      if (task.nodeId === nodeId && task.serviceId) named.restless.add(task.serviceId);
+      if (task.nodeId === nodeId && task.serviceId) pending.taskServices.add(task.serviceId);
   };
-  const ring = (): void => {
-    if (named.kinds.size + named.services.size + named.restless.size > 0) wakeSignal.wake();
+  const wakeIfPending = (): void => {
+    if (pending.kinds.size + pending.services.size + pending.taskServices.size > 0) wakeSignal.wake();
   };
   return {
     wakeSignal,
-    /** What was named since this was called last. */
-    take: (): Named => {
-      const taken = named;
-      named = nothing();
+    /** Returns and clears what has accumulated since the last call. */
+    take: (): PendingReads => {
+      const taken = pending;
+      pending = createPendingReads();
       return taken;
     },
-    /** An agent heard something of its swarm or of its own containers, or may have missed it. */
-    hear: ({ report }: Host, { gap, objects, services, containers }: Notice): void => {
+    /**
+     * Handles an agent's events about its swarm or its own containers, or its report that it may have missed
+     * some.
+     */
+    onNotice: ({ report }: Host, { gap, objects, services, containers }: Notice): void => {
       const nodeId = report?.swarm?.nodeId ?? null;
       for (const event of containers) {
         if (event.action === 'oom') kills.record(event.task, true);
         state.happened(clusterId, nodeId, event);
-        named.restless.add(event.service);
+        pending.taskServices.add(event.service);
       }
-      if (gap && nodeId) stir(nodeId);
-      // Only managers know the id of their cluster, and only they hear of its objects.
-      const isOfManager = report?.swarm?.clusterId != null;
-      // Agents of earlier versions do not say which services.
-      for (const kind of gap && isOfManager ? objectKinds : objects)
-        if (isObjectKind(kind) && (gap || kind !== 'SERVICE' || services.length === 0)) named.kinds.add(kind);
-      for (const id of services) named.services.add(id);
-      ring();
+      if (gap && nodeId) markNodeTasks(nodeId);
+      // Only managers know their cluster's id, and only they receive events about its objects.
+      const isManager = report?.swarm?.clusterId != null;
+      // Older agents do not report which services changed.
+      for (const kind of gap && isManager ? objectKinds : objects)
+        if (isObjectKind(kind) && (gap || kind !== 'SERVICE' || services.length === 0))
+          pending.kinds.add(kind);
+      for (const id of services) pending.services.add(id);
+      wakeIfPending();
     },
-    /** A node that is lost, or back, says nothing of its tasks. */
-    nodesSeen: (nodes: Cluster['nodes']): void => {
+    /** There are no task events when a node goes down or comes back, so its tasks are read again. */
+    onNodes: (nodes: Cluster['nodes']): void => {
       for (const [id, { status }] of nodes) {
-        const before = states.get(id);
-        states.set(id, status.state);
-        if (before !== undefined && before !== status.state) stir(id);
+        const before = nodeStates.get(id);
+        nodeStates.set(id, status.state);
+        if (before !== undefined && before !== status.state) markNodeTasks(id);
       }
-      ring();
+      wakeIfPending();
     },
   };
 };

@@ -1,16 +1,16 @@
-// A service, network, secret or config as the watcher keeps it and as events tell of it. swarmkit calls them, and nodes,
-// objects (api/objects.proto).
+// A service, network, secret or config as the watcher stores it and as events carry it. swarmkit calls these,
+// and nodes, objects (api/objects.proto).
 export const objectKinds = ['SERVICE', 'NETWORK', 'SECRET', 'CONFIG'] as const;
 export type ObjectKind = (typeof objectKinds)[number];
 
-/** What events tell: plain JSON, and never a value of an environment, a secret or a config. */
-export type Told = Readonly<Record<string, unknown>> & {
+/** The payload of an event: plain JSON, never with the value of an environment variable, secret or config. */
+export type ObjectSnapshot = Readonly<Record<string, unknown>> & {
   clusterId: string;
   id: string;
   name: string;
-  /** Docker's Version.Index; 0 where there is none: networks are never changed. */
+  /** Docker's Version.Index, or 0 for networks, which are never updated. */
   version: number;
 };
 
-export const isObjectKind = (word: string): word is ObjectKind =>
-  (objectKinds as readonly string[]).includes(word);
+export const isObjectKind = (value: string): value is ObjectKind =>
+  (objectKinds as readonly string[]).includes(value);

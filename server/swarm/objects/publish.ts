@@ -1,4 +1,5 @@
-// From a read of a cluster's services, networks, secrets or configs to what the world hears: events, EXTERNAL records.
+// Publishes a read of a cluster's services, networks, secrets or configs as events and EXTERNAL audit
+// records.
 
 import { externalActor } from '../../audit/actor.ts';
 import type { AuditDeps } from '../../audit/audited.ts';
@@ -6,37 +7,48 @@ import type { Transaction } from '../../platform/database/database.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { loadAttribution } from '../clusters/changes/attribution.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { authorOf } from './change-author.ts';
+import { findChangeAuthor } from './change-author.ts';
 import { compareObjects, type ObjectDifference } from './compare.ts';
-import { type ObjectKind, objectKinds, type Told } from './object.ts';
+import { type ObjectKind, type ObjectSnapshot, objectKinds } from './object.ts';
 
 /**
- * `began`, `ended`: when the read was sent and when its answer came, with what was so at some moment between. `gone`: ids of
- * those that were removed; null: all that are not in `seen`. `of`: ids of those that were read; null: all.
+ * `began` and `ended` are when the request was sent and its response arrived; the data was true at some point
+ * in between. `gone` lists the removed ids, or is null for all that are not in `seen`. `ids` lists the
+ * objects that were read, or is null for all.
  */
 export type ObjectsRead = {
   clusterId: string;
   kind: ObjectKind;
-  seen: readonly Told[];
+  seen: readonly ObjectSnapshot[];
   gone: readonly string[] | null;
-  of: readonly string[] | null;
+  ids: readonly string[] | null;
   began: Date;
   ended: Date;
 };
-/** @returns whether anything was told. The first read of a cluster tells nothing: all of it was there before. */
+/**
+ * @returns whether anything was published. The first read of a cluster publishes nothing, because all of its
+ * objects existed before.
+ */
 export type PublishObjects = (read: ObjectsRead) => Promise<boolean>;
 
-/** What was seen last, and by a read that was begun when; null: never. `each`: of those that were read alone since. */
-type Sight = { at: Date | null; each: ReadonlyMap<string, Date>; objects: ReadonlyMap<string, Told> };
+/**
+ * The last observed objects. `at` is when the last full read started, or null if there was none. `readTimes`
+ * covers the objects that were read individually since.
+ */
+type ObservedObjects = {
+  at: Date | null;
+  readTimes: ReadonlyMap<string, Date>;
+  objects: ReadonlyMap<string, ObjectSnapshot>;
+};
 
-/** So long after a cluster is known, the managers may still be making what every swarm has. */
+/** For this long after a cluster is registered, its managers may still be creating the default objects. */
 const newClusterMs = 120_000;
-const words = { ADDED: 'Added', UPDATED: 'Changed', REMOVED: 'Removed' } as const;
+const actionSuffixes = { ADDED: 'Added', UPDATED: 'Changed', REMOVED: 'Removed' } as const;
 
-const storeObject =
+const upsertObjectSql =
   'INSERT INTO "SwarmObject" ("clusterId", "kind", "id", "seenJson") VALUES (?, ?, ?, ?) ON CONFLICT ("clusterId", "kind", "id") DO UPDATE SET "seenJson" = excluded."seenJson"';
-const removeObject = 'DELETE FROM "SwarmObject" WHERE "clusterId" = ? AND "kind" = ? AND "id" = ?';
-const storeSight =
+const deleteObjectSql = 'DELETE FROM "SwarmObject" WHERE "clusterId" = ? AND "kind" = ? AND "id" = ?';
+const upsertReadTimeSql =
   'INSERT INTO "ObjectSight" ("clusterId", "kind", "at") VALUES (?, ?, ?) ON CONFLICT ("clusterId", "kind") DO UPDATE SET "at" = excluded."at"';
 
 export const createPublishObjects = ({
@@ -47,42 +59,42 @@ export const createPublishObjects = ({
 }: Omit<AuditDeps, 'clock' | 'log'> & {
   clusters: Clusters;
 }): PublishObjects => {
-  const sights = new Map<string, Sight>();
+  const cache = new Map<string, ObservedObjects>();
   clusters.onForgotten((id) => {
-    for (const kind of objectKinds) sights.delete(`${id} ${kind}`);
+    for (const kind of objectKinds) cache.delete(`${id} ${kind}`);
   });
 
-  const sightOf = async (clusterId: string, kind: ObjectKind): Promise<Sight> => {
-    const known = sights.get(`${clusterId} ${kind}`);
-    if (known) return known;
+  const loadObserved = async (clusterId: string, kind: ObjectKind): Promise<ObservedObjects> => {
+    const cached = cache.get(`${clusterId} ${kind}`);
+    if (cached) return cached;
     const row = await db.read.objectSight.findUnique({ where: { clusterId_kind: { clusterId, kind } } });
     const rows = await db.read.swarmObject.findMany({ where: { clusterId, kind } });
     return {
       at: row?.at ?? null,
-      each: new Map(),
+      readTimes: new Map(),
       objects: new Map(rows.map(({ id, seenJson }) => [id, JSON.parse(seenJson)])),
     };
   };
 
   const store = (tx: Transaction, read: ObjectsRead, differences: readonly ObjectDifference[]): void => {
-    const { clusterId, kind, began, of } = read;
+    const { clusterId, kind, began, ids } = read;
     for (const { type, after } of differences)
-      if (type === 'REMOVED') tx.$sql.run(removeObject, [clusterId, kind, after.id]);
-      else tx.$sql.run(storeObject, [clusterId, kind, after.id, JSON.stringify(after)]);
-    if (of === null) tx.$sql.run(storeSight, [clusterId, kind, began]);
+      if (type === 'REMOVED') tx.$sql.run(deleteObjectSql, [clusterId, kind, after.id]);
+      else tx.$sql.run(upsertObjectSql, [clusterId, kind, after.id, JSON.stringify(after)]);
+    if (ids === null) tx.$sql.run(upsertReadTimeSql, [clusterId, kind, began]);
   };
 
   return async (read) => {
-    const { clusterId, kind, seen, gone, of, began, ended } = read;
-    const sight = await sightOf(clusterId, kind);
-    // Nothing is told before all of the cluster was seen once.
-    if (sight.at === null && of !== null) return false;
-    const { objects, differences } = await compareObjects(sight.objects, seen, gone);
-    const each = of === null ? [] : [...sight.each, ...of.map((id) => [id, began] as const)];
-    const next = { at: of === null ? began : sight.at, each: new Map(each), objects };
+    const { clusterId, kind, seen, gone, ids, began, ended } = read;
+    const previous = await loadObserved(clusterId, kind);
+    // Nothing is published before the first full read.
+    if (previous.at === null && ids !== null) return false;
+    const { objects, differences } = await compareObjects(previous.objects, seen, gone);
+    const readTimes = ids === null ? [] : [...previous.readTimes, ...ids.map((id) => [id, began] as const)];
+    const next = { at: ids === null ? began : previous.at, readTimes: new Map(readTimes), objects };
     const key = `${clusterId} ${kind}`;
-    if (sight.at !== null && differences.length === 0) {
-      sights.set(key, next);
+    if (previous.at !== null && differences.length === 0) {
+      cache.set(key, next);
       return false;
     }
     const cluster = clusters.find(clusterId);
@@ -91,11 +103,18 @@ export const createPublishObjects = ({
     await events.transact(
       async (tx, emit) => {
         store(tx, read, differences);
-        if (sight.at === null) return;
-        const explanation = await loadAttribution(tx, clusterId, sight.at, read, 'OBJECTS', sight.each);
+        if (previous.at === null) return;
+        const attribution = await loadAttribution(
+          tx,
+          clusterId,
+          previous.at,
+          read,
+          'OBJECTS',
+          previous.readTimes,
+        );
         await mapInSlices(differences, async (difference) => {
           const { type, before, after, changes } = difference;
-          const author = authorOf(kind, difference, explanation, clusterIsNew);
+          const author = findChangeAuthor(kind, difference, attribution, clusterIsNew);
           await emit({
             topic: kind,
             kind: type,
@@ -109,21 +128,21 @@ export const createPublishObjects = ({
           if (author.external === null) return;
           await audit.append(tx, emit, {
             phase: 'OBSERVED',
-            action: `${kind.toLowerCase()}${words[type]}`,
+            action: `${kind.toLowerCase()}${actionSuffixes[type]}`,
             actor: externalActor,
             clusterId,
             targets: [{ kind, id: after.id, name: after.name }],
             changes: author.external,
             input: {
-              observedBetween: { from: sight.each.get(after.id) ?? sight.at, to: ended },
+              observedBetween: { from: previous.readTimes.get(after.id) ?? previous.at, to: ended },
               versions: { from: before?.version ?? null, to: after.version },
             },
           });
         });
-        explanation.settle();
+        attribution.settle();
       },
-      () => sights.set(key, next),
+      () => cache.set(key, next),
     );
-    return sight.at !== null;
+    return previous.at !== null;
   };
 };

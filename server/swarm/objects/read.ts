@@ -1,4 +1,4 @@
-// Reads what changed of a cluster's services, networks, secrets or configs, without what is secret of them.
+// Reads the changes to a cluster's services, networks, secrets or configs, without any secret values.
 import { createHmac } from 'node:crypto';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
@@ -6,52 +6,64 @@ import { readNetworks } from '../networks/network.ts';
 import { readKept } from '../secrets/secret-or-config.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
 import { getEnvName, type Service } from '../services/swarm-service.ts';
-import type { ObjectKind, Told } from './object.ts';
+import type { ObjectKind, ObjectSnapshot } from './object.ts';
 
-/** `gone`: ids of those that were removed; null: all that are not in `seen`. `taken`: to be called when it is published. */
+/**
+ * `gone` lists the removed ids, or is null for all that are not in `seen`. Call `taken` once the result is
+ * published.
+ */
 export type ReadObjects = (
   kind: ObjectKind,
   clusterId: string,
-  /** Of services; null: all. */
+  /** The ids of the services to read, or null for all. */
   ids: readonly string[] | null,
-) => Promise<{ seen: Told[]; gone: readonly string[] | null; taken(): void }>;
+) => Promise<{ seen: ObjectSnapshot[]; gone: readonly string[] | null; taken(): void }>;
 
 /**
- * The key's beginning goes before the digest, so that one made with another key is never compared.
- * @param key of this installation, and not in its database: a password of few characters is found from a digest otherwise.
+ * Each digest is prefixed with an id of the key, so that digests from different keys are never compared.
+ * @param key this installation's key. It is not in the database, because a short password could otherwise be
+ * recovered from its digest.
  */
 export const createDigest = (key: string): ((values: readonly string[]) => string) => {
-  const name = createHmac('sha256', key).update('name').digest('base64url').slice(0, 8);
+  const keyId = createHmac('sha256', key).update('name').digest('base64url').slice(0, 8);
   return (values) =>
-    `${name}:${createHmac('sha256', key).update(JSON.stringify(values.toSorted())).digest('base64url')}`;
+    `${keyId}:${createHmac('sha256', key).update(JSON.stringify(values.toSorted())).digest('base64url')}`;
 };
 
 /** @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, NO_SUITABLE_MANAGER, or the engine's. */
 export const createReadObjects = ({
   changes,
   digest,
-  ...parts
+  ...deps
 }: ManagerDeps & { changes: ReadChanges; digest: (values: readonly string[]) => string }): ReadObjects => {
-  /** Its previous version has an environment, too. */
-  const toldOfService = (
+  /** The previous spec is omitted, because it contains environment values too. */
+  const toServiceSnapshot = (
     clusterId: string,
     { previous, missingToRollBack, driverOptions, ...service }: Service,
-  ): Told => ({
+  ): ObjectSnapshot => ({
     ...JSON.parse(JSON.stringify({ ...service, env: service.env.map(getEnvName) })),
     clusterId,
     envDigest: digest(service.env),
     driverOptionsDigest: digest(driverOptions),
   });
-  const whole = (seen: Told[]) => ({ seen, gone: null, taken: () => undefined });
+  const toFullRead = (snapshots: ObjectSnapshot[]) => ({
+    seen: snapshots,
+    gone: null,
+    taken: () => undefined,
+  });
   return async (kind, clusterId, ids) => {
     if (kind === 'SERVICE') {
       const { found, ...rest } = await changes.services(clusterId, ids);
-      return { seen: await mapInSlices(found, (service) => toldOfService(clusterId, service)), ...rest };
+      return { seen: await mapInSlices(found, (service) => toServiceSnapshot(clusterId, service)), ...rest };
     }
     if (kind === 'NETWORK') {
-      const { networks } = await readNetworks(parts, clusterId, true);
-      return whole(networks.map(({ optionNames: _, ...network }) => ({ ...network, clusterId, version: 0 })));
+      const { networks } = await readNetworks(deps, clusterId, true);
+      return toFullRead(
+        networks.map(({ optionNames: _, ...network }) => ({ ...network, clusterId, version: 0 })),
+      );
     }
-    return whole((await readKept(parts, kind, clusterId, true)).kept.map((kept) => ({ ...kept, clusterId })));
+    return toFullRead(
+      (await readKept(deps, kind, clusterId, true)).kept.map((kept) => ({ ...kept, clusterId })),
+    );
   };
 };

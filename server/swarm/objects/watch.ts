@@ -9,7 +9,7 @@ import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
 import type { WritableSwarmState } from '../services/state.ts';
 import type { Service } from '../services/swarm-service.ts';
-import { createHints, type Hints } from './hints.ts';
+import { createReadHints, type ReadHints } from './hints.ts';
 import { type ObjectKind, objectKinds } from './object.ts';
 import type { PublishObjects } from './publish.ts';
 import type { ReadObjects } from './read.ts';
@@ -56,7 +56,7 @@ export const createWatchObjects = ({
   intervalMs: number;
 }) => {
   const stopping = new AbortController();
-  const watched = new Map<string, Hints>();
+  const watched = new Map<string, ReadHints>();
   const listeners: ((clusterId: string) => void)[] = [];
 
   /** Nobody can be asked now, or no agent may tell: that is told where it is asked for. */
@@ -77,7 +77,7 @@ export const createWatchObjects = ({
       const { taken, ...seen } = await read(kind, clusterId, ids);
       // No event told of these, so none told of their tasks either.
       if (kind === 'SERVICE' && ids === null) for (const { id } of seen.seen) restless.add(id);
-      const isTold = await publish({ clusterId, kind, ...seen, of: ids, began, ended: clock.now() });
+      const isTold = await publish({ clusterId, kind, ...seen, ids, began, ended: clock.now() });
       taken();
       if (isTold) for (const listener of listeners) listener(clusterId);
       return isTold;
@@ -98,7 +98,7 @@ export const createWatchObjects = ({
     }
   };
 
-  const watch = async (clusterId: string, hints: Hints): Promise<void> => {
+  const watch = async (clusterId: string, hints: ReadHints): Promise<void> => {
     let allAt = Number.NEGATIVE_INFINITY;
     let allEveryMs = intervalMs;
     let allTasksAt = Number.NEGATIVE_INFINITY;
@@ -113,14 +113,14 @@ export const createWatchObjects = ({
       const hint = new AbortController();
       const woken = hints.wakeSignal.wait(intervalMs, AbortSignal.any([stopping.signal, hint.signal]));
       const named = hints.take();
-      const restless = new Set([...moving, ...named.restless]);
+      const restless = new Set([...moving, ...named.taskServices]);
       const some = [...new Set([...restless, ...named.services])];
       const isAll = isDue(allAt, allEveryMs) || state.hasFailed(clusterId);
       const kinds = new Set(isAll ? objectKinds : named.kinds);
       if (some.length > maxNamed) kinds.add('SERVICE');
 
       const beganMs = clock.monotonicMs();
-      let isNews = named.restless.size > 0;
+      let isNews = named.taskServices.size > 0;
       for (const kind of kinds) isNews = (await look(clusterId, kind, null, restless)) || isNews;
       if (isAll) {
         allAt = clock.monotonicMs();
@@ -150,7 +150,7 @@ export const createWatchObjects = ({
       if (due.length > 0) await lookAtTasks(clusterId, due);
 
       // The managers may hear of a container later than its host: it is looked at twice.
-      moving = [...named.restless, ...unsettled.map(({ id }) => id)];
+      moving = [...named.taskServices, ...unsettled.map(({ id }) => id)];
       soonMs = isNews ? unsettledMs : Math.min(2 * soonMs, intervalMs);
       const isSoon = moving.length > 0 || state.hasFailed(clusterId);
       const cancel = isSoon ? clock.after(soonMs, () => hint.abort()) : undefined;
@@ -161,10 +161,10 @@ export const createWatchObjects = ({
     watched.delete(clusterId);
   };
 
-  const begin = (clusterId: string): Hints => {
+  const begin = (clusterId: string): ReadHints => {
     const known = watched.get(clusterId);
     if (known) return known;
-    const hints = createHints({ clusterId, state, kills, clock });
+    const hints = createReadHints({ clusterId, state, kills, clock });
     watched.set(clusterId, hints);
     watch(clusterId, hints).catch((error: unknown) =>
       log.error({ err: error, cluster: clusterId }, 'a watcher of objects ended'),
@@ -173,10 +173,10 @@ export const createWatchObjects = ({
   };
 
   for (const { id } of clusters.list()) begin(id);
-  clusters.onChange(({ id, nodes }) => begin(id).nodesSeen(nodes));
+  clusters.onChange(({ id, nodes }) => begin(id).onNodes(nodes));
   const hear = (host: Host, notice: Notice): void => {
     const clusterId = host.report?.swarm?.clusterId ?? host.membership?.clusterId;
-    if (clusterId) watched.get(clusterId)?.hear(host, notice);
+    if (clusterId) watched.get(clusterId)?.onNotice(host, notice);
   };
   hosts.onChange((host, before) => {
     // What its agent heard without a connection is lost.

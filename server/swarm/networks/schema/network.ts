@@ -8,7 +8,7 @@ import { getKernelFeatureState } from '../../../hosts/kernel.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
-import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
+import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
 import { type DiscoveryName, type discoveryKinds, listDiscoveryNames } from '../discovery.ts';
 import { listAttachedServices } from '../network.ts';
 
@@ -115,7 +115,7 @@ export const NetworkRef = builder.objectRef<NetworkView>('Network').implement({
     internal: t.exposeBoolean('internal', { description: 'No access to outside networks.' }),
     ipv6: t.exposeBoolean('ipv6'),
     subnets: t.expose('subnets', { type: [SubnetRef] }),
-    labels: t.field({ type: [LabelRef], resolve: ({ labels }) => labelsOf(labels) }),
+    labels: t.field({ type: [LabelRef], resolve: ({ labels }) => toLabelList(labels) }),
     services: t.field({
       type: [NetworkServiceRef],
       description: 'Attached services, sorted by name.',

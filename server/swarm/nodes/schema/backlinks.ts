@@ -10,7 +10,7 @@ import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { type NodeView, toNodeView } from '../node.ts';
 import { NodeFilterInput } from './filter.ts';
 import { NodeConnection, NodeRef } from './node.ts';
-import { pageOfNodes } from './queries.ts';
+import { paginateNodes } from './queries.ts';
 import { TaskRef } from './task.ts';
 
 builder.objectField(ClusterRef, 'nodes', (t) =>
@@ -22,7 +22,7 @@ builder.objectField(ClusterRef, 'nodes', (t) =>
       filter: t.arg({ type: NodeFilterInput }),
       ...pageArgs(t.arg),
     },
-    resolve: (cluster, args, context) => pageOfNodes(context, [cluster], args),
+    resolve: (cluster, args, context) => paginateNodes(context, [cluster], args),
   }),
 );
 

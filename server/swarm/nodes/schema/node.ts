@@ -1,4 +1,4 @@
-// A node and its parts.
+// The Node type and its nested types.
 
 import { AuditRecordRef, readTargetAuditRecords } from '../../../audit/schema/record.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
@@ -19,7 +19,7 @@ export const LabelRef = builder.objectRef<{ key: string; value: string }>('Label
     value: t.exposeString('value', { description: 'Empty for a label without a value.' }),
   }),
 });
-export const labelsOf = (labels: Record<string, string>) =>
+export const toLabelList = (labels: Record<string, string>) =>
   Object.entries(labels).map(([key, value]) => ({ key, value }));
 
 const ManagerStatusRef = builder
@@ -126,12 +126,12 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
     labels: t.field({
       type: [LabelRef],
       description: 'Labels set with `docker node update`, sorted by key.',
-      resolve: ({ labels }) => labelsOf(labels),
+      resolve: ({ labels }) => toLabelList(labels),
     }),
     engineLabels: t.field({
       type: [LabelRef],
       description: 'Labels from the engine’s own configuration.',
-      resolve: ({ engineLabels }) => labelsOf(engineLabels),
+      resolve: ({ engineLabels }) => toLabelList(engineLabels),
     }),
     platform: t.expose('platform', { type: PlatformRef }),
     resources: t.expose('resources', { type: ResourcesRef }),

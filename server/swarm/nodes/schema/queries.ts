@@ -12,16 +12,16 @@ import { toNodeView } from '../node.ts';
 import { NodeFilterInput, NodeOrderInput } from './filter.ts';
 import { NodeConnection, NodeRef } from './node.ts';
 
-type NodesAsked = PageArgs & {
+type NodeListArgs = PageArgs & {
   filter?: NodeFilter | null | undefined;
   orderBy?: { field: NodeOrderField; direction: 'ASC' | 'DESC' } | null | undefined;
 };
 
-/** A page of the nodes of some clusters, by hostname where nothing else is said. */
-export const pageOfNodes = (
+/** Returns a page of the nodes of some clusters, sorted by hostname by default. */
+export const paginateNodes = (
   { sortedNodes, events }: Context,
   clusters: readonly Cluster[],
-  { filter, orderBy, ...page }: NodesAsked,
+  { filter, orderBy, ...page }: NodeListArgs,
 ) => {
   const { nodes, order } = sortedNodes(clusters, {
     field: orderBy?.field ?? 'HOSTNAME',
@@ -45,7 +45,7 @@ builder.queryFields((t) => ({
       ...pageArgs(t.arg),
     },
     resolve: (_, args, context) =>
-      pageOfNodes(context, listClustersInScope(context.clusters, context.scopeOf(context.requester)), args),
+      paginateNodes(context, listClustersInScope(context.clusters, context.scopeOf(context.requester)), args),
   }),
   node: t.field({
     type: NodeRef,

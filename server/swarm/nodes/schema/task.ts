@@ -1,4 +1,4 @@
-// A task, as Docker has it.
+// The Task type, which mirrors Docker's task.
 import { builder } from '../../../graphql/builder.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
 import type { Task } from '../tasks.ts';

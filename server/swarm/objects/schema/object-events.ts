@@ -6,13 +6,13 @@ import {
   type ChangeEvent,
   ChangeEventRef,
 } from '../../../operations/schema/events.ts';
-import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
-import type { ObjectKind, Told } from '../object.ts';
+import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
+import type { ObjectKind, ObjectSnapshot } from '../object.ts';
 
 const feed = (name: 'Network' | 'Secret' | 'Config', description: string): void => {
   const word = name.toLowerCase();
   const topic = name.toUpperCase() as ObjectKind;
-  const EventType = builder.objectRef<ChangeEvent & { of: Told }>(`${name}Event`).implement({
+  const EventType = builder.objectRef<ChangeEvent & { of: ObjectSnapshot }>(`${name}Event`).implement({
     interfaces: [ChangeEventRef],
     description,
     fields: (t) => ({
@@ -22,7 +22,7 @@ const feed = (name: 'Network' | 'Secret' | 'Config', description: string): void 
       labels: t.field({
         type: [LabelRef],
         description: 'Labels at that time.',
-        resolve: ({ of }) => labelsOf(of.labels as Record<string, string>),
+        resolve: ({ of }) => toLabelList(of.labels as Record<string, string>),
       }),
     }),
   });

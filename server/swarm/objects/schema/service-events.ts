@@ -8,10 +8,10 @@ import {
 } from '../../../operations/schema/events.ts';
 import { matchesServiceFilter, ServiceFilterInput } from '../../services/schema/queries.ts';
 import { ServiceRef, type ServiceView } from '../../services/schema/swarm-service.ts';
-import type { Told } from '../object.ts';
+import type { ObjectSnapshot } from '../object.ts';
 
 /** As events keep it: times are text. */
-const serviceOf = (told: Told): ServiceView => {
+const serviceOf = (told: ObjectSnapshot): ServiceView => {
   const { createdAt, updatedAt, updateStatus, ...rest } = told as unknown as ServiceView;
   const dated = (at: Date | null): Date | null => at && new Date(at);
   return {
@@ -26,7 +26,7 @@ const serviceOf = (told: Told): ServiceView => {
   };
 };
 
-const ServiceEvent = builder.objectRef<ChangeEvent & { of: Told }>('ServiceEvent').implement({
+const ServiceEvent = builder.objectRef<ChangeEvent & { of: ObjectSnapshot }>('ServiceEvent').implement({
   interfaces: [ChangeEventRef],
   description:
     'A change of a service: its spec, the number of running tasks, or its update state. Task counts are samples; short-lived values can be missing.',

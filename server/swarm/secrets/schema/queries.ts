@@ -12,7 +12,7 @@ import { ConfigConnection, type KeptView, SecretConnection } from './secret-or-c
 type Args = PageArgs & { cluster?: string | null | undefined; text?: string | null | undefined };
 
 const pageOfKept = async (context: Context, kind: KeptKind, { cluster, text, ...page }: Args) => {
-  const order = { keyOf: ({ kept }: KeptView) => kept.name, descending: false };
+  const order = { getKey: ({ kept }: KeptView) => kept.name, descending: false };
   const all = await Promise.all(
     listQueriedClusters(context, cluster).map(async ({ id: clusterId }) => {
       const { kept, services } = await readKept(context, kind, clusterId);

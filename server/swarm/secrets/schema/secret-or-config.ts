@@ -5,7 +5,7 @@ import { builder } from '../../../graphql/builder.ts';
 import { counted } from '../../../graphql/pagination.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
-import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
+import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
 import { type Kept, rotationLabel, usersOf } from '../secret-or-config.ts';
 
 /** With what was read beside it, so that who uses it is told of the same moment. */
@@ -34,7 +34,7 @@ const typeOf = (name: 'Secret' | 'Config', description: string) =>
         type: ClusterRef,
         resolve: ({ clusterId }, _, { clusters }) => requireCluster(clusters, clusterId),
       }),
-      labels: t.field({ type: [LabelRef], resolve: ({ kept }) => labelsOf(kept.labels) }),
+      labels: t.field({ type: [LabelRef], resolve: ({ kept }) => toLabelList(kept.labels) }),
       rotationOf: t.string({
         nullable: true,
         description:

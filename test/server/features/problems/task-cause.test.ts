@@ -7,8 +7,8 @@ const oci28 =
   'starting container failed: failed to create task for container: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ';
 const oci20 =
   'starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: ';
-const reached = { networks: [], ports: [] };
-const about = { cluster: 'c', node: 'w-1', service: 'web', memoryLimitBytes: null, reached };
+const endpoints = { networks: [], ports: [] };
+const about = { cluster: 'c', node: 'w-1', service: 'web', memoryLimitBytes: null, endpoints };
 const ended = (error: string | null, state = 'FAILED') =>
   ({ state, error, desiredState: 'SHUTDOWN' }) as Task;
 
@@ -89,7 +89,7 @@ it.each([
 it('reports where an assigned task waits, and nothing for one that runs or exited successfully', () => {
   expect(getTaskCause(ended(null, 'PREPARING'), about)?.text).toContain('being prepared on w-1');
   const waiting = (more: object) =>
-    getTaskCause(ended(null, 'NEW'), { ...about, endpoints: { ...reached, ...more } })?.text;
+    getTaskCause(ended(null, 'NEW'), { ...about, endpoints: { ...endpoints, ...more } })?.text;
   expect(waiting({ networks: [{}], ports: [{}] })).toContain('an IP address');
   expect(waiting({ ports: [{}] })).toBe('waits for a free published port');
   expect(waiting({})).toBe('waits for the managers');
