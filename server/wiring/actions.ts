@@ -89,7 +89,7 @@ import {
 } from '../swarm/services/registry-credentials.ts';
 import { removeServiceAction } from '../swarm/services/remove.ts';
 import { rollbackServiceAction } from '../swarm/services/roll-back.ts';
-import { rotateKeptAction } from '../swarm/services/rotate.ts';
+import { rotateSecretOrConfigAction } from '../swarm/services/rotate.ts';
 import { scaleServiceAction } from '../swarm/services/scale.ts';
 import type { SwarmState } from '../swarm/services/state.ts';
 import { updateServiceAction } from '../swarm/services/update.ts';
@@ -176,8 +176,8 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     scaleServiceAction(deps),
     rollbackServiceAction(deps),
     removeServiceAction(deps),
-    rotateKeptAction(deps, 'SECRET'),
-    rotateKeptAction(deps, 'CONFIG'),
+    rotateSecretOrConfigAction(deps, 'SECRET'),
+    rotateSecretOrConfigAction(deps, 'CONFIG'),
     deployStackAction(deps),
     removeStackAction(deps),
     rollbackStackAction(deps),

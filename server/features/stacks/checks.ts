@@ -18,7 +18,7 @@ import { getTaskRequirements } from '../../swarm/nodes/needs.ts';
 import { type Given, nothingGiven, seenOf } from '../../swarm/services/options.ts';
 import type { ServicesDeps } from '../../swarm/services/parts.ts';
 import { hostNetworksIn, type Rights } from '../../swarm/services/privileged.ts';
-import { whyNeverReplaced } from '../../swarm/services/replacement.ts';
+import { findPortDeadlock } from '../../swarm/services/replacement.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { findServiceValidationFailure } from '../../swarm/services/unacceptable.ts';
 import type { TaskExplainer } from '../../swarm/services/why-task.ts';
@@ -141,7 +141,7 @@ export const checkUpdateCanProgress = async (
   if (updateConfig?.order !== 'start-first' || !ports.some(({ mode }) => mode === 'host')) return null;
   const found = await services.one(clusterId, id);
   const desired = { ...nothingGiven, updateConfig, ports, constraints } as Given;
-  const failure = found && whyNeverReplaced(requireCluster(clusters, clusterId), found, desired);
+  const failure = found && findPortDeadlock(requireCluster(clusters, clusterId), found, desired);
   return failure && new Failure(failure.code, failure.message, 'write order: stop-first in update_config');
 };
 

@@ -156,7 +156,7 @@ export const converge = async (
       'see: skep service ls',
     );
   if (found) {
-    run.observed(found.began);
+    run.observed(found.startedAt);
     return found;
   }
   if (!last)

@@ -1,4 +1,4 @@
-// Services, read live through a manager that knows all of their fields.
+// Reads services live through a manager that supports all of their fields.
 
 import * as z from 'zod';
 import type { AnnotatedService } from '../../../protocol/results/services.ts';
@@ -18,17 +18,17 @@ import type { StoredSpec } from './privileged.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
 
-const json = z.record(z.string(), z.unknown());
-const specs = z.object({ Spec: json, PreviousSpec: json.nullish() });
+const jsonObjectSchema = z.record(z.string(), z.unknown());
+const specsSchema = z.object({ Spec: jsonObjectSchema, PreviousSpec: jsonObjectSchema.nullish() });
 
 /** For checks only. The specs contain secrets, so they are neither cached nor stored. */
 type StoredSpecs = StoredSpec & { previous: Json | null; isFromOlderAgent: boolean };
 
-const storedSpecsOf = (
+const toStoredSpecs = (
   { services, hostNetworks }: ResultOf<'ReadServices'>,
   { privileged }: Service,
 ): StoredSpecs => {
-  const { Spec: spec, PreviousSpec } = specs.parse(services[0]);
+  const { Spec: spec, PreviousSpec } = specsSchema.parse(services[0]);
   return {
     spec,
     previous: PreviousSpec ?? null,
@@ -37,19 +37,21 @@ const storedSpecsOf = (
   };
 };
 
-/** Without what the agent adds. */
-const asInspected = (
+/** Removes the fields that the agent adds. */
+const toInspectOutput = (
   { Privileged: _, MissingToRollBack: __, ServiceStatus: ___, ...service }: AnnotatedService,
   withValues: boolean,
 ): Json => (withValues ? service : redactFields(service, ''));
 
-/** `upToDate`: ids of the tasks that are as the present spec has them. `began`: when the read was begun. */
+/**
+ * `upToDate` holds the ids of the tasks that match the current spec. `startedAt` is when the read started.
+ */
 export type ServiceRead = {
   service: Service;
   stored: StoredSpecs;
   tasks: Task[];
   upToDate: ReadonlySet<string>;
-  began: Date;
+  startedAt: Date;
 };
 
 export type ReadServices = ReturnType<typeof createReadServices>;
@@ -58,26 +60,28 @@ export const createReadServices = ({
   explainKills,
   state,
   clock,
-  ...parts
+  ...deps
 }: ManagerDeps & {
   explainKills: ExplainKills;
-  /** Learns of what is read. */
+  /** The in-memory state, which each read of a single service updates. */
   state: WritableSwarmState;
   clock: Clock;
 }) => {
-  const ask = async (clusterId: string, ofService: string | null): Promise<Service[]> => {
-    const { services } = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService });
+  const queryServices = async (clusterId: string, ofService: string | null): Promise<Service[]> => {
+    const { services } = await queryManager(deps, clusterId, { kind: 'ReadServices', ofService });
     return mapInSlices(services, (service) => engineServiceSchema.parse(service));
   };
   const one = async (clusterId: string, ref: string): Promise<ServiceRead | null> => {
     const began = clock.now();
-    const response = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService: ref });
-    const [service] = response.services.map((each) => engineServiceSchema.parse(each));
+    const response = await queryManager(deps, clusterId, { kind: 'ReadServices', ofService: ref });
+    const [service] = response.services.map((raw) => engineServiceSchema.parse(raw));
     const tasks = parseTasks(response.tasks);
-    // Who sees what an operation did, and then asks for the list, finds it there.
+    // The state is updated here, so that a caller who sees an operation's result also finds it in the next
+    // list query.
     if (!service) {
-      const gone = state.service(clusterId, ref);
-      if (gone) state.keepServices(clusterId, { found: [], gone: [gone.id], at: began, isWhole: false });
+      const removed = state.service(clusterId, ref);
+      if (removed)
+        state.keepServices(clusterId, { found: [], gone: [removed.id], at: began, isWhole: false });
       return null;
     }
     const explained = await explainKills(tasks);
@@ -89,37 +93,49 @@ export const createReadServices = ({
     });
     return {
       service,
-      stored: storedSpecsOf(response, service),
+      stored: toStoredSpecs(response, service),
       tasks: explained,
       upToDate: new Set(response.upToDate),
-      began,
+      startedAt: began,
     };
   };
   return {
-    /** All of a cluster, complete. @throws Failure of `suitableManagers`, or the engine's. */
-    all: (clusterId: string): Promise<Service[]> => ask(clusterId, null),
-    /** As the engine has it; null: it is gone. @param withValues of its environment */
+    /**
+     * Reads all services of a cluster.
+     * @throws Failure from `findSuitableManagers` or from the engine
+     */
+    all: (clusterId: string): Promise<Service[]> => queryServices(clusterId, null),
+    /**
+     * Returns the engine's JSON, or null if the service does not exist.
+     * @param withValues whether to include environment values
+     */
     docker: async (clusterId: string, id: string, withValues: boolean): Promise<Json | null> => {
-      const found = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService: id });
-      const [service] = found.services;
-      return service ? asInspected(service, withValues) : null;
+      const response = await queryManager(deps, clusterId, { kind: 'ReadServices', ofService: id });
+      const [service] = response.services;
+      return service ? toInspectOutput(service, withValues) : null;
     },
-    /** By id or exact name, with its tasks; null: there is none. @throws Failure as `all`. */
+    /**
+     * Reads a service and its tasks by id or exact name, or returns null if it does not exist.
+     * @throws Failure like `all`
+     */
     one,
-    /** Whether what is kept in memory follows the cluster: all was read, nothing failed since, and a manager can be asked. */
+    /**
+     * Whether the in-memory state is current: everything was read, no read has failed since, and a manager is
+     * available.
+     */
     isCurrent: (clusterId: string): boolean => {
-      const cluster = requireCluster(parts.clusters, clusterId);
+      const cluster = requireCluster(deps.clusters, clusterId);
       if (!state.readAt(clusterId).services || state.hasFailed(clusterId) || cluster.readError) return false;
       try {
-        return findSuitableManagers(parts.managers, cluster, ['ReadServices']).length > 0;
+        return findSuitableManagers(deps.managers, cluster, ['ReadServices']).length > 0;
       } catch (error) {
         if (error instanceof Failure) return false;
         throw error;
       }
     },
-    /** Whether they can be read now. */
+    /** Whether the cluster's services can be read now. */
     reachable: (clusterId: string): Promise<boolean> =>
-      ask(clusterId, '').then(
+      queryServices(clusterId, '').then(
         () => true,
         () => false,
       ),

@@ -1,4 +1,5 @@
-// saveRegistryCredentials and removeRegistryCredentials: as docker login and logout, for the services of a cluster.
+// saveRegistryCredentials and removeRegistryCredentials: like `docker login` and `docker logout`, for the
+// services of a cluster.
 import * as z from 'zod';
 import { getDockerConfigKey, getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
@@ -31,29 +32,32 @@ const username = z
   .max(255)
   .regex(/^[^:\p{Cc}]+$/u, 'must have no colon or control characters');
 
-const about = { cluster: z.string(), registry };
-type Plan = { clusterId: string; registry: string };
+const commonInputFields = { cluster: z.string(), registry };
+type RegistryPlan = { clusterId: string; registry: string };
 
 const target = (name: string) => ({ kind: 'REGISTRY', name });
-const placed = <Its extends Plan>(plan: Its) => ({
+const toResolvedPlan = <TPlan extends RegistryPlan>(plan: TPlan) => ({
   clusterId: plan.clusterId,
   plan,
   targets: [{ ...target(plan.registry), id: plan.registry }],
   locks: [`registry:${plan.clusterId}:${plan.registry}`],
 });
 
-const saveInput = z.object({
-  ...about,
+const saveInputSchema = z.object({
+  ...commonInputFields,
   username,
   password: z.string().min(1, 'must not be empty').max(65_536),
   updateServices: optional(z.boolean(), false),
 });
-type SavePlan = Plan & { username: string };
-/** How long an update of the same service is waited for. */
-const busyMs = 60_000;
+type SavePlan = RegistryPlan & { username: string };
+/** How long to wait for another update of the same service. */
+const lockTimeoutMs = 60_000;
 
-/** A wrong password is noticed now, and not when a node has to pull. @throws Failure INVALID_ARGUMENT */
-const check = async (
+/**
+ * Detects a wrong password now instead of when a node pulls an image.
+ * @throws Failure INVALID_ARGUMENT
+ */
+const verifyLogin = async (
   deps: RegistryDeps,
   run: Run,
   { clusterId, registry, username }: SavePlan,
@@ -81,25 +85,38 @@ const check = async (
     );
 };
 
-/** Those that pull from the registry and use what is saved for it. */
-const servicesOf = async (deps: RegistryDeps, { clusterId, registry }: Plan): Promise<Service[]> =>
+/** Returns the services that pull from the registry with its saved credentials. */
+const findServicesUsingRegistry = async (
+  deps: RegistryDeps,
+  { clusterId, registry }: RegistryPlan,
+): Promise<Service[]> =>
   (await deps.services.all(clusterId)).filter((service) => {
     const pulled = pulledWith({}, service);
     return getImageRegistry(pulled.image) === registry && usesSaved(pulled);
   });
 
-const warnOfOld = async (deps: RegistryDeps, run: Run, plan: Plan, more: string): Promise<void> => {
-  const services = (await servicesOf(deps, plan).catch(ignoreFailure)) ?? [];
+const warnAboutOldCredentials = async (
+  deps: RegistryDeps,
+  run: Run,
+  plan: RegistryPlan,
+  consequence: string,
+): Promise<void> => {
+  const services = (await findServicesUsingRegistry(deps, plan).catch(ignoreFailure)) ?? [];
   if (services.length === 0) return;
   const names = services.map(({ name }) => name).join(', ');
-  const message = `these services keep the credentials that they have ${more}: ${names}`;
+  const message = `these services keep the credentials that they have ${consequence}: ${names}`;
   run.warn({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: plan.registry });
 };
 
-/** Its tasks stay as they are: only who pulls its image later needs them. */
-const renew = async (deps: RegistryDeps, run: Run, clusterId: string, target: Target): Promise<void> => {
+/** The tasks are not restarted, because only later image pulls need the credentials. */
+const updateServiceCredentials = async (
+  deps: RegistryDeps,
+  run: Run,
+  clusterId: string,
+  target: Target,
+): Promise<void> => {
   const serviceId = target.id ?? '';
-  const release = await run.acquireLocks([lockOf(serviceId)], busyMs);
+  const release = await run.acquireLocks([lockOf(serviceId)], lockTimeoutMs);
   try {
     const { service } = await presentService(deps, clusterId, serviceId, [target]);
     if (service.updateStatus?.state === 'updating')
@@ -125,16 +142,16 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
   defineAction({
     name: 'saveRegistryCredentials',
     permission: 'registry:write',
-    input: saveInput,
+    input: saveInputSchema,
     secrets: ['password'],
     namedTargets: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name, username, updateServices }, requester) => {
       const { id: clusterId } = findCluster(deps.clusters, ref, deps.scopeOf, requester);
-      const saved = placed({ clusterId, registry: name, username, updateServices });
+      const saved = toResolvedPlan({ clusterId, registry: name, username, updateServices });
       if (!updateServices) return saved;
       if (!deps.authorize(requester.actor, 'service:write', clusterId))
         throw needsPermission('updateServices', 'service:write');
-      const services = (await servicesOf(deps, saved.plan)).map((service) => ({
+      const services = (await findServicesUsingRegistry(deps, saved.plan)).map((service) => ({
         kind: 'SERVICE',
         id: service.id,
         name: service.name,
@@ -143,10 +160,10 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
     },
     execute: async (run, plan) => {
       const { clusterId, registry: name, username } = plan;
-      const [own, ...services] = run.operation.targets;
-      const before = deps.registries.list(clusterId).find((one) => one.registry === name);
-      if (own)
-        await run.runTarget(own, async () => {
+      const [registryTarget, ...services] = run.operation.targets;
+      const before = deps.registries.list(clusterId).find((item) => item.registry === name);
+      if (registryTarget)
+        await run.runTarget(registryTarget, async () => {
           const { password } = run.secrets;
           if (password === undefined)
             throw new Failure(
@@ -154,17 +171,23 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
               'the server restarted before it saved the password',
               'run the command again',
             );
-          await run.step('check', name, () => check(deps, run, plan, password));
+          await run.step('check', name, () => verifyLogin(deps, run, plan, password));
           await deps.registries.save(
             { clusterId, registry: name, username, savedAt: deps.clock.now() },
             password,
           );
           run.changed(name, [{ path: 'username', old: before?.username ?? null, new: username }]);
         });
-      if (own?.state !== 'SUCCEEDED') return skipPendingTargets(run);
-      for (const service of services) await run.runTarget(service, (one) => renew(deps, run, clusterId, one));
+      if (registryTarget?.state !== 'SUCCEEDED') return skipPendingTargets(run);
+      for (const service of services)
+        await run.runTarget(service, (item) => updateServiceCredentials(deps, run, clusterId, item));
       if (!plan.updateServices)
-        await warnOfOld(deps, run, plan, 'until you update them. To do that now, use updateServices');
+        await warnAboutOldCredentials(
+          deps,
+          run,
+          plan,
+          'until you update them. To do that now, use updateServices',
+        );
     },
   });
 
@@ -172,22 +195,22 @@ export const removeRegistryCredentialsAction = (deps: RegistryDeps) =>
   defineAction({
     name: 'removeRegistryCredentials',
     permission: 'registry:write',
-    input: z.object(about),
+    input: z.object(commonInputFields),
     namedTargets: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name }, requester) => {
       const { id, name: cluster } = findCluster(deps.clusters, ref, deps.scopeOf, requester);
-      if (!deps.registries.list(id).some((one) => one.registry === name))
+      if (!deps.registries.list(id).some((item) => item.registry === name))
         throw new Failure(
           'NOT_FOUND',
           `no credentials for ${name} are saved for ${cluster}`,
           'see: skep registry ls',
         );
-      return placed({ clusterId: id, registry: name });
+      return toResolvedPlan({ clusterId: id, registry: name });
     },
     execute: (run, plan) =>
       run.forEachTarget(async () => {
         await deps.registries.remove(plan.clusterId, plan.registry);
-        await warnOfOld(
+        await warnAboutOldCredentials(
           deps,
           run,
           plan,

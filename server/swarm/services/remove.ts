@@ -1,5 +1,5 @@
-// removeService: docker service rm. Done when it is not listed and none of its tasks is left.
-// https://docs.docker.com/engine/swarm/services/#remove-a-service
+// removeService: like `docker service rm`. It succeeds once the service is no longer listed and none of its
+// tasks is left. https://docs.docker.com/engine/swarm/services/#remove-a-service
 import * as z from 'zod';
 import { toCommandFailure } from '../../hosts/agents/commands.ts';
 import { defineAction } from '../../operations/action.ts';
@@ -17,29 +17,29 @@ import { isStuck } from './stuck.ts';
 import { getUserSetFields } from './swarm-service.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 
-const input = z.object({ cluster: z.string(), service: serviceRef, deadlineSeconds: deadlineInput });
+const inputSchema = z.object({ cluster: z.string(), service: serviceRef, deadlineSeconds: deadlineInput });
 
 export type RemoveDeps = ServicesDeps & {
-  /** All tasks that the managers know of a node, also those whose service is gone. */
+  /** Returns all tasks that the managers know on a node, including those of removed services. */
   tasksOf: (clusterId: string, nodeId: string) => Promise<Task[]>;
 };
 
-const everyMs = 250;
+const pollIntervalMs = 250;
 
 export const removeServiceAction = (deps: RemoveDeps) =>
   defineAction({
     name: 'removeService',
     permission: 'service:write',
-    input,
+    input: inputSchema,
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
-    resolve: async ({ deadlineSeconds, ...named }, requester) =>
-      resolveService(deps, named, requester, { deadlineSeconds, nodeIds: [] as string[] }),
+    resolve: async ({ deadlineSeconds, ...refs }, requester) =>
+      resolveService(deps, refs, requester, { deadlineSeconds, nodeIds: [] as string[] }),
     interrupts: isStuck(deps),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { targets }) => {
       const cluster = getWritableCluster(deps, plan.clusterId);
       const { tasks } = await presentService(deps, plan.clusterId, plan.serviceId, targets);
-      // Once the service is gone its tasks are found by their nodes alone.
+      // Once the service is removed, its tasks can be found only through their nodes.
       plan.nodeIds = [...new Set(tasks.filter(hasNotEnded).flatMap(({ nodeId }) => nodeId ?? []))];
       findSuitableManagers(deps.managers, cluster, ['RemoveService']);
       return { warnings: warnOfMixedEngines(cluster) };
@@ -47,46 +47,48 @@ export const removeServiceAction = (deps: RemoveDeps) =>
     execute: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>
       run.forEachTarget(async (target) => {
         const before = await deps.services.one(clusterId, serviceId);
-        await run.step('remove', serviceId, async (tell) => {
+        await run.step('remove', serviceId, async (reportDetail) => {
           const body = { kind: 'RemoveService' as const, service: serviceId };
           const change = { step: `remove:${serviceId}:1`, body };
-          const result = await changeThroughManager(deps, run, clusterId, change, tell);
+          const result = await changeThroughManager(deps, run, clusterId, change, reportDetail);
           if (result.outcome === 'UNKNOWN' && (await deps.services.one(clusterId, serviceId)))
             throw toCommandFailure(result);
         });
         const deadline = computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);
         const total = before?.tasks.filter(hasNotEnded).length ?? 0;
-        const gone = await run.step('observe', serviceId, (tell) =>
+        const removedAt = await run.step('observe', serviceId, (reportDetail) =>
           waitFor(
             run,
             async () => {
               if (run.cancel.aborted) return 'cancelled';
-              const began = deps.clock.now();
-              const left = await remaining(deps, clusterId, serviceId, nodeIds).catch(ignoreFailure);
-              if (left === null) return null;
-              run.progress({ done: Math.max(0, total - left), total, unit: 'tasks' });
-              tell(`${left} of its tasks have not ended`);
-              return left === 0 ? began : null;
+              const polledAt = deps.clock.now();
+              const remainingTasks = await countRemainingTasks(deps, clusterId, serviceId, nodeIds).catch(
+                ignoreFailure,
+              );
+              if (remainingTasks === null) return null;
+              run.progress({ done: Math.max(0, total - remainingTasks), total, unit: 'tasks' });
+              reportDetail(`${remainingTasks} of its tasks have not ended`);
+              return remainingTasks === 0 ? polledAt : null;
             },
-            { deadline, intervalMs: everyMs },
+            { deadline, intervalMs: pollIntervalMs },
           ),
         );
-        if (gone === 'cancelled')
+        if (removedAt === 'cancelled')
           return skipTarget(target, `cancelled; ${target.name} is removed, but its tasks are still ending`);
-        if (gone === null)
+        if (removedAt === null)
           throw new Failure(
             'NOT_CONVERGED',
             `${target.name} is removed, but some of its tasks have not ended`,
             'see the tasks of the nodes: skep node ps',
           );
         run.setUnknown(false);
-        run.observed(gone);
+        run.observed(removedAt);
         if (before) run.changed(serviceId, diffValues(getUserSetFields(before.service), null));
       }),
   });
 
-/** Tasks that have not ended, and the service itself as one more. */
-const remaining = async (
+/** Counts the tasks that have not ended, plus one if the service itself still exists. */
+const countRemainingTasks = async (
   { services, tasksOf }: RemoveDeps,
   clusterId: string,
   serviceId: string,

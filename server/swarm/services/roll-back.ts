@@ -1,5 +1,5 @@
-// rollbackService: docker service rollback, to the spec before the present one, of which Docker keeps one.
-// https://docs.docker.com/reference/cli/docker/service/rollback/
+// rollbackService: like `docker service rollback`, reverts to the previous spec, of which Docker stores only
+// one. https://docs.docker.com/reference/cli/docker/service/rollback/
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -11,18 +11,18 @@ import { changedByRollback } from './differences.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { rightsIn, rightsOf } from './privileged.ts';
-import { allAtOnce } from './replacement.ts';
+import { warnIfAllAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 
-const input = z.object({
+const inputSchema = z.object({
   cluster: z.string(),
   service: serviceRef,
   deadlineSeconds: deadlineInput,
   detach: detachInput,
 });
 
-const updating: ReadonlySet<string> = new Set([
+const updateActions: ReadonlySet<string> = new Set([
   'updateService',
   'scaleService',
   'rotateSecret',
@@ -33,21 +33,21 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
   defineAction({
     name: 'rollbackService',
     permission: 'service:write',
-    input,
+    input: inputSchema,
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
-    resolve: async ({ deadlineSeconds, detach, ...named }, requester) =>
-      resolveService(deps, named, requester, {
-        ...rightsOf(deps, requester, named.cluster),
+    resolve: async ({ deadlineSeconds, detach, ...refs }, requester) =>
+      resolveService(deps, refs, requester, {
+        ...rightsOf(deps, requester, refs.cluster),
         deadlineSeconds,
         detach,
       }),
-    // The update that it rolls back may never end by itself.
-    interrupts: (other) => updating.has(other.action) || isStuck(deps)(other),
+    // The update that is rolled back may never finish on its own.
+    interrupts: (other) => updateActions.has(other.action) || isStuck(deps)(other),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
-    validate: async ({ clusterId, serviceId, ...rights }, { targets }) => {
+    validate: async ({ clusterId, serviceId, ...permissions }, { targets }) => {
       const cluster = getWritableCluster(deps, clusterId);
-      const read = await presentService(deps, clusterId, serviceId, targets);
-      const { service } = read;
+      const current = await presentService(deps, clusterId, serviceId, targets);
+      const { service } = current;
       if (!service.canRollBack)
         throw new Failure(
           'NO_PREVIOUS_SPEC',
@@ -60,23 +60,23 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
           `${service.name} cannot roll back, because its previous spec needs objects that no longer exist: ${service.missingToRollBack.join(', ')}`,
           `update it instead: skep service update ${service.name}`,
         );
-      assertMayRollBack(deps, clusterId, read, rights);
+      assertMayRollBack(deps, clusterId, current, permissions);
       const { networks } = await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure);
       const warnings = [
         ...changedByRollback(service, networks),
-        ...allAtOnce(service, 'rollbackConfig'),
+        ...warnIfAllAtOnce(service, 'rollbackConfig'),
         ...warnOfMixedEngines(cluster),
       ];
       return { warnings };
     },
-    execute: (run, { clusterId, serviceId, deadlineSeconds, detach, ...rights }) =>
+    execute: (run, { clusterId, serviceId, deadlineSeconds, detach, ...permissions }) =>
       run.forEachTarget((target) =>
         changeService(deps, run, target, {
           clusterId,
           deadlineSeconds,
           detach,
           step: `rollback:${serviceId}`,
-          body: { kind: 'RollBackService', service: serviceId, ...rightsIn(rights) },
+          body: { kind: 'RollBackService', service: serviceId, ...rightsIn(permissions) },
           rollingBack: true,
         }),
       ),

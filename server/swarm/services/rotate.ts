@@ -1,5 +1,5 @@
-// rotateSecret and rotateConfig: a new version under another name, and the services moved over to it one after the other.
-// https://docs.docker.com/engine/swarm/secrets/#example-rotate-a-secret
+// rotateSecret and rotateConfig: create a new version under another name, then update the services to use it
+// one at a time. https://docs.docker.com/engine/swarm/secrets/#example-rotate-a-secret
 
 import * as z from 'zod';
 import type { UsingService } from '../../../protocol/results/secrets.ts';
@@ -31,42 +31,48 @@ import { lockOf, presentService, type ServicesDeps } from './parts.ts';
 import { rightsOf } from './privileged.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 
-const fields = z.object({
+const commonInputSchema = z.object({
   cluster: z.string().min(1),
   name: optional(keptName),
   services: optional(z.array(serviceRef).max(500)),
   removeOld: optional(z.boolean(), false),
   deadlineSeconds: deadlineInput,
 });
-const ref = z.string().trim().min(1, 'is empty');
-const inputs = { SECRET: fields.extend({ secret: ref }), CONFIG: fields.extend({ config: ref }) };
-type Input = z.infer<typeof fields> & { value: string; secret?: string; config?: string };
+const refSchema = z.string().trim().min(1, 'is empty');
+const inputSchemas = {
+  SECRET: commonInputSchema.extend({ secret: refSchema }),
+  CONFIG: commonInputSchema.extend({ config: refSchema }),
+};
+type Input = z.infer<typeof commonInputSchema> & { value: string; secret?: string; config?: string };
 
-/** Those that were named, each once. @throws Failure NOT_FOUND, INVALID_ARGUMENT for one that does not use it. */
-const chosen = (
+/**
+ * Resolves the named services, without duplicates.
+ * @throws Failure NOT_FOUND, or INVALID_ARGUMENT for a service that does not use the old version
+ */
+const selectServices = (
   refs: readonly string[],
   all: readonly UsingService[],
   users: readonly UsingService[],
   old: string,
 ): UsingService[] => {
-  const found = refs.map((wanted) => {
-    const service = all.find(({ id }) => id === wanted) ?? all.find(({ name }) => name === wanted);
+  const selected = refs.map((serviceName) => {
+    const service = all.find(({ id }) => id === serviceName) ?? all.find(({ name }) => name === serviceName);
     if (!service)
-      throw new Failure('NOT_FOUND', `the cluster has no service ${wanted}`, 'see: skep service ls');
+      throw new Failure('NOT_FOUND', `the cluster has no service ${serviceName}`, 'see: skep service ls');
     if (!users.includes(service))
       throw new Failure('INVALID_ARGUMENT', `${service.name} does not use ${old}`, 'leave it out');
     return service;
   });
-  return [...new Set(found)];
+  return [...new Set(selected)];
 };
 
-export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
+export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) => {
   const { singular, all, most } = keptKinds[kind];
   const name = `rotate${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
-  const refOf = (input: Input): string => input[singular] ?? '';
+  const getRef = (input: Input): string => input[singular] ?? '';
 
   const validate = async (plan: RotationPlan, operation: Operation): Promise<ValidationResult> => {
-    const namesOf = (services: readonly { name: string }[]): string =>
+    const formatNames = (services: readonly { name: string }[]): string =>
       listServiceNames(deps, operation, services);
     const { clusterId, old, removeOld } = plan;
     const cluster = getWritableCluster(deps, clusterId);
@@ -74,27 +80,27 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
     const { kept, services: using } = await readKept(deps, kind, clusterId);
     if (!kept.some(({ id }) => id === old.id))
       throw new Failure('NOT_FOUND', `${singular} ${old.name} no longer exists`, `list ${all}`);
-    if (kept.some((each) => each.name === plan.name)) throw nameTaken(plan.name, singular);
+    if (kept.some((item) => item.name === plan.name)) throw nameTaken(plan.name, singular);
     const moved = new Set(plan.services.map(({ id }) => id));
-    const staying = usersOf(using, old.id).filter(({ id }) => !moved.has(id));
-    if (removeOld && staying.length > 0)
+    const notUpdated = usersOf(using, old.id).filter(({ id }) => !moved.has(id));
+    if (removeOld && notUpdated.length > 0)
       throw new Failure(
         'IN_USE',
-        `${namesOf(staying)} would still use ${old.name}, which you want to remove`,
+        `${formatNames(notUpdated)} would still use ${old.name}, which you want to remove`,
         'include these services, or leave out removeOld',
       );
     const services = (await deps.services.all(clusterId)).filter(({ id }) => moved.has(id));
-    const other = services.filter((service) => hasOtherThanFiles(service, kind));
-    if (other.length > 0)
+    const nonFileUsers = services.filter((service) => hasOtherThanFiles(service, kind));
+    if (nonFileUsers.length > 0)
       throw new Failure(
         'INVALID_ARGUMENT',
-        `${namesOf(other)} uses a ${singular} in another way than as a file`,
+        `${formatNames(nonFileUsers)} uses a ${singular} in another way than as a file`,
         'leave it out, and update it with Docker’s CLI',
       );
-    const reaching = services.filter(({ privileged }) => privileged.length > 0);
+    const privilegedServices = services.filter(({ privileged }) => privileged.length > 0);
     const findings = await Promise.all(
-      reaching.map(async ({ id, name: service }) => {
-        const { spec, hostNetworks } = (await presentService(deps, clusterId, id, reaching)).stored;
+      privilegedServices.map(async ({ id, name: service }) => {
+        const { spec, hostNetworks } = (await presentService(deps, clusterId, id, privilegedServices)).stored;
         return classifyService(spec, { hostNetworks: new Set(hostNetworks) }).map(
           ({ level, description }) => ({
             level,
@@ -104,14 +110,14 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
       }),
     );
     plan.allowances = authorizeHostAccess(findings.flat(), plan);
-    plan.privileged = reaching.map(({ id }) => id);
+    plan.privileged = privilegedServices.map(({ id }) => id);
     if (plan.services.length > 0)
       findSuitableManagers(deps.managers, cluster, ['UpdateService', ...plan.allowances]);
-    const message = `${namesOf(staying)} is not updated and still uses ${old.name}`;
+    const message = `${formatNames(notUpdated)} is not updated and still uses ${old.name}`;
     return {
       warnings: [
         ...warnOfMixedEngines(cluster),
-        ...(staying.length > 0 ? [{ code: 'STILL_USED', message, target: old.id }] : []),
+        ...(notUpdated.length > 0 ? [{ code: 'STILL_USED', message, target: old.id }] : []),
       ],
     };
   };
@@ -119,21 +125,21 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
   return defineAction({
     name,
     permission: `${singular}:write`,
-    input: withValue(inputs[kind] as typeof inputs.SECRET, most),
+    input: withValue(inputSchemas[kind] as typeof inputSchemas.SECRET, most),
     secrets: ['value'],
-    namedTargets: (input) => [{ kind, name: refOf(input) }],
+    namedTargets: (input) => [{ kind, name: getRef(input) }],
     resolve: async (input, requester) => {
       const { id: clusterId } = findWritableCluster(deps, input.cluster, requester);
       if (!deps.authorize(requester.actor, 'service:write', clusterId))
         throw needsPermission(`${name} also`, 'service:write');
       const { kept, services } = await readKept(deps, kind, clusterId);
-      const old = findKept(kind, kept, refOf(input));
+      const old = findKept(kind, kept, getRef(input));
       const users = usersOf(services, old.id);
       const stacks = deps.principals.getStackScope(requester.actor);
       const visibleName = createNameFilter(stacks, deps.state.services(clusterId));
       const isVisible = (service: UsingService): boolean => visibleName(service.name) === service.name;
       const moved = input.services
-        ? chosen(input.services, services.filter(isVisible), users, old.name)
+        ? selectServices(input.services, services.filter(isVisible), users, old.name)
         : users;
       const newName = input.name ?? nextName(old.name, kept);
       return {
@@ -158,7 +164,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
           ...(input.removeOld ? [{ kind, id: old.id, name: old.name }] : []),
         ],
         locks: [
-          ...new Set([old.name, newName].map((each) => `${singular}:${clusterId}:${each}`)),
+          ...new Set([old.name, newName].map((item) => `${singular}:${clusterId}:${item}`)),
           ...moved.map(({ id }) => lockOf(id)),
         ],
       };

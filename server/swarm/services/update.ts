@@ -26,7 +26,7 @@ import { warnOfPlacement } from './placement-warnings.ts';
 import { findHostAccess, isWorkload, rightsIn, rightsOf } from './privileged.ts';
 import { assertAlone, givenOf, hasTasks, labelsAfter, specInput } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
-import { allAtOnce, whyNeverReplaced } from './replacement.ts';
+import { findPortDeadlock, warnIfAllAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
 import { checkSwapSupport } from './swap.ts';
 import { getEnvName } from './swarm-service.ts';
@@ -172,7 +172,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         before: service,
       });
       if (validationFailure) throw validationFailure;
-      const replacementFailure = replacesTasks ? whyNeverReplaced(cluster, read, desired) : null;
+      const replacementFailure = replacesTasks ? findPortDeadlock(cluster, read, desired) : null;
       if (replacementFailure) throw replacementFailure;
       const networkingChange = desired.networks ?? desired.endpointMode ?? desired.ports;
       const networking = {
@@ -197,7 +197,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
           },
         ),
         ...(replacesTasks && desired.updateConfig?.parallelism == null
-          ? allAtOnce(service, 'updateConfig')
+          ? warnIfAllAtOnce(service, 'updateConfig')
           : []),
         ...warnOfIgnoredPreferences(desired.preferences),
         ...warnOfManyTasks(cluster, service.name, desired.replicas),

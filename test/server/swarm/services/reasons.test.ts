@@ -1,7 +1,7 @@
 // An operation reports why a service has not converged while it waits, and stops waiting once the service can
 // no longer converge.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { whyNeverReplaced } from '../../../../server/swarm/services/replacement.ts';
+import { findPortDeadlock } from '../../../../server/swarm/services/replacement.ts';
 import { reasonsOf } from '../../../../server/swarm/services/standing.ts';
 import { readOperation, runIntoDeadline, startOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -32,7 +32,7 @@ it('an update that waits for the port of its old task is freed with new tasks on
   };
   const hintFor = (...states: string[]) => {
     const read = { service, tasks: states.map((state) => ({ state, nodeId: 'a' })) };
-    return whyNeverReplaced({ nodes: new Map() } as any, read as any, { ports: null } as any)?.hint;
+    return findPortDeadlock({ nodes: new Map() } as any, read as any, { ports: null } as any)?.hint;
   };
   expect(hintFor('RUNNING')).toMatch(/: skep service update --update-order stop-first door$/);
   expect(hintFor('RUNNING', 'PENDING')).toMatch(/ --update-order stop-first --force door$/);
