@@ -1,51 +1,49 @@
-// What the sources import, and which read the time themselves, from their text.
+// Scans the source text for imports and for direct reads of the time.
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const checkout = fileURLToPath(new URL('..', import.meta.url));
 
-/** One import statement. */
 export type Import = {
-  /** Path of the importing file, from the checkout's root: `server/swarm/nodes/roles.ts`. */
+  /** The path of the importing file, relative to the repository root: `server/swarm/nodes/roles.ts`. */
   from: string;
-  /** The imported file's path likewise, or the package's name as it is written. */
+  /** The path of the imported file, also relative to the root, or the package name as written. */
   to: string;
   isTypeOnly: boolean;
 };
 
-/** A source file. */
 export type Source = {
   path: string;
   lineCount: number;
   imports: readonly Import[];
-  /** It does not leave the time to a clock that it is given. */
+  /** Whether the file uses timers or the system time directly instead of an injected clock. */
   readsTime: boolean;
 };
 
-const statement = /^(import|export)\s+(type\s+)?(?:[^'";]*?\sfrom\s+)?'([^']+)'/gm;
-const ownTime =
+const importPattern = /^(import|export)\s+(type\s+)?(?:[^'";]*?\sfrom\s+)?'([^']+)'/gm;
+const directTimePattern =
   /(?<![.\w])(setTimeout|setInterval)\b|\bperformance\.now|\bDate\.now|\bnew Date\(\)|\bAbortSignal\.timeout|\bhrtime\b/;
-const dynamic = /\bimport\(\s*'([^']+)'/g;
+const dynamicImportPattern = /\bimport\(\s*'([^']+)'/g;
 
 const readImports = (path: string, text: string): Import[] => {
-  const resolved = (target: string): string =>
+  const resolveTarget = (target: string): string =>
     target.startsWith('.') ? relative(checkout, join(checkout, dirname(path), target)) : target;
   return [
-    ...[...text.matchAll(statement)].map(([, , type, target = '']) => ({
+    ...[...text.matchAll(importPattern)].map(([, , type, target = '']) => ({
       from: path,
-      to: resolved(target),
+      to: resolveTarget(target),
       isTypeOnly: type !== undefined,
     })),
-    ...[...text.matchAll(dynamic)].map(([, target = '']) => ({
+    ...[...text.matchAll(dynamicImportPattern)].map(([, target = '']) => ({
       from: path,
-      to: resolved(target),
+      to: resolveTarget(target),
       isTypeOnly: false,
     })),
   ];
 };
 
-/** All TypeScript files below a folder of the checkout. */
+/** Reads all TypeScript files below a folder of the repository. */
 export const readSources = (folder: string): Source[] =>
   readdirSync(join(checkout, folder), { recursive: true, encoding: 'utf8' })
     .filter((name) => /\.tsx?$/.test(name))
@@ -57,6 +55,6 @@ export const readSources = (folder: string): Source[] =>
         path,
         lineCount: text.split('\n').length - 1,
         imports: readImports(path, text),
-        readsTime: ownTime.test(text),
+        readsTime: directTimePattern.test(text),
       };
     });

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { inactiveInfo, startEngineDouble } from '../../test/agent/fake-engine.ts';
-import { startStandInServer } from '../../test/agent/fake-server.ts';
+import { inactiveInfo, startFakeEngine } from '../../test/agent/fake-engine.ts';
+import { startFakeServer } from '../../test/agent/fake-server.ts';
 import { createHostRoot, gib } from '../../test/server/features/usage/host-root.ts';
 import { until } from '../../test/support/until.ts';
 import { measureCpuMs, readMemoryUsage } from '../cpu.ts';
@@ -31,17 +31,17 @@ const run = async (context: MeasureContext) => {
     },
   );
   const server = await context.manage(
-    () => startStandInServer(join(dir, 'server.sock')),
+    () => startFakeServer(join(dir, 'server.sock')),
     (started) => started.close(),
   );
   const engine = await context.manage(
-    () => startEngineDouble(join(dir, 'engine.sock')),
+    () => startFakeEngine(join(dir, 'engine.sock')),
     (started) => started.close(),
   );
   const ids = Array.from({ length: containerCount }, (_, index) => String(index).padStart(64, '0'));
   for (const id of ids) host.container(id, { used: gib, cache: gib });
-  engine.answers['GET /info'] = { body: { ...inactiveInfo, DockerRootDir: '/var/lib/docker' } };
-  engine.answers['GET /containers/json'] = {
+  engine.responses['GET /info'] = { body: { ...inactiveInfo, DockerRootDir: '/var/lib/docker' } };
+  engine.responses['GET /containers/json'] = {
     body: ids.map((Id) => ({
       Id,
       Names: [`/${Id}`],
@@ -62,18 +62,18 @@ const run = async (context: MeasureContext) => {
   const durationMs = context.short ? 2_500 : 7_000;
   const measure = async (intervalMs: number): Promise<{ cpu: number; memory: number }> => {
     server.mode.usageEveryMs = intervalMs;
-    const previousReports = server.heardOf('usage').length;
+    const previousReports = server.findReceived('usage').length;
     const agent: ChildProcess = spawn(process.execPath, [agentPath], {
       env,
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     try {
       await until(
-        () => server.heardOf('usage').length > previousReports,
+        () => server.findReceived('usage').length > previousReports,
         'the agent tells its usage',
         20_000,
       );
-      const reportedTasks = server.heardOf('usage').at(-1)?.input.tasks;
+      const reportedTasks = server.findReceived('usage').at(-1)?.input.tasks;
       if (!Array.isArray(reportedTasks) || reportedTasks.length !== containerCount)
         throw new Error('not all tasks were told');
       const pid = agent.pid ?? 0;

@@ -14,15 +14,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type EngineDouble, startEngineDouble } from './fake-engine.ts';
-import { type StandInServer, startStandInServer } from './fake-server.ts';
+import { type FakeEngine, startFakeEngine } from './fake-engine.ts';
+import { type FakeServer, startFakeServer } from './fake-server.ts';
 import { until } from './until.ts';
 
 const built = fileURLToPath(new URL('../../dist/agent.cjs', import.meta.url));
 
 let folder: string;
-let server: StandInServer;
-let engine: EngineDouble;
+let server: FakeServer;
+let engine: FakeEngine;
 let children: ChildProcess[];
 let output: string;
 
@@ -30,8 +30,8 @@ beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-bundle-'));
   mkdirSync(join(folder, 'host'));
   copyFileSync(built, join(folder, 'host', 'agent.cjs'));
-  server = await startStandInServer(join(folder, 'server.sock'));
-  engine = await startEngineDouble(join(folder, 'engine.sock'));
+  server = await startFakeServer(join(folder, 'server.sock'));
+  engine = await startFakeEngine(join(folder, 'engine.sock'));
   children = [];
   output = '';
 });
@@ -84,11 +84,11 @@ test('enrols, attaches, reports, executes a command and shuts down cleanly as a 
     SKEP_AGENT_SERVER: server.url,
     SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${server.pin}`,
   });
-  await until(() => server.heardOf('report').length > 0, `a report; it said ${output}`);
-  expect(server.heardOf('report')[0]?.input).toMatchObject({
+  await until(() => server.findReceived('report').length > 0, `a report; it said ${output}`);
+  expect(server.findReceived('report')[0]?.input).toMatchObject({
     input: { hostname: 'one', engine: { version: '28.5.2' } },
   });
-  engine.answers['GET /containers/json'] = { body: [{ Id: 'c1', Names: ['/web'], Labels: null }] };
+  engine.responses['GET /containers/json'] = { body: [{ Id: 'c1', Names: ['/web'], Labels: null }] };
   server.send('c1', { kind: 'ReadContainers', endedTasks: [] });
   const [completion] = await until(
     () => server.completions().length > 0 && server.completions(),
@@ -107,7 +107,7 @@ test('a DEBUG pattern that matches a library does not print engine requests', as
     SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${server.pin}`,
     DEBUG: 'mod*',
   });
-  await until(() => server.heardOf('report').length > 0 && output.includes('agent starts'), 'a report');
+  await until(() => server.findReceived('report').length > 0 && output.includes('agent starts'), 'a report');
   expect(output).not.toContain(engine.socketPath);
 });
 
@@ -116,7 +116,7 @@ test('keeps running when its log has no reader', async () => {
     SKEP_AGENT_SERVER: server.url,
     SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${server.pin}`,
   });
-  await until(() => server.heardOf('commands').length > 0, `attached; it said ${output}`);
+  await until(() => server.findReceived('commands').length > 0, `attached; it said ${output}`);
   child.stdout?.destroy();
   for (const id of ['c1', 'c2']) {
     server.send(id, { kind: 'LeaveSwarm', nodeId: '', force: false });
@@ -131,13 +131,13 @@ test('allows one agent per state directory: a second one sends nothing to the se
     SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${server.pin}`,
   };
   start(settings);
-  await until(() => server.heardOf('commands').length > 0, `attached; it said ${output}`);
+  await until(() => server.findReceived('commands').length > 0, `attached; it said ${output}`);
   const second = start(settings);
   const [code] = await once(second, 'close');
   expect(code).toBe(1);
   expect(output).toContain('is in use by another agent');
-  expect(server.heardOf('enrol')).toHaveLength(1);
-  expect(server.heardOf('attach')).toHaveLength(1);
+  expect(server.findReceived('enrol')).toHaveLength(1);
+  expect(server.findReceived('attach')).toHaveLength(1);
 });
 
 test('exits without connecting if its membership file is unreadable', async () => {

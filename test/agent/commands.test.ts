@@ -10,20 +10,20 @@ import { readConfig } from '../../agent/config.ts';
 import { createNodeCache } from '../../agent/engine/last-read.ts';
 import { createLog } from '../../agent/log.ts';
 import { createClock } from '../../shared/clock.ts';
-import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
-import { type StandInServer, startStandInServer } from './fake-server.ts';
+import { type FakeEngine, inactiveInfo, startFakeEngine } from './fake-engine.ts';
+import { type FakeServer, startFakeServer } from './fake-server.ts';
 import { until } from './until.ts';
 
 let folder: string;
-let server: StandInServer;
-let engine: EngineDouble;
+let server: FakeServer;
+let engine: FakeEngine;
 let agents: Agent[];
 let lines: string[];
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-commands-'));
-  server = await startStandInServer(join(folder, 'server.sock'));
-  engine = await startEngineDouble(join(folder, 'engine.sock'));
+  server = await startFakeServer(join(folder, 'server.sock'));
+  engine = await startFakeEngine(join(folder, 'engine.sock'));
   agents = [];
   lines = [];
 });
@@ -74,8 +74,8 @@ const remove = { kind: 'RemoveNode', node: 'n1', force: false };
 const journalText = () => readFileSync(join(folder, 'state', 'journal.jsonl'), 'utf8');
 
 test('accepts, executes, completes and confirms a mutating command', async () => {
-  engine.answers['GET /nodes/n1'] = { body: node };
-  engine.answers['POST /nodes/n1/update'] = {};
+  engine.responses['GET /nodes/n1'] = { body: node };
+  engine.responses['POST /nodes/n1/update'] = {};
   await start();
   server.send('c1', updateOf('a'));
   await expect(completionOf('c1')).resolves.toEqual({
@@ -100,14 +100,14 @@ test('a node keeps every label and field that the command does not name', async 
     ['constructor', 'c'],
     ['', 'empty'],
   ]);
-  engine.answers['GET /nodes/n1'] = {
+  engine.responses['GET /nodes/n1'] = {
     body: { ...node, Spec: { ...node.Spec, Name: 'kept', Later: [1], Labels: labels } },
   };
-  engine.answers['POST /nodes/n1/update'] = {};
+  engine.responses['POST /nodes/n1/update'] = {};
   await start();
   server.send('c1', { ...updateOf('a'), removeLabels: ['', 'toString'] });
   await completionOf('c1');
-  const [{ body, query } = { body: null, query: null }] = engine.askedFor('POST /nodes/n1/update');
+  const [{ body, query } = { body: null, query: null }] = engine.requestsTo('POST /nodes/n1/update');
   expect(query?.get('version')).toBe('5');
   const { Labels: written, ...spec } = Object(body);
   expect(spec).toEqual({ Role: 'worker', Availability: 'active', Name: 'kept', Later: [1] });
@@ -120,60 +120,60 @@ test('a node keeps every label and field that the command does not name', async 
 
 test('a command sent again is not run again', async () => {
   let release: ServerResponse | undefined;
-  engine.answers['GET /nodes/n1'] = { body: node };
-  engine.answers['DELETE /nodes/n1'] = (_, response) => {
+  engine.responses['GET /nodes/n1'] = { body: node };
+  engine.responses['DELETE /nodes/n1'] = (_, response) => {
     release = response;
   };
   await start();
   server.send('c1', remove);
   const first = await until(() => release, 'the call');
   server.dropAll();
-  await until(() => server.heardOf('commands').length === 2, 'it listens again');
+  await until(() => server.findReceived('commands').length === 2, 'it listens again');
   server.send('after it', { kind: 'Unknown' });
   await completionOf('after it');
   first.end();
   await completionOf('c1');
-  expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
+  expect(engine.requestsTo('DELETE /nodes/n1')).toHaveLength(1);
 });
 
 test('resends a result that the server did not accept after a reconnect', async () => {
   server.mode.refuseComplete = true;
-  engine.answers['GET /nodes/n1'] = { body: node };
-  engine.answers['DELETE /nodes/n1'] = {};
+  engine.responses['GET /nodes/n1'] = { body: node };
+  engine.responses['DELETE /nodes/n1'] = {};
   await start();
   server.send('c1', remove);
   await until(() => lines.join('').includes('did not take a result'), 'the refusal');
   server.mode.refuseComplete = false;
   server.dropAll();
   await expect(completionOf('c1')).resolves.toMatchObject({ outcome: 'DONE' });
-  expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
+  expect(engine.requestsTo('DELETE /nodes/n1')).toHaveLength(1);
 });
 
 test('retries a result that the server did not accept on the same connection', async () => {
-  engine.answers['GET /nodes/n1'] = { body: node };
-  engine.answers['DELETE /nodes/n1'] = {};
+  engine.responses['GET /nodes/n1'] = { body: node };
+  engine.responses['DELETE /nodes/n1'] = {};
   await start();
   server.mode.refuseComplete = true;
   server.send('c1', remove);
   await until(() => lines.some((line) => line.includes('did not take a result')), 'a refused result');
   server.mode.refuseComplete = false;
   await completionOf('c1');
-  expect(server.heardOf('attach')).toHaveLength(1);
-  expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
+  expect(server.findReceived('attach')).toHaveLength(1);
+  expect(engine.requestsTo('DELETE /nodes/n1')).toHaveLength(1);
 });
 
 test('runs mutating commands one at a time in order, and lets reads overtake them', async () => {
   const waiting: ServerResponse[] = [];
-  engine.answers['GET /nodes/n1'] = { body: node };
-  engine.answers['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
-  engine.answers['GET /tasks'] = { body: [] };
+  engine.responses['GET /nodes/n1'] = { body: node };
+  engine.responses['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
+  engine.responses['GET /tasks'] = { body: [] };
   await start();
   server.send('c1', remove);
   server.send('c2', updateOf('b'));
-  engine.answers['POST /nodes/n1/update'] = {};
+  engine.responses['POST /nodes/n1/update'] = {};
   server.send('r1', { kind: 'ReadTasks', node: 'n1' });
   await expect(completionOf('r1')).resolves.toMatchObject({ outcome: 'DONE', result: { tasks: [] } });
-  expect(engine.askedFor('POST /nodes/n1/update')).toHaveLength(0);
+  expect(engine.requestsTo('POST /nodes/n1/update')).toHaveLength(0);
   (await until(() => waiting[0], 'the first call')).end();
   await completionOf('c2');
   expect(server.completions().map(({ command }) => command)).toEqual(['r1', 'c1', 'c2']);
@@ -182,8 +182,8 @@ test('runs mutating commands one at a time in order, and lets reads overtake the
 
 test('refuses an expired command without starting it', async () => {
   const waiting: ServerResponse[] = [];
-  engine.answers['GET /nodes/n1'] = { body: node };
-  engine.answers['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
+  engine.responses['GET /nodes/n1'] = { body: node };
+  engine.responses['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
   await start();
   server.send('c1', remove);
   server.send('c2', updateOf('b'), 1);
@@ -197,7 +197,7 @@ test('refuses an expired command without starting it', async () => {
     outcome: 'REFUSED',
     failure: { code: 'EXPIRED' },
   });
-  expect(engine.askedFor('POST /nodes/n1/update')).toHaveLength(0);
+  expect(engine.requestsTo('POST /nodes/n1/update')).toHaveLength(0);
 });
 
 test('refuses a command that is not allowed before calling the engine', async () => {
@@ -207,10 +207,10 @@ test('refuses a command that is not allowed before calling the engine', async ()
     outcome: 'REFUSED',
     failure: { code: 'NOT_ALLOWED' },
   });
-  expect(server.heardOf('report')[0]?.input).toMatchObject({
+  expect(server.findReceived('report')[0]?.input).toMatchObject({
     input: { allow: ['ReadCluster', 'ReadContainers', 'ReadTasks', 'ReadWorkload'] },
   });
-  expect(engine.asked.filter(({ method }) => method !== 'GET')).toEqual([]);
+  expect(engine.requests.filter(({ method }) => method !== 'GET')).toEqual([]);
 });
 
 test('refuses arguments that are invalid for the command', async () => {
@@ -231,16 +231,18 @@ test('no secret reaches journal, log or failure', async () => {
     Buffer.from('canary in base64').toString('base64'),
   ];
   const [formless = '', token = '', key = '', given = '', padded = ''] = canaries;
-  engine.answers['POST /swarm/join'] = (asked, response) => {
+  engine.responses['POST /swarm/join'] = (asked, response) => {
     response.statusCode = 500;
     response.end(JSON.stringify({ message: `cannot join with ${JSON.stringify(asked.body)}` }));
   };
-  engine.answers['GET /swarm/unlockkey'] = { body: { UnlockKey: key } };
-  engine.answers['GET /swarm'] = {
+  engine.responses['GET /swarm/unlockkey'] = { body: { UnlockKey: key } };
+  engine.responses['GET /swarm'] = {
     body: { ID: 'c', Version: { Index: 1 }, Spec: {}, JoinTokens: { Worker: token, Manager: token } },
   };
-  engine.answers['GET /nodes/'] = { body: node };
-  engine.answers['GET /nodes/m1'] = { body: { ...node, ID: 'm1', ManagerStatus: { Addr: '10.0.0.1:2377' } } };
+  engine.responses['GET /nodes/'] = { body: node };
+  engine.responses['GET /nodes/m1'] = {
+    body: { ...node, ID: 'm1', ManagerStatus: { Addr: '10.0.0.1:2377' } },
+  };
   await start();
   const join = {
     kind: 'JoinSwarm',
@@ -255,22 +257,22 @@ test('no secret reaches journal, log or failure', async () => {
     failure: { code: 'ENGINE_ERROR' },
   });
   await completionOf('c2');
-  engine.answers['GET /info'] = {
+  engine.responses['GET /info'] = {
     body: { ...inactiveInfo, Swarm: { ...inactiveInfo.Swarm, LocalNodeState: 'locked' } },
   };
-  engine.answers['POST /swarm/unlock'] = (asked, response) => {
+  engine.responses['POST /swarm/unlock'] = (asked, response) => {
     response.statusCode = 500;
     response.end(JSON.stringify({ message: `cannot unlock with ${JSON.stringify(asked.body)}` }));
   };
   server.send('c3', { kind: 'UnlockSwarm', unlockKey: given });
   await expect(completionOf('c3')).resolves.toMatchObject({ outcome: 'FAILED' });
-  engine.answers['GET /info'] = {
+  engine.responses['GET /info'] = {
     body: {
       ...inactiveInfo,
       Swarm: { ...inactiveInfo.Swarm, NodeID: 'm1', LocalNodeState: 'active', ControlAvailable: true },
     },
   };
-  engine.answers['POST /secrets/create'] = (asked, response) => {
+  engine.responses['POST /secrets/create'] = (asked, response) => {
     response.statusCode = 500;
     response.end(JSON.stringify({ message: `cannot create ${JSON.stringify(asked.body)}` }));
   };
@@ -288,8 +290,8 @@ test('no secret reaches journal, log or failure', async () => {
 
 test('finishes the running command on stop and starts no other', async () => {
   const waiting: ServerResponse[] = [];
-  engine.answers['GET /nodes/n1'] = { body: node };
-  engine.answers['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
+  engine.responses['GET /nodes/n1'] = { body: node };
+  engine.responses['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
   const agent = await start();
   server.send('c1', remove);
   server.send('c2', updateOf('b'));
@@ -299,21 +301,21 @@ test('finishes the running command on stop and starts no other', async () => {
   call.end();
   await stopped;
   expect(server.completions().map(({ command }) => command)).toEqual(['c1']);
-  expect(engine.askedFor('POST /nodes/n1/update')).toHaveLength(0);
+  expect(engine.requestsTo('POST /nodes/n1/update')).toHaveLength(0);
 });
 
 test('runs commands for different nodes in parallel, and those for one node or for the host sequentially', async () => {
   const calls: { what: string; end: () => void }[] = [];
   for (const id of ['n1', 'n2']) {
-    engine.answers[`GET /nodes/${id}`] = { body: { ...node, ID: id } };
-    engine.answers[`POST /nodes/${id}/update`] = (_, response) =>
+    engine.responses[`GET /nodes/${id}`] = { body: { ...node, ID: id } };
+    engine.responses[`POST /nodes/${id}/update`] = (_, response) =>
       calls.push({ what: id, end: () => response.end() });
   }
-  engine.answers['DELETE /nodes/n1'] = (_, response) =>
+  engine.responses['DELETE /nodes/n1'] = (_, response) =>
     calls.push({ what: 'remove n1', end: () => response.end() });
-  engine.answers['POST /swarm/leave'] = (_, response) =>
+  engine.responses['POST /swarm/leave'] = (_, response) =>
     calls.push({ what: 'leave', end: () => response.end() });
-  engine.answers['GET /info'] = {
+  engine.responses['GET /info'] = {
     body: {
       ...inactiveInfo,
       Swarm: { ...inactiveInfo.Swarm, NodeID: 'n9', LocalNodeState: 'active' },
@@ -348,21 +350,21 @@ test('runs commands for different nodes in parallel, and those for one node or f
 
 test('reads a node after its event, and again if another event names it meanwhile', async () => {
   const streams: ServerResponse[] = [];
-  engine.answers['GET /events'] = (_, response) => {
+  engine.responses['GET /events'] = (_, response) => {
     response.flushHeaders();
     streams.push(response);
   };
   const reads: (() => void)[] = [];
   let version = 0;
-  engine.answers['GET /nodes/n1'] = (_, response) => {
+  engine.responses['GET /nodes/n1'] = (_, response) => {
     version += 1;
     const body = JSON.stringify({ ...node, Version: { Index: version } });
     reads.push(() => response.end(body));
   };
   // Answered for what is only the beginning of an id.
-  engine.answers['GET /nodes/n'] = { body: node };
+  engine.responses['GET /nodes/n'] = { body: node };
   await start();
-  await until(() => server.heardOf('report').length > 0, 'a report');
+  await until(() => server.findReceived('report').length > 0, 'a report');
   const stream = await until(() => streams[0], 'a stream');
   const tell = (id: string) =>
     stream.write(
@@ -370,7 +372,7 @@ test('reads a node after its event, and again if another event names it meanwhil
     );
   const notices = () =>
     server
-      .heardOf('notice')
+      .findReceived('notice')
       .map(({ input }) => Object(input.input))
       .filter(({ gap }) => !gap);
   tell('n1');
@@ -393,7 +395,7 @@ test('reads a node after its event, and again if another event names it meanwhil
 
 test('ignores the event of its own write, but not that of another write', async () => {
   const streams: ServerResponse[] = [];
-  engine.answers['GET /events'] = (_, response) => {
+  engine.responses['GET /events'] = (_, response) => {
     response.flushHeaders();
     streams.push(response);
   };
@@ -402,9 +404,9 @@ test('ignores the event of its own write, but not that of another write', async 
       `${JSON.stringify({ Type: 'node', Action: 'update', Actor: { ID: 'n1', Attributes: {} } })}\n`,
     );
   let version = 4;
-  engine.answers['GET /nodes/n1'] = (_, response) =>
+  engine.responses['GET /nodes/n1'] = (_, response) =>
     response.end(JSON.stringify({ ...node, Version: { Index: version } }));
-  engine.answers['POST /nodes/n1/update'] = (_, response) => {
+  engine.responses['POST /nodes/n1/update'] = (_, response) => {
     version += 1;
     tell();
     response.end();
@@ -415,23 +417,23 @@ test('ignores the event of its own write, but not that of another write', async 
   await expect(completionOf('c1')).resolves.toMatchObject({ seen: { Version: { Index: 5 } } });
   version += 1;
   tell();
-  const seen = () => server.heardOf('notice').flatMap(({ input }) => Object(input.input).seen);
+  const seen = () => server.findReceived('notice').flatMap(({ input }) => Object(input.input).seen);
   await until(() => seen().length > 0, 'the node');
   expect(seen()).toMatchObject([{ Version: { Index: 6 } }]);
-  expect(engine.askedFor('GET /nodes/n1')).toHaveLength(3);
+  expect(engine.requestsTo('GET /nodes/n1')).toHaveLength(3);
 });
 
 test('updates a recently read node with that version, and reads it again if the version is stale or nothing would change', async () => {
   let version = 1;
   let labels: object = {};
   const calls: string[] = [];
-  engine.answers['GET /nodes/n1'] = (_, response) => {
+  engine.responses['GET /nodes/n1'] = (_, response) => {
     calls.push('read');
     response.end(
       JSON.stringify({ ...node, Version: { Index: version }, Spec: { ...node.Spec, Labels: labels } }),
     );
   };
-  engine.answers['POST /nodes/n1/update'] = ({ query, body }, response) => {
+  engine.responses['POST /nodes/n1/update'] = ({ query, body }, response) => {
     const isLate = query.get('version') !== String(version);
     calls.push(isLate ? 'late' : 'written');
     if (isLate) {
@@ -467,18 +469,18 @@ test('updates a recently read node with that version, and reads it again if the 
 
 test('turns node events into notices, and starts each stream with a gap', async () => {
   const streams: ServerResponse[] = [];
-  engine.answers['GET /events'] = (_, response) => {
+  engine.responses['GET /events'] = (_, response) => {
     response.flushHeaders();
     streams.push(response);
   };
   await start();
-  await until(() => server.heardOf('report').length > 0, 'a report');
+  await until(() => server.findReceived('report').length > 0, 'a report');
   const first = await until(() => streams[0], 'a stream');
   const event = (id: string) =>
     `${JSON.stringify({ Type: 'node', Action: 'update', Actor: { ID: id, Attributes: { name: 'ż' } } })}\n`;
   const bytes = Buffer.from(`${event('n1')}not json\n${event('n2')}`);
   for (const byte of bytes) first.write(Buffer.from([byte]));
-  const notices = () => server.heardOf('notice').map(({ input }) => input.input);
+  const notices = () => server.findReceived('notice').map(({ input }) => input.input);
   await until(
     () =>
       notices()

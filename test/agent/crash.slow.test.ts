@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type EngineDouble, startEngineDouble } from './fake-engine.ts';
-import { type StandInServer, startStandInServer } from './fake-server.ts';
+import { type FakeEngine, startFakeEngine } from './fake-engine.ts';
+import { type FakeServer, startFakeServer } from './fake-server.ts';
 import { until } from './until.ts';
 
 vi.setConfig({ testTimeout: 90_000 });
@@ -28,15 +28,15 @@ const update = {
 };
 
 let folder: string;
-let server: StandInServer;
-let engine: EngineDouble;
+let server: FakeServer;
+let engine: FakeEngine;
 let children: ChildProcess[];
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-crash-'));
-  server = await startStandInServer(join(folder, 'server.sock'));
-  engine = await startEngineDouble(join(folder, 'engine.sock'));
-  engine.answers['GET /nodes/n1'] = { body: node };
+  server = await startFakeServer(join(folder, 'server.sock'));
+  engine = await startFakeEngine(join(folder, 'engine.sock'));
+  engine.responses['GET /nodes/n1'] = { body: node };
   children = [];
 });
 
@@ -73,12 +73,12 @@ const completionOf = (id: string) =>
   until(() => server.completions().find(({ command }) => command === id), `a result of ${id}`, slow);
 
 test('killed while one command runs and one waits: the first is unknown, the second runs once', async () => {
-  engine.answers['DELETE /nodes/n1'] = () => {};
-  engine.answers['POST /nodes/n1/update'] = {};
+  engine.responses['DELETE /nodes/n1'] = () => {};
+  engine.responses['POST /nodes/n1/update'] = {};
   const child = start();
   server.send('c1', remove);
   server.send('c2', update);
-  await until(() => engine.askedFor('DELETE /nodes/n1').length === 1, 'the first call', slow);
+  await until(() => engine.requestsTo('DELETE /nodes/n1').length === 1, 'the first call', slow);
   const journal = join(folder, 'state', 'journal.jsonl');
   await until(() => readFileSync(journal, 'utf8').includes('"c2"'), 'both in the journal');
   await end(child, 'SIGKILL');
@@ -90,35 +90,35 @@ test('killed while one command runs and one waits: the first is unknown, the sec
     failure: { code: 'INTERRUPTED' },
   });
   await expect(completionOf('c2')).resolves.toMatchObject({ outcome: 'DONE' });
-  expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
-  expect(engine.askedFor('POST /nodes/n1/update')).toHaveLength(1);
+  expect(engine.requestsTo('DELETE /nodes/n1')).toHaveLength(1);
+  expect(engine.requestsTo('POST /nodes/n1/update')).toHaveLength(1);
 });
 
 test('killed during a call: the resent command is not started again', async () => {
-  engine.answers['DELETE /nodes/n1'] = () => {};
+  engine.responses['DELETE /nodes/n1'] = () => {};
   const child = start();
   server.send('c1', remove);
-  await until(() => engine.askedFor('DELETE /nodes/n1').length === 1, 'the call', slow);
+  await until(() => engine.requestsTo('DELETE /nodes/n1').length === 1, 'the call', slow);
   await end(child, 'SIGKILL');
-  engine.answers['DELETE /nodes/n1'] = {};
+  engine.responses['DELETE /nodes/n1'] = {};
   start();
   await expect(completionOf('c1')).resolves.toMatchObject({ outcome: 'UNKNOWN' });
-  expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
+  expect(engine.requestsTo('DELETE /nodes/n1')).toHaveLength(1);
 });
 
 test('killed with an unconfirmed result: it is sent, nothing is repeated, and SIGTERM exits with 0', async () => {
-  engine.answers['DELETE /nodes/n1'] = {};
+  engine.responses['DELETE /nodes/n1'] = {};
   server.mode.refuseComplete = true;
   const child = start();
   server.send('c1', remove);
   const journal = join(folder, 'state', 'journal.jsonl');
-  await until(() => engine.askedFor('DELETE /nodes/n1').length === 1, 'the call', slow);
+  await until(() => engine.requestsTo('DELETE /nodes/n1').length === 1, 'the call', slow);
   await until(() => readFileSync(journal, 'utf8').includes('"result"'), 'the result');
   await end(child, 'SIGKILL');
   server.mode.refuseComplete = false;
   server.forget('c1');
   const second = start();
   await expect(completionOf('c1')).resolves.toMatchObject({ outcome: 'DONE', result: { removed: true } });
-  expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
+  expect(engine.requestsTo('DELETE /nodes/n1')).toHaveLength(1);
   expect(await end(second, 'SIGTERM')).toBe(0);
 });

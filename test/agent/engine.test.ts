@@ -8,19 +8,19 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { createEngine, type Engine } from '../../agent/engine/engine.ts';
 import { toEngineFailure } from '../../agent/engine/engine-failures.ts';
-import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
+import { type FakeEngine, inactiveInfo, startFakeEngine } from './fake-engine.ts';
 import { until } from './until.ts';
 
 const deadlines = { readMs: 60_000, clusterReadMs: 60_000, writeMs: 60_000, joinMs: 60_000 };
 /** Only for calls that get no answer: on a busy machine, any other call could miss them too. */
 const shortDeadlines = { readMs: 200, clusterReadMs: 200, writeMs: 200, joinMs: 200 };
 let folder: string;
-let double: EngineDouble;
+let double: FakeEngine;
 let engine: Engine;
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-engine-'));
-  double = await startEngineDouble(join(folder, 'engine.sock'));
+  double = await startFakeEngine(join(folder, 'engine.sock'));
   engine = createEngine({ socketPath: double.socketPath, deadlines });
 });
 
@@ -31,8 +31,8 @@ afterEach(async () => {
 
 describe('an unresponsive engine', () => {
   test('a hanging read fails, and a hanging write has an unknown outcome', async () => {
-    double.answers['GET /info'] = () => {};
-    double.answers['POST /swarm/leave'] = () => {};
+    double.responses['GET /info'] = () => {};
+    double.responses['POST /swarm/leave'] = () => {};
     // Long enough that a busy machine has sent the write before it.
     engine = createEngine({
       socketPath: double.socketPath,
@@ -48,17 +48,17 @@ describe('an unresponsive engine', () => {
   test('a manager that waits for a leader before it returns its info is not considered dead', async () => {
     const readMs = 3_000;
     const patient = createEngine({ socketPath: double.socketPath, deadlines: { ...deadlines, readMs } });
-    double.answers['GET /info'] = (_, response) =>
+    double.responses['GET /info'] = (_, response) =>
       void setTimeout(() => response.end(JSON.stringify(inactiveInfo)), readMs + 500);
     await expect(patient.info()).resolves.toMatchObject({ ID: inactiveInfo.ID });
     // One that does not even answer a ping is.
-    double.answers['GET /info'] = () => {};
-    double.answers['GET /_ping'] = () => {};
+    double.responses['GET /info'] = () => {};
+    double.responses['GET /_ping'] = () => {};
     await expect(patient.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_TIMEOUT' });
   });
 
   test('a response that hangs in the middle of its body is aborted at the deadline', async () => {
-    double.answers['GET /info'] = (_, response) => response.write('{"ID":');
+    double.responses['GET /info'] = (_, response) => response.write('{"ID":');
     engine = createEngine({ socketPath: double.socketPath, deadlines: shortDeadlines });
     await expect(engine.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_TIMEOUT' });
   });
@@ -68,17 +68,17 @@ describe('an unresponsive engine', () => {
       socketPath: double.socketPath,
       deadlines: { ...deadlines, readMs: 600_000, writeMs: 600_000 },
     });
-    const die: EngineDouble['answers'][string] = (_, response) => {
+    const die: FakeEngine['responses'][string] = (_, response) => {
       response.write('{"ID":', () => response.destroy());
     };
-    double.answers['GET /info'] = die;
-    double.answers['POST /swarm/init'] = die;
+    double.responses['GET /info'] = die;
+    double.responses['POST /swarm/init'] = die;
     await expect(slow.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_UNREACHABLE' });
     await expect(slow.initSwarm({})).rejects.toMatchObject({ outcome: 'UNKNOWN', code: 'ENGINE_TIMEOUT' });
   });
 
   test('a write may have happened if the engine dies before it responds', async () => {
-    double.answers['POST /swarm/leave'] = (_, response) => response.destroy();
+    double.responses['POST /swarm/leave'] = (_, response) => response.destroy();
     await expect(engine.leaveSwarm(false)).rejects.toMatchObject({
       outcome: 'UNKNOWN',
       code: 'ENGINE_TIMEOUT',
@@ -96,8 +96,8 @@ describe('an unresponsive engine', () => {
 
 describe('an engine with invalid responses', () => {
   test.each(['not json', '', '{"ID":1}', '[]'])('«%s» is a bad response', async (text) => {
-    double.answers['GET /info'] = (_, response) => response.end(text);
-    double.answers['POST /swarm/init'] = (_, response) => response.end(text);
+    double.responses['GET /info'] = (_, response) => response.end(text);
+    double.responses['POST /swarm/init'] = (_, response) => response.end(text);
     await expect(engine.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_BAD_ANSWER' });
     await expect(engine.initSwarm({})).rejects.toMatchObject({
       outcome: 'UNKNOWN',
@@ -106,7 +106,7 @@ describe('an engine with invalid responses', () => {
   });
 
   test('a plain-text error keeps its message', async () => {
-    double.answers['GET /info'] = (_, response) => {
+    double.responses['GET /info'] = (_, response) => {
       response.statusCode = 500;
       response.end('broken\n');
     };
@@ -122,13 +122,13 @@ describe('the API version', () => {
   ])('an engine with version %s is called with %s', async (offered, used) => {
     double.state.apiVersion = offered;
     await engine.info();
-    expect(double.askedFor('GET /info')[0]?.version).toBe(used);
+    expect(double.requestsTo('GET /info')[0]?.version).toBe(used);
   });
 
   test('retries once with the older version after an engine is downgraded', async () => {
     await engine.info();
     double.state.apiVersion = '1.41';
-    double.answers['POST /swarm/leave'] = ({ version }, response) => {
+    double.responses['POST /swarm/leave'] = ({ version }, response) => {
       if (version !== '1.41') {
         response.statusCode = 400;
         response.write(
@@ -140,7 +140,7 @@ describe('the API version', () => {
       response.end();
     };
     await engine.leaveSwarm(true);
-    expect(double.askedFor('POST /swarm/leave').map(({ version }) => version)).toEqual(['1.51', '1.41']);
+    expect(double.requestsTo('POST /swarm/leave').map(({ version }) => version)).toEqual(['1.51', '1.41']);
   });
 
   test('ignores DOCKER_HOST', async () => {
@@ -155,9 +155,9 @@ describe('the API version', () => {
 });
 
 test('sends parameters and bodies unchanged', async () => {
-  double.answers['POST /nodes/n1/update'] = {};
-  double.answers['POST /swarm/leave'] = {};
-  double.answers['DELETE /nodes/n1'] = {};
+  double.responses['POST /nodes/n1/update'] = {};
+  double.responses['POST /swarm/leave'] = {};
+  double.responses['DELETE /nodes/n1'] = {};
   const labels = Object.fromEntries([
     ['__proto__', 'x'],
     ['ключ', '🐝'],
@@ -166,7 +166,7 @@ test('sends parameters and bodies unchanged', async () => {
   await engine.leaveSwarm(false);
   await engine.leaveSwarm(true);
   await engine.removeNode('n1', true);
-  const [update, gentle, forced, removal] = double.asked.filter(({ method }) => method !== 'GET');
+  const [update, gentle, forced, removal] = double.requests.filter(({ method }) => method !== 'GET');
   expect(update?.query.get('version')).toBe('7');
   expect(update?.body).toEqual({ Labels: labels });
   expect(gentle?.query.toString()).toBe('');
@@ -247,7 +247,7 @@ describe('request bodies', () => {
       const before = structuredClone(body);
       // The double responds with 404; only the request matters here.
       await expect(each.send()).rejects.toMatchObject({ outcome: 'FAILED' });
-      const request = double.asked.at(-1);
+      const request = double.requests.at(-1);
       expect(request?.url.replace(/^\/v1\.51|\?$/g, '')).toBe(each.url);
       expect(request?.body).toEqual(each.expected ?? before);
       expect(request?.headers['x-registry-auth']).toBe(each.registryAuth);
@@ -260,16 +260,16 @@ describe('request bodies', () => {
     for (const [name, method] of others) {
       const { signal } = new AbortController();
       const args = { swarmEvents: [signal], logs: ['c', {}, signal] }[name] ?? ['x', 'y'];
-      const count = double.asked.length;
+      const count = double.requests.length;
       await Reflect.apply(method, engine, args).catch(() => undefined);
-      expect(double.asked.length, name).toBeGreaterThan(count);
-      expect(double.asked.at(-1)?.body, name).toBeUndefined();
+      expect(double.requests.length, name).toBeGreaterThan(count);
+      expect(double.requests.at(-1)?.body, name).toBeUndefined();
     }
   });
 
   test('a manifest request has the registry credentials only in its header', async () => {
     await expect(engine.distribution('team/app:1', auth)).rejects.toMatchObject({ code: 'ENGINE_ERROR' });
-    expect(double.asked.at(-1)).toMatchObject({
+    expect(double.requests.at(-1)).toMatchObject({
       url: '/v1.51/distribution/team/app%3A1/json',
       headers: { 'x-registry-auth': auth },
     });
@@ -278,8 +278,8 @@ describe('request bodies', () => {
 
 describe('what dockerode does not handle', () => {
   test('calls whose method ignores abortSignal still time out', async () => {
-    double.answers['GET /networks/n'] = () => {};
-    double.answers['GET /distribution/app/json'] = () => {};
+    double.responses['GET /networks/n'] = () => {};
+    double.responses['GET /distribution/app/json'] = () => {};
     engine = createEngine({ socketPath: double.socketPath, deadlines: shortDeadlines });
     await Promise.all(
       [engine.network('n'), engine.distribution('app', null)].map((call) =>
@@ -290,19 +290,19 @@ describe('what dockerode does not handle', () => {
   });
 
   test('a response larger than 64 MiB is rejected', async () => {
-    double.answers['GET /nodes'] = (_, response) => response.end(Buffer.alloc(64 * 1024 * 1024 + 1, ' '));
+    double.responses['GET /nodes'] = (_, response) => response.end(Buffer.alloc(64 * 1024 * 1024 + 1, ' '));
     await expect(engine.nodes()).rejects.toThrow('larger than 67108864 bytes');
   });
 
   test('every 2xx status is a success, and null is an empty list', async () => {
-    double.answers['DELETE /nodes/n'] = { status: 204 };
-    double.answers['GET /images/json'] = { body: null };
+    double.responses['DELETE /nodes/n'] = { status: 204 };
+    double.responses['GET /images/json'] = { body: null };
     await expect(engine.removeNode('n', false)).resolves.toBeUndefined();
     await expect(engine.images()).resolves.toEqual([]);
   });
 
   test('a stream that is refused fails with the message of the engine', async () => {
-    double.answers['GET /containers/c/logs'] = { status: 404, body: { message: 'No such container: c' } };
+    double.responses['GET /containers/c/logs'] = { status: 404, body: { message: 'No such container: c' } };
     await expect(engine.logs('c', {}, new AbortController().signal)).rejects.toMatchObject({
       code: 'NOT_FOUND',
       message: 'No such container: c',
@@ -315,7 +315,7 @@ describe('what dockerode does not handle', () => {
     await new Promise<void>((resolve) => target.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void target.close());
     const location = `http://127.0.0.1:${(target.address() as AddressInfo).port}/`;
-    double.answers['GET /networks/n'] = (_, response) => response.writeHead(301, { location }).end();
+    double.responses['GET /networks/n'] = (_, response) => response.writeHead(301, { location }).end();
     await expect(engine.network('n')).rejects.toMatchObject({ code: 'ENGINE_ERROR' });
     // A redirected request would have been sent before this one.
     expect(await (await fetch(location)).text()).toBe('1');
@@ -323,7 +323,7 @@ describe('what dockerode does not handle', () => {
 });
 
 test('no call leaves its socket behind', async () => {
-  double.answers['GET /info'] = () => {};
+  double.responses['GET /info'] = () => {};
   engine = createEngine({ socketPath: double.socketPath, deadlines: shortDeadlines });
   await Promise.allSettled(Array.from({ length: 20 }, () => engine.info()));
   await until(() => double.connections() === 0, 'no connections');

@@ -1,7 +1,7 @@
-// A bare engine on a unix socket that answers what a test tells it to: whole answers, hangs, broken ones.
+// A minimal fake engine on a unix socket whose responses a test controls: complete, hanging or broken.
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 
-/** GET /info of an engine in no swarm. */
+/** The response to GET /info from an engine that is not in a swarm. */
 export const inactiveInfo = {
   ID: 'ENGINE:1',
   Name: 'one',
@@ -24,13 +24,13 @@ export const inactiveInfo = {
   },
 };
 
-/** What an answer can be: status and JSON, or a function that does as it likes with the response. */
-export type Answer =
+/** A status and JSON body, or a function that handles the response itself. */
+export type FakeResponse =
   | { status?: number; body?: unknown }
-  | ((request: Asked, response: ServerResponse) => void);
+  | ((request: EngineRequest, response: ServerResponse) => void);
 
-/** A request as the engine got it, without the version in its path. */
-export interface Asked {
+/** A request as the engine received it, without the version prefix in its path. */
+export interface EngineRequest {
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;
@@ -41,10 +41,13 @@ export interface Asked {
   readonly headers: IncomingHttpHeaders;
 }
 
-/** Starts it. `answers` is read at each call, keyed by `GET /info`; what is missing is a 404. */
-export async function startEngineDouble(socketPath: string, { apiVersion = '1.51' } = {}) {
-  const asked: Asked[] = [];
-  const answers: Record<string, Answer> = {
+/**
+ * Starts the engine. `responses` is read at each call and keyed like `GET /info`; a missing key results in a
+ * 404.
+ */
+export async function startFakeEngine(socketPath: string, { apiVersion = '1.51' } = {}) {
+  const requests: EngineRequest[] = [];
+  const responses: Record<string, FakeResponse> = {
     'GET /_ping': { body: 'OK' },
     'GET /info': { body: inactiveInfo },
     'GET /version': { body: { ApiVersion: apiVersion, MinAPIVersion: '1.24' } },
@@ -56,7 +59,7 @@ export async function startEngineDouble(socketPath: string, { apiVersion = '1.51
     const match = /^(?:\/v(\d+\.\d+))?(\/.*)$/.exec(url.pathname);
     let text = '';
     for await (const chunk of request) text += chunk;
-    const one: Asked = {
+    const received: EngineRequest = {
       method: request.method ?? '',
       path: match?.[2] ?? '',
       query: url.searchParams,
@@ -65,16 +68,16 @@ export async function startEngineDouble(socketPath: string, { apiVersion = '1.51
       url: request.url ?? '',
       headers: request.headers,
     };
-    asked.push(one);
+    requests.push(received);
     response.setHeader('Api-Version', state.apiVersion);
     response.setHeader('Content-Type', 'application/json');
-    const answer = answers[`${one.method} ${one.path}`] ?? {
+    const configured = responses[`${received.method} ${received.path}`] ?? {
       status: 404,
-      body: { message: `${one.path} is not in this test` },
+      body: { message: `${received.path} is not in this test` },
     };
-    if (typeof answer === 'function') return answer(one, response);
-    response.statusCode = answer.status ?? 200;
-    response.end(answer.body === undefined ? '' : JSON.stringify(answer.body));
+    if (typeof configured === 'function') return configured(received, response);
+    response.statusCode = configured.status ?? 200;
+    response.end(configured.body === undefined ? '' : JSON.stringify(configured.body));
   });
   let connections = 0;
   server.on('connection', (socket) => {
@@ -86,11 +89,12 @@ export async function startEngineDouble(socketPath: string, { apiVersion = '1.51
   await new Promise<void>((resolve) => server.listen(socketPath, resolve));
   return {
     socketPath,
-    asked,
-    answers,
+    requests,
+    responses,
     state,
     connections: () => connections,
-    askedFor: (call: string) => asked.filter((one) => `${one.method} ${one.path}` === call),
+    requestsTo: (call: string) =>
+      requests.filter((received) => `${received.method} ${received.path}` === call),
     close: async () => {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
@@ -98,5 +102,4 @@ export async function startEngineDouble(socketPath: string, { apiVersion = '1.51
   };
 }
 
-/** A running engine double. */
-export type EngineDouble = Awaited<ReturnType<typeof startEngineDouble>>;
+export type FakeEngine = Awaited<ReturnType<typeof startFakeEngine>>;

@@ -1,4 +1,5 @@
-// A server that speaks with an agent and records what it says: for the link, not for what a real server decides.
+// A fake server that talks to an agent and records its requests. It is for testing the connection, not the
+// decisions of a real server.
 import { createHash, createPublicKey, generateKeyPairSync, randomBytes, sign, verify } from 'node:crypto';
 import { createServer } from 'node:http';
 import { type WebSocket, WebSocketServer } from 'ws';
@@ -9,17 +10,17 @@ import {
   formatTermProof,
 } from '../../protocol/messages.ts';
 
-/** What the stand-in heard, in order. */
-export interface Heard {
+/** A request that the fake server received. */
+export interface ReceivedRequest {
   readonly field: string;
   readonly input: Record<string, unknown>;
 }
 
-/** Starts a stand-in server on a unix socket. */
-export async function startStandInServer(socketPath: string, { heartbeatSeconds = 10 } = {}) {
+/** Starts a fake server on a unix socket. */
+export async function startFakeServer(socketPath: string, { heartbeatSeconds = 10 } = {}) {
   const key = generateKeyPairSync('ed25519');
   const publicKey = key.publicKey.export({ type: 'spki', format: 'der' }).toString('base64url');
-  const heard: Heard[] = [];
+  const received: ReceivedRequest[] = [];
   const inits: Record<string, unknown>[] = [];
   const sockets = new Set<WebSocket>();
   const agents = new Map<string, string>();
@@ -34,16 +35,18 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
     term: 0,
     signedTerm: 0,
   };
-  /** Those that listen, with what they were told already. */
+  /** The listening sockets, each with the ids of the commands that it has been sent. */
   const listeners = new Map<WebSocket, Set<string>>();
   const send = (socket: WebSocket, message: object): void => socket.send(JSON.stringify(message));
 
-  /** Every command without a result at the time when an agent began to listen, then new ones. */
-  const tell = (): void => {
-    for (const [socket, told] of listeners) {
+  /**
+   * Sends each listener the commands without a result that it has not yet received, then any pending heads.
+   */
+  const flush = (): void => {
+    for (const [socket, sentIds] of listeners) {
       for (const command of queue) {
-        if (told.has(command.id)) continue;
-        told.add(command.id);
+        if (sentIds.has(command.id)) continue;
+        sentIds.add(command.id);
         if (!completions().some(({ command: id }) => id === command.id)) send(socket, { command });
       }
       for (const head of notices.splice(0)) send(socket, { head });
@@ -51,43 +54,43 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
   };
 
   const completions = () =>
-    heard
+    received
       .filter(({ field }) => field === 'complete')
       .map(({ input }) => Object(input.input) as Record<string, unknown>);
 
-  const refusal = (code: string): never => {
+  const refuse = (code: string): never => {
     throw new Error(code);
   };
-  const answer = (
+  const handleRequest = (
     socket: WebSocket,
-    opening: { host: string; nonce: string; serverNonce: string; channel: string },
+    handshake: { host: string; nonce: string; serverNonce: string; channel: string },
     ask: string,
     input: any,
   ): object => {
     const isInput = ['enrol', 'report', 'notice', 'witness', 'complete'].includes(ask);
-    if (ask === 'complete' && mode.refuseComplete) return refusal('INTERNAL');
-    heard.push({ field: ask === 'listen' ? 'commands' : ask, input: isInput ? { input } : input });
+    if (ask === 'complete' && mode.refuseComplete) return refuse('INTERNAL');
+    received.push({ field: ask === 'listen' ? 'commands' : ask, input: isInput ? { input } : input });
     switch (ask) {
       case 'enrol':
-        if (mode.refuseAttach) return refusal('ENROLMENT_INVALID');
+        if (mode.refuseAttach) return refuse('ENROLMENT_INVALID');
         agents.set('host-1', input.publicKey);
         return { host: 'host-1', name: 'one' };
       case 'attach': {
-        const known = agents.get(opening.host);
+        const agentPublicKey = agents.get(handshake.host);
         const isProven =
-          known !== undefined &&
+          agentPublicKey !== undefined &&
           verify(
             null,
-            Buffer.from(formatAgentProof(opening, input)),
-            createPublicKey({ key: Buffer.from(known, 'base64url'), format: 'der', type: 'spki' }),
+            Buffer.from(formatAgentProof(handshake, input)),
+            createPublicKey({ key: Buffer.from(agentPublicKey, 'base64url'), format: 'der', type: 'spki' }),
             Buffer.from(input.signature, 'base64url'),
           );
-        if (!isProven || mode.refuseAttach) return refusal('UNAUTHENTICATED');
-        return { host: opening.host, heartbeatSeconds, recall: false };
+        if (!isProven || mode.refuseAttach) return refuse('UNAUTHENTICATED');
+        return { host: handshake.host, heartbeatSeconds, recall: false };
       }
       case 'listen':
         listeners.set(socket, new Set());
-        setImmediate(tell);
+        setImmediate(flush);
         return {};
       case 'usage':
         return { nextInMs: mode.usageEveryMs };
@@ -104,7 +107,7 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
       sockets.delete(socket);
       listeners.delete(socket);
     });
-    let opening = {
+    let handshake = {
       host: '',
       nonce: '',
       serverNonce: randomBytes(32).toString('base64url'),
@@ -115,7 +118,7 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
       if ('ask' in message) {
         const { id, ask, input } = message;
         try {
-          send(socket, { id, answer: answer(socket, opening, ask, input) });
+          send(socket, { id, answer: handleRequest(socket, handshake, ask, input) });
         } catch (error) {
           send(socket, { id, failure: { code: (error as Error).message, message: 'no' } });
         }
@@ -124,11 +127,12 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
       if (!('hello' in message)) return;
       const hello = message.hello as Record<string, string>;
       inits.push(hello);
-      opening = { ...opening, host: hello.agent ?? '', nonce: hello.nonce ?? '' };
-      const text = formatServerProof(opening, `g1${mode.forge ? 'x' : ''}`);
-      const signed = (proof: string) => sign(null, Buffer.from(proof), key.privateKey).toString('base64url');
-      const signature = signed(text);
-      const { serverNonce: nonce } = opening;
+      handshake = { ...handshake, host: hello.agent ?? '', nonce: hello.nonce ?? '' };
+      const text = formatServerProof(handshake, `g1${mode.forge ? 'x' : ''}`);
+      const signProof = (proof: string) =>
+        sign(null, Buffer.from(proof), key.privateKey).toString('base64url');
+      const signature = signProof(text);
+      const { serverNonce: nonce } = handshake;
       send(socket, {
         welcome: {
           server: 'stand-in',
@@ -138,7 +142,7 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
           generation: 'g1',
           signature,
           ...(mode.term > 0 && {
-            term: { number: mode.term, signature: signed(formatTermProof(opening, mode.signedTerm)) },
+            term: { number: mode.term, signature: signProof(formatTermProof(handshake, mode.signedTerm)) },
           }),
         },
       });
@@ -150,26 +154,26 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
     url: `ws+unix:${socketPath}:/agent`,
     publicKey,
     pin: createHash('sha256').update(Buffer.from(publicKey, 'base64url')).digest('base64url'),
-    heard,
+    received,
     inits,
     mode,
     agents,
     completions,
-    heardOf: (field: string) => heard.filter((one) => one.field === field),
+    findReceived: (field: string) => received.filter((request) => request.field === field),
     send: (id: string, body: Record<string, unknown>, expiresInMs = 60_000) => {
       queue.push({ id, expiresInMs, body });
-      tell();
+      flush();
     },
-    /** Signs a head of a history and sends it, and the question with it. */
+    /** Signs a head of the audit log and sends it, optionally with the id of a witness request. */
     sendHead: (content: { generation: string; seq: number; hash: string }, ask: string | null = null) => {
       const told = { server: 'stand-in', at: new Date().toISOString(), ...content };
       const { generation, seq, hash, at } = told;
       const text = `skep-audit-head-v1\nstand-in\n${generation}\n${seq}\n${hash}\n${at}`;
       const signature = sign(null, Buffer.from(text), key.privateKey).toString('base64url');
       notices.push({ head: { ...told, signature: mode.forge ? 'AAAA' : signature }, ask });
-      tell();
+      flush();
     },
-    /** This command is not sent again. */
+    /** Removes a command, so that it is not sent again. */
     forget: (id: string) => {
       const index = queue.findIndex((command) => command.id === id);
       if (index !== -1) queue.splice(index, 1);
@@ -181,8 +185,8 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
         else socket.close(code, 'test');
       }
     },
-    /** Reads nothing more, as a peer behind a cut cable. */
-    fallSilent: () => {
+    /** Stops reading, like a peer behind a broken network link. */
+    stopReading: () => {
       for (const socket of sockets) socket.pause();
     },
     close: async () => {
@@ -193,5 +197,4 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
   };
 }
 
-/** A running stand-in server. */
-export type StandInServer = Awaited<ReturnType<typeof startStandInServer>>;
+export type FakeServer = Awaited<ReturnType<typeof startFakeServer>>;

@@ -20,14 +20,14 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { reservePort } from '../../lab/processes.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';
-import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
+import { type FakeEngine, inactiveInfo, startFakeEngine } from './fake-engine.ts';
 
 let folder: string;
 let server: SecureApp;
-let engine: EngineDouble;
+let engine: FakeEngine;
 /** This server, and one that would take over. */
 let serverUrls: string[];
-const ownEngines = new Map<string, EngineDouble>();
+const ownEngines = new Map<string, FakeEngine>();
 const shells: ChildProcess[] = [];
 
 beforeAll(async () => {
@@ -40,7 +40,7 @@ beforeAll(async () => {
     SKEP_PORT: String(port),
     SKEP_AGENT_URL: serverUrls.toReversed().join(),
   });
-  engine = await startEngineDouble(join(folder, 'engine.sock'));
+  engine = await startFakeEngine(join(folder, 'engine.sock'));
 });
 
 afterAll(async () => {
@@ -232,8 +232,8 @@ const install = async (line: string, host: string): Promise<{ output: string; se
 
 /** Adds a host with an engine of its own, and leaves its agent stopped. @returns its settings */
 const addHost = async (host: string): Promise<string> => {
-  const own = await startEngineDouble(join(folder, `${host}.sock`));
-  own.answers['GET /info'] = { body: { ...inactiveInfo, ID: `ENGINE:${host}` } };
+  const own = await startFakeEngine(join(folder, `${host}.sock`));
+  own.responses['GET /info'] = { body: { ...inactiveInfo, ID: `ENGINE:${host}` } };
   ownEngines.set(host, own);
   onTestFinished(own.close);
   return (await install(await add(), host)).settings;

@@ -9,20 +9,20 @@ import { readConfig } from '../../agent/config.ts';
 import { dial, type PendingConnection } from '../../agent/link/dial.ts';
 import { createLog } from '../../agent/log.ts';
 import { createClock } from '../../shared/clock.ts';
-import { type EngineDouble, startEngineDouble } from './fake-engine.ts';
-import { type StandInServer, startStandInServer } from './fake-server.ts';
+import { type FakeEngine, startFakeEngine } from './fake-engine.ts';
+import { type FakeServer, startFakeServer } from './fake-server.ts';
 import { until } from './until.ts';
 
 let folder: string;
-let server: StandInServer;
-let engine: EngineDouble;
+let server: FakeServer;
+let engine: FakeEngine;
 let agents: Agent[];
 let lines: string[];
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-link-'));
-  server = await startStandInServer(join(folder, 'server.sock'));
-  engine = await startEngineDouble(join(folder, 'engine.sock'));
+  server = await startFakeServer(join(folder, 'server.sock'));
+  engine = await startFakeEngine(join(folder, 'engine.sock'));
   agents = [];
   lines = [];
 });
@@ -58,14 +58,17 @@ async function start(environment: Record<string, string> = {}, dialled?: Pending
 
 test('an agent enrols, reconnects as its host, attaches, reports and listens', async () => {
   await start();
-  await until(() => server.heardOf('report').length > 0 && server.heardOf('commands').length > 0, 'a report');
-  expect(server.heardOf('enrol')[0]?.input).toMatchObject({
+  await until(
+    () => server.findReceived('report').length > 0 && server.findReceived('commands').length > 0,
+    'a report',
+  );
+  expect(server.findReceived('enrol')[0]?.input).toMatchObject({
     input: { secret: 'skep_enr_e1.c2VjcmV0', hostname: 'one', engineId: 'ENGINE:1' },
   });
   expect(server.inits[0]).not.toHaveProperty('agent');
   expect(server.inits[1]).toMatchObject({ agent: 'host-1', version: '0.0.0' });
-  expect(server.heard.map(({ field }) => field).slice(0, 3)).toEqual(['enrol', 'attach', 'report']);
-  expect(server.heardOf('report')[0]?.input).toMatchObject({
+  expect(server.received.map(({ field }) => field).slice(0, 3)).toEqual(['enrol', 'attach', 'report']);
+  expect(server.findReceived('report')[0]?.input).toMatchObject({
     input: {
       hostname: 'one',
       engine: { id: 'ENGINE:1', apiVersion: '1.51' },
@@ -79,25 +82,25 @@ test('an agent enrols, reconnects as its host, attaches, reports and listens', a
 test('reuses a connection opened earlier, unless its identity has changed since', async () => {
   const early = () => dial({ url: server.url, binding: 'none', version: '0.0.0', host: '' });
   await start({}, early());
-  await until(() => server.heardOf('commands').length > 0, 'attached');
+  await until(() => server.findReceived('commands').length > 0, 'attached');
   await agents.shift()?.stop(100);
   expect(server.inits.map(({ agent }) => agent)).toEqual([undefined, 'host-1']);
   await start({}, early());
-  await until(() => server.heardOf('commands').length > 1, 'attached again');
+  await until(() => server.findReceived('commands').length > 1, 'attached again');
   expect(
     server.inits
       .map(({ agent }) => agent)
       .slice(2)
       .sort(),
   ).toEqual(['host-1', undefined]);
-  expect(server.heardOf('enrol')).toHaveLength(1);
+  expect(server.findReceived('enrol')).toHaveLength(1);
   expect(lines.join('')).not.toContain('the server refuses');
   await until(() => server.connections() === 1, 'the first one is closed');
 });
 
 test('an agent that is stopped while connecting exits and does not stay connected', async () => {
   const first = await start();
-  await until(() => server.heardOf('commands').length > 0, 'attached');
+  await until(() => server.findReceived('commands').length > 0, 'attached');
   await first.stop(0);
   await (await start()).stop(0);
   await until(() => server.connections() === 0, 'no connection is left');
@@ -106,7 +109,7 @@ test('an agent that is stopped while connecting exits and does not stay connecte
 test('an agent refuses a server from which another one has taken over, also after a restart', async () => {
   Object.assign(server.mode, { term: 2, signedTerm: 2 });
   await start();
-  await until(() => server.heardOf('commands').length === 1, 'attached');
+  await until(() => server.findReceived('commands').length === 1, 'attached');
   Object.assign(server.mode, { term: 1, signedTerm: 1 });
   server.dropAll();
   await until(() => lines.join('').includes('another server has taken over'), 'the earlier term is refused');
@@ -116,17 +119,17 @@ test('an agent refuses a server from which another one has taken over, also afte
   await until(() => lines.join('').includes('another server has taken over'), 'it is refused again');
   Object.assign(server.mode, { term: 3 });
   await until(() => lines.join('').includes('did not sign its term'), 'a forged term is refused');
-  expect(server.heardOf('attach')).toHaveLength(1);
+  expect(server.findReceived('attach')).toHaveLength(1);
   Object.assign(server.mode, { signedTerm: 3 });
-  await until(() => server.heardOf('commands').length === 2, 'attached to the next one');
+  await until(() => server.findReceived('commands').length === 2, 'attached to the next one');
 });
 
 test('an agent with several servers tries them in turn, at first and after each break', async () => {
   const away = `ws+unix:${join(folder, 'away.sock')}:/agent`;
   await start({ SKEP_AGENT_SERVER: `${away},${server.url}` });
-  await until(() => server.heardOf('commands').length === 1, 'attached');
+  await until(() => server.findReceived('commands').length === 1, 'attached');
   server.dropAll();
-  await until(() => server.heardOf('commands').length === 2, 'attached again');
+  await until(() => server.findReceived('commands').length === 2, 'attached again');
   const failed = lines
     .filter((line) => line.includes('no connection'))
     .map((line) => JSON.parse(line).server);
@@ -136,7 +139,7 @@ test('an agent with several servers tries them in turn, at first and after each 
 test('a server with another key than the pinned one never sees the enrolment secret', async () => {
   await start({ SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${'A'.repeat(43)}` });
   await until(() => server.inits.length > 1, 'a second try');
-  expect(server.heard).toEqual([]);
+  expect(server.received).toEqual([]);
   expect(lines.join('')).toContain('not the one that this agent trusts');
   expect(existsSync(join(folder, 'state', 'membership.json'))).toBe(false);
 });
@@ -145,29 +148,29 @@ test('sends nothing to a server that does not prove its pinned key', async () =>
   server.mode.forge = true;
   await start();
   await until(() => server.inits.length > 1, 'a second try');
-  expect(server.heard).toEqual([]);
+  expect(server.received).toEqual([]);
 });
 
 test('an enrolled agent refuses another server and ignores a new enrolment', async () => {
   const first = await start();
-  await until(() => server.heardOf('report').length > 0, 'a report');
+  await until(() => server.findReceived('report').length > 0, 'a report');
   await first.stop(0);
   await server.close();
-  server = await startStandInServer(join(folder, 'server.sock'));
+  server = await startFakeServer(join(folder, 'server.sock'));
   await start({ SKEP_AGENT_ENROLMENT: `skep_enr_e2.c2VjcmV0.${server.pin}` });
   await until(() => server.inits.length > 1, 'a second try');
-  expect(server.heard).toEqual([]);
+  expect(server.received).toEqual([]);
 });
 
 test('an interrupted enrolment keeps the key pair', async () => {
   server.mode.refuseAttach = true;
   const first = await start();
-  await until(() => server.heardOf('enrol').length > 0, 'a try');
+  await until(() => server.findReceived('enrol').length > 0, 'a try');
   const key = readFileSync(join(folder, 'state', 'agent.key'));
   await first.stop(0);
   server.mode.refuseAttach = false;
   await start();
-  await until(() => server.heardOf('report').length > 0, 'a report');
+  await until(() => server.findReceived('report').length > 0, 'a report');
   expect(readFileSync(join(folder, 'state', 'agent.key'))).toEqual(key);
 });
 
@@ -175,52 +178,52 @@ test.each([undefined, 1000, 1001, 4403])(
   'after a close (%s) it connects, attaches and reports again',
   async (code) => {
     await start();
-    await until(() => server.heardOf('commands').length === 1, 'the first subscription');
+    await until(() => server.findReceived('commands').length === 1, 'the first subscription');
     server.dropAll(code);
-    await until(() => server.heardOf('commands').length === 2, 'the second subscription');
-    await until(() => server.heardOf('report').length === 2, 'the second report');
+    await until(() => server.findReceived('commands').length === 2, 'the second subscription');
+    await until(() => server.findReceived('report').length === 2, 'the second report');
     // The client of graphql-ws must not have connected by itself beside it.
     expect(server.inits).toHaveLength(3);
     expect(server.connections()).toBe(1);
-    const fields = server.heard.map(({ field }) => field);
+    const fields = server.received.map(({ field }) => field);
     expect(fields.lastIndexOf('attach')).toBeLessThan(fields.lastIndexOf('commands'));
   },
 );
 
 test('disconnects from a silent server after two heartbeats', async () => {
   await server.close();
-  server = await startStandInServer(join(folder, 'server.sock'), { heartbeatSeconds: 1 });
+  server = await startFakeServer(join(folder, 'server.sock'), { heartbeatSeconds: 1 });
   await start();
-  await until(() => server.heardOf('commands').length === 1, 'the first subscription');
-  server.fallSilent();
-  await until(() => server.heardOf('commands').length === 2, 'the second subscription');
+  await until(() => server.findReceived('commands').length === 1, 'the first subscription');
+  server.stopReading();
+  await until(() => server.findReceived('commands').length === 2, 'the second subscription');
   expect(lines.join('')).toContain('fell silent');
 });
 
 test('the report is sent only when something changed', async () => {
   await start();
-  await until(() => server.heardOf('report').length === 1, 'the first report');
-  const before = engine.askedFor('GET /info').length;
-  await until(() => engine.askedFor('GET /info').length > before + 5, 'more looks');
-  expect(server.heardOf('report')).toHaveLength(1);
-  engine.answers['GET /info'] = { status: 500, body: { message: 'broken' } };
-  await until(() => server.heardOf('report').length === 2, 'the second report');
-  expect(server.heardOf('report')[1]?.input).toMatchObject({
+  await until(() => server.findReceived('report').length === 1, 'the first report');
+  const before = engine.requestsTo('GET /info').length;
+  await until(() => engine.requestsTo('GET /info').length > before + 5, 'more looks');
+  expect(server.findReceived('report')).toHaveLength(1);
+  engine.responses['GET /info'] = { status: 500, body: { message: 'broken' } };
+  await until(() => server.findReceived('report').length === 2, 'the second report');
+  expect(server.findReceived('report')[1]?.input).toMatchObject({
     input: { engine: null, swarm: null, engineFailure: 'ENGINE_ERROR: broken' },
   });
 });
 
 test('treats the end of the event stream as an engine outage, even if every request succeeds', async () => {
   const streams: ServerResponse[] = [];
-  engine.answers['GET /events'] = (_, response) => {
+  engine.responses['GET /events'] = (_, response) => {
     response.flushHeaders();
     streams.push(response);
   };
   await start();
-  await until(() => server.heardOf('report').length === 1 && streams.length === 1, 'the first report');
+  await until(() => server.findReceived('report').length === 1 && streams.length === 1, 'the first report');
   streams[0]?.end();
-  await until(() => server.heardOf('report').length === 3, 'two more reports');
-  const [first, away, back] = server.heardOf('report').map(({ input }) => Object(input.input));
+  await until(() => server.findReceived('report').length === 3, 'two more reports');
+  const [first, away, back] = server.findReceived('report').map(({ input }) => Object(input.input));
   expect(away).toMatchObject({
     hostname: 'one',
     engine: null,
@@ -229,5 +232,5 @@ test('treats the end of the event stream as an engine outage, even if every requ
   });
   expect(back).toEqual(first);
   await until(() => streams.length === 2, 'the events are listened to again');
-  expect(server.heardOf('report')).toHaveLength(3);
+  expect(server.findReceived('report')).toHaveLength(3);
 });

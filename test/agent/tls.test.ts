@@ -14,11 +14,11 @@ import { connectFakeAgent, createAgentKey, enrolFakeAgent } from '../support/han
 import { type SecureApp, securePost, startSecureApp } from '../support/secure-app.ts';
 import { startTlsRelay, type TlsRelay } from '../support/tls-relay.ts';
 import { until } from '../support/until.ts';
-import { type EngineDouble, startEngineDouble } from './fake-engine.ts';
+import { type FakeEngine, startFakeEngine } from './fake-engine.ts';
 
 let folder: string;
 let server: SecureApp;
-let engine: EngineDouble;
+let engine: FakeEngine;
 let agents: Agent[];
 let relays: TlsRelay[];
 let lines: string[];
@@ -26,7 +26,7 @@ let lines: string[];
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-tls-'));
   server = await startSecureApp(folder);
-  engine = await startEngineDouble(join(folder, 'engine.sock'));
+  engine = await startFakeEngine(join(folder, 'engine.sock'));
   agents = [];
   relays = [];
   lines = [];

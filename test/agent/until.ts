@@ -1,17 +1,17 @@
-// Waiting for what will be, in tests.
+// Waits for a synchronous condition in agent tests.
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** Resolves with the first value that is neither undefined, null nor false; rejects after `withinMs`. */
+/** Resolves with the first value that is not undefined, null or false. Rejects after `timeoutMs`. */
 export async function until<T>(
-  look: () => T | undefined | null | false,
-  what: string,
-  withinMs = 60_000,
+  check: () => T | undefined | null | false,
+  description: string,
+  timeoutMs = 60_000,
 ): Promise<T> {
-  const end = performance.now() + withinMs;
+  const deadline = performance.now() + timeoutMs;
   for (;;) {
-    const found = look();
-    if (found !== undefined && found !== null && found !== false) return found;
-    if (performance.now() > end) throw new Error(`not within ${withinMs} ms: ${what}`);
+    const result = check();
+    if (result !== undefined && result !== null && result !== false) return result;
+    if (performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${description}`);
     await delay(5);
   }
 }

@@ -5,15 +5,15 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createEngine } from '../../agent/engine/engine.ts';
 import { createReadUsage, type ReadUsage } from '../../agent/observe/usage.ts';
 import { createHostRoot, gib, type HostRoot } from '../server/features/usage/host-root.ts';
-import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
+import { type FakeEngine, inactiveInfo, startFakeEngine } from './fake-engine.ts';
 
 let root: HostRoot;
-let engine: EngineDouble;
+let engine: FakeEngine;
 let readUsage: ReadUsage;
 
 beforeEach(async () => {
   root = createHostRoot(2);
-  engine = await startEngineDouble(join(root.path, 'docker.sock'));
+  engine = await startFakeEngine(join(root.path, 'docker.sock'));
   readUsage = createReadUsage({
     engine: createEngine({ socketPath: engine.socketPath }),
     hostRoot: root.path,
@@ -31,7 +31,7 @@ it('reports a task whose control group exists before the engine lists it as runn
     containers.push({ Id: id.repeat(64), State, Labels });
     root.container(id.repeat(64), { used: gib, cache: 0 });
   };
-  engine.answers['GET /containers/json'] = ({ query }, response) =>
+  engine.responses['GET /containers/json'] = ({ query }, response) =>
     response.end(JSON.stringify(containers.filter(({ State }) => query.has('all') || State === 'running')));
   const readTaskIds = async (): Promise<string[]> => (await readUsage()).tasks.map(({ id }) => id).sort();
 
@@ -41,17 +41,17 @@ it('reports a task whose control group exists before the engine lists it as runn
   addTask('c', 'exited');
   await readUsage();
   Object.assign(containers[1] ?? {}, { State: 'running' });
-  const requests = engine.askedFor('GET /containers/json').length;
+  const requests = engine.requestsTo('GET /containers/json').length;
   expect(await readTaskIds()).toEqual(['a', 'b']);
   // The group that the exited container left behind does not cause a request in every reading.
-  expect(engine.askedFor('GET /containers/json')).toHaveLength(requests);
+  expect(engine.requestsTo('GET /containers/json')).toHaveLength(requests);
 });
 
 const containerdStore = { DriverStatus: [['driver-type', 'io.containerd.snapshotter.v1']] };
 
 /** @param percentUsed of the disk with each folder of the host, or the code of the error that reading it gives */
 const readDisks = (info: object, percentUsed: Record<string, number | string>) => {
-  engine.answers['GET /info'] = { body: { ...inactiveInfo, DockerRootDir: '/data/docker', ...info } };
+  engine.responses['GET /info'] = { body: { ...inactiveInfo, DockerRootDir: '/data/docker', ...info } };
   const statfs = async (path: string): Promise<StatsFs> => {
     const used = percentUsed[path.replace(root.path, '')] ?? 'ENOENT';
     if (typeof used === 'string') throw Object.assign(new Error(used), { code: used });

@@ -7,10 +7,10 @@ import { at } from '../support/at.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
-import { exceptions, notOfSwarms, testedElsewhere } from './docker/exceptions.ts';
+import { exceptions, nonSwarmCommands, testedElsewhere } from './docker/exceptions.ts';
 import { otherCases } from './docker/other-cases.ts';
-import { printedMeaning } from './docker/printed.ts';
-import { expected, isRecording, readHelp, writeRecord } from './docker/recorded.ts';
+import { normalizeOutput } from './docker/printed.ts';
+import { expected, isRecording, readHelp, writeRecording } from './docker/recorded.ts';
 import { typeSkep } from './docker/run-command.ts';
 import { startWorld, type World } from './docker/sample-swarm.ts';
 import { baseSpec, createCases, updateCases, webSpec } from './docker/service-cases.ts';
@@ -27,7 +27,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
     world = await startWorld();
   });
   afterAll(async () => {
-    if (isRecording) writeRecord();
+    if (isRecording) writeRecording();
     await world?.system.stop();
   });
 
@@ -128,7 +128,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
       return (await stored(list)).get(name) ?? null;
     };
     const resultOf = async (by: By, flag: string, index: number): Promise<unknown> => {
-      const { line, before, look: list } = otherCases[flag] ?? { line: '' };
+      const { line, before, compare: list } = otherCases[flag] ?? { line: '' };
       const name = `${by}-${index}`;
       const fill = (words: string): string => words.replace('NAME', name).replace('WORKER', worker);
       if (list === 'nodes' || list === 'swarm') await reset();
@@ -136,7 +136,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
       const { out, failure } = await type[by](fill(line));
       const isRefused = (expected[flag] as { failure?: string } | null)?.failure === 'refused';
       if (failure !== null) return { failure: by === 'docker' || isRefused ? 'refused' : failure };
-      if (list === undefined) return printedMeaning(out, names, hostnames);
+      if (list === undefined) return normalizeOutput(out, names, hostnames);
       const wanted = JSON.stringify(expected[flag]);
       // Each run has its own certificates.
       const withoutPem = (text: string): string => text.replace(/-----BEGIN[^"]*/g, 'PEM');
@@ -189,7 +189,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
   });
 
   it('at least 97 % are the same', () => {
-    const all = readHelp().filter((flag) => !notOfSwarms.some((command) => flag.startsWith(command)));
+    const all = readHelp().filter((flag) => !nonSwarmCommands.some((command) => flag.startsWith(command)));
     const isSame = (flag: string): boolean =>
       same.has(flag) ||
       testedElsewhere.some((command) => flag === command || flag.startsWith(`${command} --`)) ||

@@ -145,7 +145,7 @@ export const pledges: readonly Pledge[] = [
     shown: [
       {
         test: 'test/server/refusals/quorum.test.ts',
-        name: 'no override loses the quorum',
+        name: 'no override allows losing the quorum',
         broken: {
           file: 'server/swarm/clusters/health/quorum.ts',
           find: 'const needed = managers === 0 ? 0 : Math.floor(managers / 2) + 1;',

@@ -1,9 +1,12 @@
-// What `skep` does otherwise than docker, and why.
+// Where `skep` deliberately differs from docker, and why.
 
-/** They change one container of one host. */
-export const notOfSwarms = ['network connect', 'network disconnect'];
+/** These commands change one container on one host. */
+export const nonSwarmCommands = ['network connect', 'network disconnect'];
 
-/** Typed by other tests: of logs, stacks, clusters and recovery, and by the one of `swarm init` here. */
+/**
+ * Other tests cover these: those of logs, stacks, clusters and recovery, and the `swarm init` test of this
+ * suite.
+ */
 export const testedElsewhere = [
   'service logs',
   'stack config',

@@ -1,10 +1,10 @@
-// Output as it is compared: without times, widths of columns, and ids of this run.
+// Normalizes output for comparison by removing times, column widths and the ids of this run.
 
-const times =
+const timePattern =
   /(?:less than a|about an?|\d+) (?:second|minute|hour)s? ago|\d{4}-\d\d-\d\d[T ][\d:.]+(?:Z| \+0000 utc)?/gi;
 
-/** With the keys of objects in order: docker sorts those of maps. */
-const inOrder = (line: string): string =>
+/** Sorts the keys of JSON objects, because docker sorts those of maps. */
+const sortJsonKeys = (line: string): string =>
   /^\{".*\}$/.test(line)
     ? JSON.stringify(JSON.parse(line), (_, value) =>
         value !== null && typeof value === 'object' && !Array.isArray(value)
@@ -13,13 +13,13 @@ const inOrder = (line: string): string =>
       )
     : line;
 
-export const printedMeaning = (
+export const normalizeOutput = (
   out: string,
   names: ReadonlyMap<string, string>,
   hostnames: readonly string[],
 ): string[] => {
   let text = out
-    .replace(times, 'TIME')
+    .replace(timePattern, 'TIME')
     .replace(/SWM(TKN|KEY)-\S+/g, 'SECRET')
     .replace(/(Public Key:\s*)\S+/g, '$1KEY')
     .replace(/-----BEGIN.*-----/gs, 'PEM');
@@ -28,8 +28,8 @@ export const printedMeaning = (
   return (
     text
       .split('\n')
-      .map((line) => inOrder(line.replace(/\s+/g, ' ').trim()))
-      // Of what there is none.
+      .map((line) => sortJsonKeys(line.replace(/\s+/g, ' ').trim()))
+      // Drops blank lines and headings without a value.
       .filter((line) => line !== '' && !/^\w[\w ]*:$/.test(line))
   );
 };

@@ -1,4 +1,5 @@
-// What docker's own client makes of each line. With SKEP_RECORD=1 it is written anew, by the docker of this machine.
+// The recorded results of docker's own CLI for each command line. SKEP_RECORD=1 records them again with the
+// local docker.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +8,7 @@ export const isRecording = process.env.SKEP_RECORD === '1';
 const path = fileURLToPath(new URL('results.txt', import.meta.url));
 const helpPath = fileURLToPath(new URL('help.txt', import.meta.url));
 
-/** By flag, such as `service create --env`. */
+/** The results by flag, such as `service create --env`. */
 export const expected: Record<string, unknown> = Object.fromEntries(
   existsSync(path)
     ? [...readFileSync(path, 'utf8').matchAll(/^(.*)\t(.*)$/gm)].map(([, flag = '', text = '']) => [
@@ -17,7 +18,7 @@ export const expected: Record<string, unknown> = Object.fromEntries(
     : [],
 );
 
-export const writeRecord = (): void =>
+export const writeRecording = (): void =>
   writeFileSync(
     path,
     Object.entries(expected)
@@ -25,25 +26,25 @@ export const writeRecord = (): void =>
       .join(''),
   );
 
-const helpOf = (...words: readonly string[]): string =>
-  spawnSync('docker', [...words, '--help'], { encoding: 'utf8' }).stdout;
+const getDockerHelp = (...command: readonly string[]): string =>
+  spawnSync('docker', [...command, '--help'], { encoding: 'utf8' }).stdout;
 
-/** Every command and flag that docker's help has for a swarm. */
+/** Returns every swarm command and flag that docker's help lists. */
 export const readHelp = (): string[] => {
   if (isRecording) {
     const groups = ['service', 'network', 'secret', 'config', 'node', 'swarm', 'stack'];
     const commands = groups.flatMap((group) =>
-      [...(helpOf(group).split('Commands:')[1] ?? '').matchAll(/^ {2}([\w-]+) {2,}/gm)].map(
+      [...(getDockerHelp(group).split('Commands:')[1] ?? '').matchAll(/^ {2}([\w-]+) {2,}/gm)].map(
         ([, name = '']) => [group, name],
       ),
     );
-    const lines = commands.flatMap((words) => [
-      words.join(' '),
-      ...[...helpOf(...words).matchAll(/^\s+(?:-\w, )?--([\w-]+)/gm)].map(
-        ([, flag]) => `${words.join(' ')} --${flag}`,
+    const lines = commands.flatMap((command) => [
+      command.join(' '),
+      ...[...getDockerHelp(...command).matchAll(/^\s+(?:-\w, )?--([\w-]+)/gm)].map(
+        ([, flag]) => `${command.join(' ')} --${flag}`,
       ),
     ]);
-    // A line of text may begin with a flag, too.
+    // A line of description can also start with a flag, so duplicates are removed.
     writeFileSync(helpPath, `${[...new Set(lines)].join('\n')}\n`);
   }
   return readFileSync(helpPath, 'utf8').trim().split('\n');

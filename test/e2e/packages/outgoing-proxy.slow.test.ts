@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { reservePort } from '../../../lab/processes.ts';
-import { startEngineDouble } from '../../agent/fake-engine.ts';
+import { startFakeEngine } from '../../agent/fake-engine.ts';
 import { startConnectProxy } from '../../support/connect-proxy.ts';
 import { signInAsUser, startOidcFixture } from '../../support/oidc-world.ts';
 import { startSecureApp } from '../../support/secure-app.ts';
@@ -17,7 +17,7 @@ const builtAgent = fileURLToPath(new URL('../../../dist/agent.cjs', import.meta.
 it('an agent enrols with the TLS binding, and downloads its update', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-'));
   const server = await startSecureApp(folder, { SKEP_TLS: 'self-signed' });
-  const engine = await startEngineDouble(join(folder, 'engine.sock'));
+  const engine = await startFakeEngine(join(folder, 'engine.sock'));
   const proxy = await startConnectProxy();
   // Nothing listens on this port, so the server is reached only through the proxy.
   const port = await reservePort();
