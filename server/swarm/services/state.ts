@@ -55,11 +55,11 @@ export type WritableSwarmState = SwarmState & {
   forget(clusterId: string): void;
 };
 
-type Known = {
+type ClusterCache = {
   services: Map<string, { service: CachedService; at: Date }>;
-  /** Null: to be sorted anew. */
+  /** Null if the list must be sorted again. */
   sorted: readonly CachedService[] | null;
-  /** By the id of their service. */
+  /** The tasks by service id. */
   tasks: Map<string, { tasks: readonly Task[]; at: Date }>;
   servicesAt: Date | null;
   tasksAt: Date | null;
@@ -67,15 +67,15 @@ type Known = {
 };
 
 export const createSwarmState = (): WritableSwarmState => {
-  const clusters = new Map<string, Known>();
+  const clusters = new Map<string, ClusterCache>();
   const listeners = new Set<(clusterId: string) => void>();
-  const changed = (clusterId: string): void => {
+  const notifyListeners = (clusterId: string): void => {
     for (const listener of listeners) listener(clusterId);
   };
-  const knownOf = (clusterId: string): Known => {
+  const getOrCreateCache = (clusterId: string): ClusterCache => {
     const known = clusters.get(clusterId);
     if (known) return known;
-    const none: Known = {
+    const created: ClusterCache = {
       services: new Map(),
       sorted: null,
       tasks: new Map(),
@@ -83,16 +83,16 @@ export const createSwarmState = (): WritableSwarmState => {
       tasksAt: null,
       hasFailed: false,
     };
-    clusters.set(clusterId, none);
-    return none;
+    clusters.set(clusterId, created);
+    return created;
   };
   /**
-   * @param before the same task as it was known
-   * @param other of the same service: most have the same spec, which is kept once.
+   * @param before the cached version of the task.
+   * @param other another task of the service. Most share a spec, which is then stored only once.
    */
-  const merged = (task: Task, before: Task | undefined, other: Task | undefined): Task => ({
+  const mergeTask = (task: Task, before: Task | undefined, other: Task | undefined): Task => ({
     ...task,
-    // Its agent may have told of its end before the managers do.
+    // The agent may have reported the task's end before the managers did.
     exitCode: task.exitCode ?? before?.exitCode ?? null,
     outOfMemory: task.outOfMemory || (before?.outOfMemory ?? false),
     spec: other && isDeepStrictEqual(task.spec, other.spec) ? other.spec : task.spec,
@@ -121,9 +121,9 @@ export const createSwarmState = (): WritableSwarmState => {
     },
     knowsTasks: (clusterId, serviceId) => {
       const { services, tasks, tasksAt = null } = clusters.get(clusterId) ?? {};
-      const [service, own] = [services?.get(serviceId), tasks?.get(serviceId)];
-      if (tasksAt === null || !service || !own) return false;
-      return own.tasks.length > 0 || own.at >= service.at;
+      const [service, serviceTasks] = [services?.get(serviceId), tasks?.get(serviceId)];
+      if (tasksAt === null || !service || !serviceTasks) return false;
+      return serviceTasks.tasks.length > 0 || serviceTasks.at >= service.at;
     },
     readAt: (clusterId) => {
       const { servicesAt = null, tasksAt = null } = clusters.get(clusterId) ?? {};
@@ -136,7 +136,7 @@ export const createSwarmState = (): WritableSwarmState => {
     },
 
     keepServices: (clusterId, { found, gone, at, isWhole }) => {
-      const known = knownOf(clusterId);
+      const known = getOrCreateCache(clusterId);
       for (const id of gone) {
         if ((known.services.get(id)?.at ?? at) > at) continue;
         known.services.delete(id);
@@ -150,44 +150,44 @@ export const createSwarmState = (): WritableSwarmState => {
       known.sorted = null;
       known.hasFailed = false;
       if (isWhole) known.servicesAt = at;
-      if (found.length + gone.length > 0) changed(clusterId);
+      if (found.length + gone.length > 0) notifyListeners(clusterId);
     },
     keepTasks: (clusterId, { found, of, at }) => {
-      const known = knownOf(clusterId);
-      const news = new Map(found.map((task) => [task.id, task]));
-      const kept: string[] = [];
+      const known = getOrCreateCache(clusterId);
+      const changedTasks = new Map(found.map((task) => [task.id, task]));
+      const updatedIds: string[] = [];
       for (const [serviceId, ids] of of) {
         const before = known.tasks.get(serviceId);
         if (!known.services.has(serviceId) || (before && before.at > at)) continue;
         const old = new Map(before?.tasks.map((task) => [task.id, task]));
         const tasks: Task[] = [];
         for (const id of ids) {
-          const [task, known] = [news.get(id), old.get(id)];
-          const now = task ? merged(task, known, tasks.at(-1) ?? before?.tasks[0]) : known;
-          if (now) tasks.push(now);
+          const [task, known] = [changedTasks.get(id), old.get(id)];
+          const current = task ? mergeTask(task, known, tasks.at(-1) ?? before?.tasks[0]) : known;
+          if (current) tasks.push(current);
         }
         known.tasks.set(serviceId, { tasks, at });
-        kept.push(serviceId);
+        updatedIds.push(serviceId);
       }
-      if (kept.length > 0) changed(clusterId);
-      return kept;
+      if (updatedIds.length > 0) notifyListeners(clusterId);
+      return updatedIds;
     },
     hasAllTasks: (clusterId, since) => {
-      knownOf(clusterId).tasksAt = since;
+      getOrCreateCache(clusterId).tasksAt = since;
     },
     happened: (clusterId, nodeId, { action, task: id, service, exitCode }) => {
       const known = clusters.get(clusterId)?.tasks.get(service);
-      const task = known?.tasks.find((one) => one.id === id && one.nodeId === nodeId);
+      const task = known?.tasks.find((candidate) => candidate.id === id && candidate.nodeId === nodeId);
       if (!known || !task || !['die', 'oom'].includes(action)) return;
-      const seen = action === 'die' ? { ...task, exitCode } : { ...task, outOfMemory: true };
-      known.tasks = known.tasks.map((one) => (one === task ? seen : one));
-      changed(clusterId);
+      const updated = action === 'die' ? { ...task, exitCode } : { ...task, outOfMemory: true };
+      known.tasks = known.tasks.map((candidate) => (candidate === task ? updated : candidate));
+      notifyListeners(clusterId);
     },
     failed: (clusterId) => {
       const known = clusters.get(clusterId);
       if (!known || known.hasFailed) return;
       known.hasFailed = true;
-      changed(clusterId);
+      notifyListeners(clusterId);
     },
     forget: (clusterId) => void clusters.delete(clusterId),
   };
