@@ -226,11 +226,11 @@ describe('request bodies', () => {
       },
     ],
     createNetwork: [{ url: '/networks/create', send: () => engine.createNetwork(body) }],
-    createKept: (['secrets', 'configs'] as const).map((kind) => ({
+    createSecretOrConfig: (['secrets', 'configs'] as const).map((kind) => ({
       url: `/${kind}/create`,
       send: () => engine.createSecretOrConfig(kind, body),
     })),
-    updateKept: (['secrets', 'configs'] as const).map((kind) => ({
+    updateSecretOrConfig: (['secrets', 'configs'] as const).map((kind) => ({
       url: `/${kind}/k/update?version=0`,
       send: () => engine.updateSecretOrConfig(kind, 'k', 0, body),
     })),

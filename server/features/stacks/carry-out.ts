@@ -15,7 +15,7 @@ import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
 import { requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { converge } from '../../swarm/services/converge.ts';
-import { rightsIn } from '../../swarm/services/privileged.ts';
+import { pickHostAccessGrants } from '../../swarm/services/privileged.ts';
 import { standingOf } from '../../swarm/services/standing.ts';
 import { createProgressAggregator } from '../../swarm/services/sum.ts';
 import { indexByName } from './by-name.ts';
@@ -153,7 +153,7 @@ const deployService = async (
   const body = {
     ...splitEnv(desiredSpec),
     ...(registryAuth !== null && { registryAuth }),
-    ...rightsIn(plan),
+    ...pickHostAccessGrants(plan),
   };
   if (!found) {
     const { id, warnings } = await sendService(

@@ -17,7 +17,7 @@ import { formatExclusionReasons } from '../../swarm/nodes/explain-placement.ts';
 import { getTaskRequirements } from '../../swarm/nodes/needs.ts';
 import { type Given, nothingGiven, seenOf } from '../../swarm/services/options.ts';
 import type { ServicesDeps } from '../../swarm/services/parts.ts';
-import { hostNetworksIn, type Rights } from '../../swarm/services/privileged.ts';
+import { type HostAccessGrants, listHostNetworks } from '../../swarm/services/privileged.ts';
 import { findPortDeadlock } from '../../swarm/services/replacement.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { findServiceValidationFailure } from '../../swarm/services/unacceptable.ts';
@@ -58,7 +58,7 @@ export const createClassifier = (
   current: StackState,
 ): ((service: DesiredObject) => Finding[]) => {
   const created = stack.networks.filter(({ spec }) => spec.Driver === 'host').map(({ name }) => name);
-  const hostNetworks = new Set([...hostNetworksIn(current.networks), ...created]);
+  const hostNetworks = new Set([...listHostNetworks(current.networks), ...created]);
   return ({ spec }) => classifyWrite(spec, undefined, { hostNetworks });
 };
 
@@ -113,7 +113,7 @@ export const checkServiceAccess = (
   clusterId: string,
   findings: readonly Finding[],
   exists: boolean,
-  permissions: Rights,
+  permissions: HostAccessGrants,
 ): Failure | null =>
   hostAccessFailure(findings, permissions) ?? checkAgentAllowances(deps, clusterId, findings, exists);
 

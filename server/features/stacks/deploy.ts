@@ -11,7 +11,7 @@ import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts'
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { deadlineInput } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
-import { rightsOf } from '../../swarm/services/privileged.ts';
+import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
@@ -135,7 +135,7 @@ export const deployStackAction = (
         detach,
         rollbackOnFailure,
         deadlineSeconds,
-        ...rightsOf(deps, requester, clusterId),
+        ...getHostAccessGrants(deps, requester, clusterId),
         kept: [],
         done: [],
       };

@@ -2,7 +2,7 @@
 
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
-import type { Rights } from '../../swarm/services/privileged.ts';
+import type { HostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { StacksDeps } from './checks.ts';
 import type { StackChangeLog } from './last-deployment.ts';
 import type { StackStep } from './plan.ts';
@@ -22,7 +22,7 @@ export type DeployPlan = {
    */
   kept: Pick<StackStep, 'kind' | 'name'>[];
 } & StackChangeLog &
-  Rights;
+  HostAccessGrants;
 
 /** The planned steps, and the cluster state that they were compared with. */
 type ValidatedDeployment = { stack: Stack; current: StackState; steps: readonly StackStep[] };

@@ -4,7 +4,7 @@ import type { Stack } from '../../../stack-file/stack.ts';
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { seenOf } from '../../swarm/services/options.ts';
-import type { Rights } from '../../swarm/services/privileged.ts';
+import type { HostAccessGrants } from '../../swarm/services/privileged.ts';
 import { indexByName } from './by-name.ts';
 import {
   checkServiceAcceptable,
@@ -43,7 +43,7 @@ export type StackPlan = {
   current: StackState;
 };
 
-export type PlanStackOptions = { prune: boolean } & Rights &
+export type PlanStackOptions = { prune: boolean } & HostAccessGrants &
   Pick<ValueComparisonContext, 'mayWrite'> & {
     /** The stacks that the caller is limited to, or null if there is no limit. */
     stackScope: readonly string[] | null;

@@ -10,7 +10,7 @@ import { changeThroughManager } from '../../swarm/clusters/managers/change-throu
 import { authorizeHostAccess } from '../../swarm/clusters/object-rules/host-access.ts';
 import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
 import { changeService } from '../../swarm/services/change.ts';
-import { type Rights, rightsIn } from '../../swarm/services/privileged.ts';
+import { type HostAccessGrants, pickHostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { StacksDeps } from './checks.ts';
 import { toCreateSpec } from './new-service.ts';
 import type { StackStep } from './plan.ts';
@@ -29,7 +29,7 @@ export type AppliedChange = Pick<StackStep, 'kind' | 'name'> & {
   isChanged?: boolean;
 };
 
-export type RollbackOptions = { clusterId: string; deadlineSeconds: number } & Rights;
+export type RollbackOptions = { clusterId: string; deadlineSeconds: number } & HostAccessGrants;
 
 const rollBackService = async (
   deps: StacksDeps,
@@ -46,7 +46,7 @@ const rollBackService = async (
     // The rollback gets the same amount of time as the deployment had.
     deadlineSeconds: elapsedSeconds + deadlineSeconds,
     step: `restore:${serviceId}`,
-    body: { kind: 'RollBackService' as const, service: serviceId, ...rightsIn(permissions) },
+    body: { kind: 'RollBackService' as const, service: serviceId, ...pickHostAccessGrants(permissions) },
     rollingBack: true,
   };
   try {
@@ -101,7 +101,7 @@ export const revertChange = async (
     kind: 'CreateService' as const,
     ...splitEnv(toCreateSpec(withPlacement(before.spec))),
     ...(registryAuth !== null && { registryAuth }),
-    ...rightsIn(plan),
+    ...pickHostAccessGrants(plan),
   };
   await run.step('restore', done.id, async (report) => {
     const change = { step: `restore:${done.id}`, body, needs };

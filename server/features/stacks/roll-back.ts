@@ -10,7 +10,7 @@ import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts'
 import { assertMayRollBack } from '../../swarm/services/authorize-rollback.ts';
 import { deadlineInput } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
-import { rightsOf } from '../../swarm/services/privileged.ts';
+import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { createProgressAggregator } from '../../swarm/services/sum.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
@@ -48,7 +48,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
       (permission) => deps.authorize(requester.actor, permission, clusterId),
     );
     if (missing.length > 0) throw missingPermissionsFailure(missing);
-    const permissions = rightsOf(deps, requester, clusterId);
+    const permissions = getHostAccessGrants(deps, requester, clusterId);
     // Networks, secrets and configs come last, because they are in use until the tasks have ended.
     const targets = [
       ...revertible.filter(isService),

@@ -15,8 +15,8 @@ import { authorizeRollback } from './authorize-rollback.ts';
 import { converge } from './converge.ts';
 import { optionsIn, seenOf } from './options.ts';
 import { presentService, type ServicesDeps } from './parts.ts';
-import { pulledWith } from './pin-image.ts';
-import { labelsAfter, otherChanges } from './raw-spec.ts';
+import { getPullContext } from './pin-image.ts';
+import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';
 
 export type Change = {
@@ -45,12 +45,12 @@ const withAuth = (
   if (body.kind !== 'UpdateService') return body;
   const { image, labels: given } = seenOf(body.change, 'image', 'labels');
   const labels = body.before
-    ? labelsAfter(before.labels, body.before, body.change)
+    ? applyLabelEdit(before.labels, body.before, body.change)
     : body.change.Labels
       ? given
       : null;
-  const after = pulledWith({ image, labels }, before);
-  const how = { after, before: pulledWith({}, before), given: credentials };
+  const after = getPullContext({ image, labels }, before);
+  const how = { after, before: getPullContext({}, before), given: credentials };
   const registryAuth = registryAuthFor(registries, clusterId, how);
   return registryAuth === null ? body : { ...body, registryAuth, ...(renewAuth && { renewAuth }) };
 };
@@ -127,7 +127,7 @@ export const changeService = async (
       ...(run.resumed && !unchanged
         ? changesBefore(seen.service, body)
         : diffValues(getUserSetFields(before.service), getUserSetFields(seen.service))),
-      ...(body.kind === 'UpdateService' && body.before ? otherChanges(body.before, body.change) : []),
+      ...(body.kind === 'UpdateService' && body.before ? diffUnmappedFields(body.before, body.change) : []),
     ]);
 };
 

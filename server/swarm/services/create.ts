@@ -20,10 +20,15 @@ import { deadlineInput, detachInput, envInput, givenEnv, serviceName } from './i
 import { unanswered } from './kernels.ts';
 import { changedBy, changeOf, type Given, givenIn, image, optionInputs } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
-import { type PinnedImage, pinImage, pulledWith, withPlatforms } from './pin-image.ts';
-import { warnOfPlacement } from './placement-warnings.ts';
-import { findHostAccess, type Rights, rightsIn, rightsOf } from './privileged.ts';
-import { assertAlone, givenOf, specInput } from './raw-spec.ts';
+import { getPullContext, type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
+import { getPlacementWarnings } from './placement-warnings.ts';
+import {
+  findHostAccess,
+  getHostAccessGrants,
+  type HostAccessGrants,
+  pickHostAccessGrants,
+} from './privileged.ts';
+import { assertSpecOnly, specInputSchema, specToOptions } from './raw-spec.ts';
 import { checkSwapSupport, setsSwap, swapDroppedFailure } from './swap.ts';
 import { getUserSetFields } from './swarm-service.ts';
 import { findServiceValidationFailure } from './unacceptable.ts';
@@ -52,7 +57,7 @@ const input = z
     ...createServiceParts,
     env: envInput,
     ...imageInputs,
-    spec: specInput,
+    spec: specInputSchema,
     detach: detachInput,
   })
   .refine(replicasFitMode, replicasMisfit);
@@ -74,7 +79,7 @@ type Plan = {
   detach?: boolean;
   /** What the agent must allow, as checked. Absent in plans of earlier versions. */
   allowances?: string[];
-} & Rights;
+} & HostAccessGrants;
 
 /** The spec that is both checked and sent. */
 const buildSpec = ({ spec, name, everyNode, pinned }: Plan, given: Given): Json =>
@@ -116,14 +121,14 @@ export const createServiceAction = (deps: ServicesDeps) => {
     const credentials = run.secrets.credentials ?? null;
     if ((plan.envGiven && env === null) || (plan.credentialsGiven && credentials === null))
       return findEarlier(run, plan);
-    const pulled = { after: pulledWith(given, null), before: null, given: credentials };
+    const pulled = { after: getPullContext(given, null), before: null, given: credentials };
     const registryAuth = registryAuthFor(deps.registries, clusterId, pulled);
     const body = {
       kind: 'CreateService' as const,
       spec: buildSpec(plan, given),
       env,
       ...(registryAuth !== null && { registryAuth }),
-      ...rightsIn(plan),
+      ...pickHostAccessGrants(plan),
     };
     const needs = [...(plan.allowances ?? []), ...neededFor(credentials)];
     const result = await changeThroughManager(deps, run, clusterId, { step: 'create:1', body, needs }, tell);
@@ -149,8 +154,8 @@ export const createServiceAction = (deps: ServicesDeps) => {
     ) => {
       findWritableCluster(deps, id, requester);
       const { image, ...others } = own;
-      if (spec) assertAlone(others);
-      const given = spec ? { ...givenOf(spec), image } : own;
+      if (spec) assertSpecOnly(others);
+      const given = spec ? { ...specToOptions(spec), image } : own;
       const pinned = await pinImage(deps, id, { wanted: given, before: null, credentials, resolveImage });
       return {
         clusterId: id,
@@ -163,7 +168,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
           envGiven: env !== null,
           credentialsGiven: credentials !== null,
           pinned,
-          ...rightsOf(deps, requester, id),
+          ...getHostAccessGrants(deps, requester, id),
           deadlineSeconds,
           detach,
           allowances: [] as string[],
@@ -196,7 +201,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
       };
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
-        ...warnOfPlacement(
+        ...getPlacementWarnings(
           deps,
           plan.clusterId,
           { dryRun, actor },

@@ -14,7 +14,7 @@ import { changeService } from './change.ts';
 import { filesWith, uses } from './new-version.ts';
 import { changeOf } from './options.ts';
 import { presentService, type ServicesDeps } from './parts.ts';
-import { type Rights, rightsIn } from './privileged.ts';
+import { type HostAccessGrants, pickHostAccessGrants } from './privileged.ts';
 import { createProgressAggregator } from './sum.ts';
 
 /** Never the value. The targets of the operation: the new version, the services, and the old one if it is to go. */
@@ -32,7 +32,7 @@ export type RotationPlan = {
   allowances?: string[];
   /** Of the whole operation. */
   deadlineSeconds: number;
-} & Rights;
+} & HostAccessGrants;
 
 const partOf = { SECRET: 'secrets', CONFIG: 'configs' } as const;
 
@@ -89,7 +89,7 @@ export const moveOver = async (
           change: changeOf({ [partOf[kind]]: filesWith(service, kind, old.id, newId) }),
           env: null,
           forceUpdate: false,
-          ...rightsIn(plan),
+          ...pickHostAccessGrants(plan),
         },
         allowances: plan.privileged.includes(serviceId) ? plan.allowances : [],
       },

@@ -1,5 +1,5 @@
-// The image of a service as its registry has it now: with the digest of its tag, so that all nodes run the same one.
-// https://github.com/moby/moby/blob/master/client/service_create.go
+// Pins a service's image to the digest that its tag currently has in the registry, so that all nodes run the
+// same image. https://github.com/moby/moby/blob/master/client/service_create.go
 import type { Json } from '../../../shared/json.ts';
 import { toFamiliarImage } from '../../../stack-file/container.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -12,21 +12,21 @@ import type { Service } from './swarm-service.ts';
 
 export type PinnedImage = {
   image: string;
-  /** Those that it runs on. Null: not known. Left out: as the service has them. */
+  /** The platforms that the image supports. Null if unknown, and undefined to keep those of the service. */
   platforms?: readonly Json[] | null;
   warnings: Warning[];
 };
 
-const mapOf = (labels: readonly Label[]): Record<string, string> =>
+const toLabelMap = (labels: readonly Label[]): Record<string, string> =>
   Object.fromEntries(labels.map(({ key, value }) => [key, value]));
 
-/** What of a service decides about its credentials, once `image` and `labels` are as given. */
-export const pulledWith = (
+/** Returns the image and labels that determine a service's registry credentials after the change. */
+export const getPullContext = (
   { image, labels }: { image?: string | null; labels?: readonly Label[] | null },
   before: Pick<Service, 'image' | 'labels'> | null,
-): Pulled => ({ image: image ?? before?.image ?? '', labels: mapOf(labels ?? before?.labels ?? []) });
+): Pulled => ({ image: image ?? before?.image ?? '', labels: toLabelMap(labels ?? before?.labels ?? []) });
 
-/** @param credentials of the caller, as `credentialsList` leaves them */
+/** @param credentials the caller's credentials, in the form that `credentialsList` produces. */
 export const pinImage = async (
   deps: ManagerDeps & { registries: Registries },
   clusterId: string,
@@ -46,7 +46,7 @@ export const pinImage = async (
   // The platforms of a digest never change, so those that the service has are still right.
   const isSameDigest = hasDigest(image) && image === before?.image;
   if (!resolveImage) return { image, ...(!isSameDigest && { platforms: null }), warnings: [] };
-  const [after, old] = [pulledWith(wanted, before), before && pulledWith({}, before)];
+  const [after, old] = [getPullContext(wanted, before), before && getPullContext({}, before)];
   const auth = registryAuthFor(deps.registries, clusterId, { after, before: old, given: credentials });
   const found = await readImage(deps, clusterId, image, auth);
   if (typeof found !== 'string')

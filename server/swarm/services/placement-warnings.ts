@@ -1,4 +1,4 @@
-// Which nodes cannot take the tasks of a service that is created or changed, and why: said before it is done.
+// Warns before a service is created or changed about the nodes that cannot run its tasks, and why.
 import type { Json } from '../../../shared/json.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { formatExclusionReasons } from '../nodes/explain-placement.ts';
@@ -7,35 +7,38 @@ import { changedBy, changeOf, type Given } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
 
-/** `wanted`: null: nothing of its tasks changes. `replicas`: null: one per node. `before`: null: the service is new. */
-type Change = {
+/**
+ * `wanted` holds the desired options, or is null if the tasks do not change. `replicas` is null for one task
+ * per node. `before` is null for a new service.
+ */
+type PlacementChange = {
   wanted: Given | null;
   replicas: number | null;
   before: Pick<ServiceRead, 'service' | 'tasks'> | null;
 };
 
-const needsAfter = ({ wanted, before }: Change): TaskRequirements => {
+const getRequirementsAfter = ({ wanted, before }: PlacementChange): TaskRequirements => {
   const template = (wanted ? (changeOf(wanted).TaskTemplate ?? {}) : {}) as Json;
   const newest = before?.tasks.toSorted((a, b) => (a.createdAt < b.createdAt ? 1 : -1))[0];
-  const needs = getTaskRequirements(
+  const requirements = getTaskRequirements(
     changedBy(newest?.spec ?? {}, template),
     wanted?.ports ?? before?.service.ports ?? [],
   );
-  // Another image may be for other processors.
-  return wanted?.image ? { ...needs, platforms: [] } : needs;
+  // A different image may support different platforms.
+  return wanted?.image ? { ...requirements, platforms: [] } : requirements;
 };
 
 /** A dry run also names the excluded nodes that are not needed. */
-export const warnOfPlacement = (
+export const getPlacementWarnings = (
   { explainTask, principals }: Pick<ServicesDeps, 'explainTask' | 'principals'>,
   clusterId: string,
   { dryRun, actor }: Pick<Operation, 'dryRun' | 'actor'>,
-  change: Change,
+  change: PlacementChange,
 ): Warning[] => {
   const { replicas, before } = change;
   const placement = explainTask.placement(
     clusterId,
-    needsAfter(change),
+    getRequirementsAfter(change),
     before?.service.id ?? null,
     principals.getStackScope(actor),
   );

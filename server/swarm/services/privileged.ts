@@ -9,31 +9,37 @@ import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import type { Given } from './options.ts';
 
-/** Whether the tasks become other ones: not so by labels, replicas and policies alone. */
-export const isWorkload = (parts: Given, env: boolean, forceUpdate: boolean): boolean =>
+/** Whether the change replaces the tasks. Labels, replicas and policies alone do not. */
+export const changesWorkload = (options: Given, env: boolean, forceUpdate: boolean): boolean =>
   forceUpdate ||
   env ||
-  Object.entries(parts).some(
+  Object.entries(options).some(
     ([name, value]) =>
       value !== null &&
       !['labels', 'replicas', 'updateConfig', 'rollbackConfig', 'endpointMode', 'ports'].includes(name),
   );
 
-/** Of a caller, in a cluster. The second one is absent in plans of earlier versions, and where it is not held. */
-export type Rights = { mayPrivileged: boolean; mayControlEngine?: boolean };
+/**
+ * A caller's permissions in a cluster. `mayControlEngine` is absent in plans of earlier versions, and if it
+ * is not granted.
+ */
+export type HostAccessGrants = { mayPrivileged: boolean; mayControlEngine?: boolean };
 
-/** Who may control the engine may all the rest. */
-export const rightsOf = (
+/** Control of the engine includes all other privileges. */
+export const getHostAccessGrants = (
   { authorize }: { authorize: Authorize },
   { actor }: { actor: Actor },
   clusterId: string,
-): Rights =>
+): HostAccessGrants =>
   authorize(actor, 'service:engine', clusterId)
     ? { mayPrivileged: true, mayControlEngine: true }
     : { mayPrivileged: authorize(actor, 'service:privileged', clusterId) };
 
-/** For a plan's command. */
-export const rightsIn = ({ mayPrivileged, mayControlEngine }: Rights): Rights => ({
+/** Copies the grants from a plan for its command. */
+export const pickHostAccessGrants = ({
+  mayPrivileged,
+  mayControlEngine,
+}: HostAccessGrants): HostAccessGrants => ({
   mayPrivileged,
   ...(mayControlEngine && { mayControlEngine }),
 });
@@ -42,21 +48,21 @@ export const rightsIn = ({ mayPrivileged, mayControlEngine }: Rights): Rights =>
 export type StoredSpec = { spec: Json; hostNetworks: readonly string[] };
 
 /** The ids and names of the swarm's networks that have the host driver. */
-export const hostNetworksIn = (networks: readonly Network[]): string[] =>
+export const listHostNetworks = (networks: readonly Network[]): string[] =>
   networks.filter(({ driver }) => driver === 'host').flatMap(({ id, name }) => [id, name]);
 
 /** Classifies a normalized spec that will be written, and looks up the networks that it newly refers to. */
 export const findHostAccess = async (
-  parts: ManagerDeps,
+  deps: ManagerDeps,
   clusterId: string,
   spec: Json,
   stored?: StoredSpec,
 ): Promise<Finding[]> => {
-  const known = new Set(['host', ...listSpecNetworks(stored?.spec ?? {})]);
+  const knownNetworks = new Set(['host', ...listSpecNetworks(stored?.spec ?? {})]);
   // If the networks cannot be read here, the agent still recognizes the host network. All versions do.
-  const networks = listSpecNetworks(spec).every((target) => known.has(target))
+  const networks = listSpecNetworks(spec).every((target) => knownNetworks.has(target))
     ? []
-    : (await readNetworks(parts, clusterId, true).catch(emptyNetworksOnFailure)).networks;
-  const hostNetworks = new Set([...(stored?.hostNetworks ?? []), ...hostNetworksIn(networks)]);
+    : (await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure)).networks;
+  const hostNetworks = new Set([...(stored?.hostNetworks ?? []), ...listHostNetworks(networks)]);
   return classifyWrite(spec, stored?.spec, { hostNetworks });
 };

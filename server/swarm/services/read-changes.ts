@@ -1,4 +1,4 @@
-// Reads what changed of the services and tasks of a cluster, and keeps all of them in memory.
+// Reads the changes to a cluster's services and tasks, and caches all of them in memory.
 import type { Clock } from '../../../shared/clock.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
@@ -7,52 +7,59 @@ import { parseTasks } from '../nodes/tasks.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
 
-/** `gone`: null: whatever is not in `found` does not exist. */
-export type ChangedServices = { found: readonly Service[]; gone: readonly string[] | null; taken(): void };
+/** If `gone` is null, any service that is not in `found` does not exist. */
+export type ChangedServices = {
+  found: readonly Service[];
+  gone: readonly string[] | null;
+  acknowledge(): void;
+};
 
 export type ReadChanges = ReturnType<typeof createReadChanges>;
 
-/** What agents said of what they told, by the id of a service. `isWhole`: of all services once. */
+/**
+ * The version marks that agents sent with their data, by service id. `isWhole` means that all services were
+ * read once.
+ */
 type Marks = { services: Map<string, string>; tasks: Map<string, string>; isWhole: boolean };
-/** @param has whether the state still has what was told: otherwise it is told again. */
-const known = (
+/** @param isCached whether the data is still cached. If not, the agent must send it again. */
+const toKnownMarks = (
   marks: Map<string, string>,
   ids: readonly string[],
-  has: (id: string) => boolean,
-): Record<string, string> => Object.fromEntries(ids.map((id) => [id, (has(id) && marks.get(id)) || '']));
+  isCached: (id: string) => boolean,
+): Record<string, string> => Object.fromEntries(ids.map((id) => [id, (isCached(id) && marks.get(id)) || '']));
 
-/** Read in one call of the engine: 1,000 tasks are 1 MB. */
+/** The limit for one engine call. 1,000 tasks are 1 MB. */
 const maxTasks = 1_000;
 
 export const createReadChanges = ({
   state,
   explainKills,
   clock,
-  ...parts
+  ...deps
 }: ManagerDeps & { state: WritableSwarmState; explainKills: ExplainKills; clock: Clock }) => {
   const clusters = new Map<string, Marks>();
-  parts.clusters.onForgotten((clusterId) => void clusters.delete(clusterId));
-  const marksOf = (clusterId: string): Marks => {
+  deps.clusters.onForgotten((clusterId) => void clusters.delete(clusterId));
+  const getMarks = (clusterId: string): Marks => {
     const marks = clusters.get(clusterId) ?? { services: new Map(), tasks: new Map(), isWhole: false };
     clusters.set(clusterId, marks);
     return marks;
   };
 
-  /** Some services after the other, so that no answer is large. */
-  const inGroups = (clusterId: string, services: readonly string[]): string[][] => {
+  /** Splits the services into batches, so that no response is large. */
+  const splitIntoBatches = (clusterId: string, services: readonly string[]): string[][] => {
     const groups: string[][] = [];
     let tasks = maxTasks;
     for (const id of services) {
-      const own = Math.max(
+      const taskCount = Math.max(
         1,
         state.tasks(clusterId, id).length,
         state.service(clusterId, id)?.desiredTasks ?? 0,
       );
-      if (tasks + own > maxTasks) {
+      if (tasks + taskCount > maxTasks) {
         groups.push([]);
         tasks = 0;
       }
-      tasks += own;
+      tasks += taskCount;
       groups.at(-1)?.push(id);
     }
     return groups;
@@ -60,15 +67,19 @@ export const createReadChanges = ({
 
   const readTasks = async (clusterId: string, services: string[]): Promise<void> => {
     const at = clock.now();
-    const marks = marksOf(clusterId).tasks;
+    const marks = getMarks(clusterId).tasks;
     const hasTasks = (id: string): boolean => state.tasks(clusterId, id).length > 0;
-    const body = { kind: 'ReadServiceTasks', services, known: known(marks, services, hasTasks) } as const;
-    const { tasks: changed, of } = await queryManager(parts, clusterId, body);
+    const body = {
+      kind: 'ReadServiceTasks',
+      services,
+      known: toKnownMarks(marks, services, hasTasks),
+    } as const;
+    const { tasks: changed, of } = await queryManager(deps, clusterId, body);
     const tasks = parseTasks(changed);
-    const ids = new Map(Object.entries(of).map(([id, own]) => [id, own.ids]));
-    const kept = state.keepTasks(clusterId, { found: tasks, of: ids, at });
-    for (const id of kept) marks.set(id, of[id]?.mark ?? '');
-    // An agent that is slow to say why a task was killed keeps nothing else waiting.
+    const ids = new Map(Object.entries(of).map(([id, entry]) => [id, entry.ids]));
+    const storedIds = state.keepTasks(clusterId, { found: tasks, of: ids, at });
+    for (const id of storedIds) marks.set(id, of[id]?.mark ?? '');
+    // Not awaited, so that an agent that is slow to explain a killed task blocks nothing.
     void explainKills(tasks).then((explained) => {
       const killed = explained.filter((task, index) => task !== tasks[index]);
       if (killed.length > 0) state.keepTasks(clusterId, { found: killed, of: ids, at });
@@ -77,33 +88,35 @@ export const createReadChanges = ({
 
   return {
     /**
-     * All services that changed since they were last `taken`, or those of `ids`.
-     * @throws Failure of `askManager`
+     * Reads the services that changed since the last `acknowledge`, or those in `ids`.
+     * @throws Failure from `queryManager`
      */
     services: async (clusterId: string, ids: readonly string[] | null): Promise<ChangedServices> => {
       const at = clock.now();
-      const marks = marksOf(clusterId);
+      const marks = getMarks(clusterId);
       const isWhole = ids === null;
       const isFirst = isWhole && !marks.isWhole;
-      const asked = ids ?? [
+      const queriedIds = ids ?? [
         ...new Set([...marks.services.keys(), ...state.services(clusterId).map(({ id }) => id)]),
       ];
       const body = {
         kind: 'ReadServices',
         ids,
-        known: isFirst ? {} : known(marks.services, asked, (id) => state.service(clusterId, id) !== null),
+        known: isFirst
+          ? {}
+          : toKnownMarks(marks.services, queriedIds, (id) => state.service(clusterId, id) !== null),
       } as const;
-      const answer = await queryManager(parts, clusterId, body);
-      const found = await mapInSlices(answer.services, (service) => engineServiceSchema.parse(service));
-      const present = new Set(found.map(({ id }) => id));
-      const gone = (!isFirst && answer.gone) || asked.filter((id) => !present.has(id));
+      const response = await queryManager(deps, clusterId, body);
+      const found = await mapInSlices(response.services, (service) => engineServiceSchema.parse(service));
+      const foundIds = new Set(found.map(({ id }) => id));
+      const gone = (!isFirst && response.gone) || queriedIds.filter((id) => !foundIds.has(id));
       state.keepServices(clusterId, { found, gone, at, isWhole });
       return {
         found,
         gone: isFirst ? null : gone,
-        taken: () => {
+        acknowledge: () => {
           marks.isWhole ||= isWhole;
-          for (const [id, mark] of Object.entries(answer.marks ?? {})) marks.services.set(id, mark);
+          for (const [id, mark] of Object.entries(response.marks ?? {})) marks.services.set(id, mark);
           for (const id of gone) {
             marks.services.delete(id);
             marks.tasks.delete(id);
@@ -111,9 +124,12 @@ export const createReadChanges = ({
         },
       };
     },
-    /** The tasks of these services. @throws Failure of `askManager`; NOT_ALLOWED also for agents up to 0.1.0 */
+    /**
+     * Reads the tasks of these services.
+     * @throws Failure from `queryManager`; also NOT_ALLOWED for agents up to 0.1.0
+     */
     tasks: async (clusterId: string, services: readonly string[]): Promise<void> => {
-      for (const group of inGroups(clusterId, services)) await readTasks(clusterId, group);
+      for (const group of splitIntoBatches(clusterId, services)) await readTasks(clusterId, group);
     },
   };
 };

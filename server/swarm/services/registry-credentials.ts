@@ -13,7 +13,7 @@ import { type ManagerDeps, queryManager } from '../clusters/managers/query-manag
 import { usesSaved } from '../registries/credentials.ts';
 import { whyNoAnswer } from '../registries/read-image.ts';
 import { lockOf, presentService, type ServicesDeps } from './parts.ts';
-import { pulledWith } from './pin-image.ts';
+import { getPullContext } from './pin-image.ts';
 import type { Service } from './swarm-service.ts';
 
 type RegistryDeps = ServicesDeps & ManagerDeps;
@@ -91,7 +91,7 @@ const findServicesUsingRegistry = async (
   { clusterId, registry }: RegistryPlan,
 ): Promise<Service[]> =>
   (await deps.services.all(clusterId)).filter((service) => {
-    const pulled = pulledWith({}, service);
+    const pulled = getPullContext({}, service);
     return getImageRegistry(pulled.image) === registry && usesSaved(pulled);
   });
 

@@ -10,7 +10,7 @@ import { changeService } from './change.ts';
 import { changedByRollback } from './differences.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
-import { rightsIn, rightsOf } from './privileged.ts';
+import { getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
 import { warnIfAllAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
 import { warnOfMixedEngines } from './warnings.ts';
@@ -37,7 +37,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ deadlineSeconds, detach, ...refs }, requester) =>
       resolveService(deps, refs, requester, {
-        ...rightsOf(deps, requester, refs.cluster),
+        ...getHostAccessGrants(deps, requester, refs.cluster),
         deadlineSeconds,
         detach,
       }),
@@ -76,7 +76,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
           deadlineSeconds,
           detach,
           step: `rollback:${serviceId}`,
-          body: { kind: 'RollBackService', service: serviceId, ...rightsIn(permissions) },
+          body: { kind: 'RollBackService', service: serviceId, ...pickHostAccessGrants(permissions) },
           rollingBack: true,
         }),
       ),

@@ -28,7 +28,7 @@ import { deadlineInput, serviceRef } from './input.ts';
 import { moveOver, type RotationPlan } from './move-over.ts';
 import { hasOtherThanFiles, nextName } from './new-version.ts';
 import { lockOf, presentService, type ServicesDeps } from './parts.ts';
-import { rightsOf } from './privileged.ts';
+import { getHostAccessGrants } from './privileged.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 
 const commonInputSchema = z.object({
@@ -154,7 +154,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) =
           })),
           services: moved.map(({ id, name: service }) => ({ id, name: service })),
           removeOld: input.removeOld,
-          ...rightsOf(deps, requester, clusterId),
+          ...getHostAccessGrants(deps, requester, clusterId),
           privileged: [],
           deadlineSeconds: input.deadlineSeconds,
         },

@@ -10,7 +10,7 @@ import { changeService } from './change.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
 import { changeOf } from './options.ts';
 import { lockOf, namedService, presentService, type ServicesDeps } from './parts.ts';
-import { warnOfPlacement } from './placement-warnings.ts';
+import { getPlacementWarnings } from './placement-warnings.ts';
 import { isStuck } from './stuck.ts';
 import { createProgressAggregator } from './sum.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
@@ -70,7 +70,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
           );
         warnings.push(
           ...warnOfManyTasks(cluster, service.name, wanted),
-          ...warnOfPlacement(
+          ...getPlacementWarnings(
             deps,
             clusterId,
             { dryRun, actor },

@@ -22,9 +22,15 @@ import { unanswered } from './kernels.ts';
 import { changedBy, changeOf, type Given, givenIn, optionInputs } from './options.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
-import { warnOfPlacement } from './placement-warnings.ts';
-import { findHostAccess, isWorkload, rightsIn, rightsOf } from './privileged.ts';
-import { assertAlone, givenOf, hasTasks, labelsAfter, specInput } from './raw-spec.ts';
+import { getPlacementWarnings } from './placement-warnings.ts';
+import { changesWorkload, findHostAccess, getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
+import {
+  applyLabelEdit,
+  assertSpecOnly,
+  changesTaskTemplate,
+  specInputSchema,
+  specToOptions,
+} from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
 import { findPortDeadlock, warnIfAllAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
@@ -39,8 +45,8 @@ const inputSchema = z.object({
   env: envInput,
   setEnv: envInput,
   removeEnv: optional(z.array(z.string().max(255)).max(1_000)),
-  spec: specInput,
-  from: specInput,
+  spec: specInputSchema,
+  from: specInputSchema,
   ...optionInputs,
   forceUpdate: optional(z.boolean(), false),
   ...imageInputs,
@@ -86,8 +92,8 @@ export const updateServiceAction = (deps: ServicesDeps) =>
       const edit = [setEnv, removeEnv, spec, from].some((value) => value !== null)
         ? { from: from ?? {}, spec: spec ?? {}, removeEnv, setsEnv: setEnv !== null }
         : null;
-      if (edit) assertAlone(optionFields);
-      const options = edit ? { ...givenOf(edit.spec, edit.from), image } : { ...optionFields, image };
+      if (edit) assertSpecOnly(optionFields);
+      const options = edit ? { ...specToOptions(edit.spec, edit.from), image } : { ...optionFields, image };
       const hasChange =
         edit !== null ||
         forceUpdate ||
@@ -110,7 +116,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         envGiven: env !== null,
         envNames: env === null ? null : (JSON.parse(env) as string[]).map(getEnvName),
         forceUpdate,
-        ...rightsOf(deps, requester, cluster),
+        ...getHostAccessGrants(deps, requester, cluster),
         deadlineSeconds,
         detach,
         /** What the agent must allow. Validation fills this in. */
@@ -119,7 +125,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
       const { plan } = resolved;
       if (image !== null) {
         const { service: before } = await presentService(deps, cluster, plan.serviceId, resolved.targets);
-        const labels = edit ? labelsAfter(before.labels, edit.from, edit.spec) : options.labels;
+        const labels = edit ? applyLabelEdit(before.labels, edit.from, edit.spec) : options.labels;
         plan.pinned = await pinImage(deps, cluster, {
           wanted: { image, labels },
           before,
@@ -146,8 +152,9 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         );
       // A user who changes the image or command of a service with a bind mount gains access to the mounted
       // files.
-      const editsTasks = edit && (edit.setsEnv || edit.removeEnv !== null || hasTasks(edit.from, edit.spec));
-      const replacesTasks = editsTasks || isWorkload(desired, envGiven, forceUpdate);
+      const editsTasks =
+        edit && (edit.setsEnv || edit.removeEnv !== null || changesTaskTemplate(edit.from, edit.spec));
+      const replacesTasks = editsTasks || changesWorkload(desired, envGiven, forceUpdate);
       const spec = computeResultingSpec(read, edit, buildChange(plan, desired));
       const restarts = envGiven || forceUpdate || edit?.setsEnv || edit?.removeEnv != null;
       const findings = [
@@ -186,7 +193,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
         ...(edit ? [] : removedBy(service, desired, plan.envNames ?? null, networks)),
-        ...warnOfPlacement(
+        ...getPlacementWarnings(
           deps,
           clusterId,
           { dryRun, actor },
@@ -231,7 +238,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
             ...(edit && { before: edit.from, setEnv, removeEnv: edit.removeEnv }),
             env,
             forceUpdate,
-            ...rightsIn(plan),
+            ...pickHostAccessGrants(plan),
           },
           allowances,
           credentials,

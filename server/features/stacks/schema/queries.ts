@@ -4,7 +4,7 @@ import { builder, guarded } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
-import { rightsOf } from '../../../swarm/services/privileged.ts';
+import { getHostAccessGrants } from '../../../swarm/services/privileged.ts';
 import { findMissingPermissions, getWritableKinds } from '../checks.ts';
 import { planStack } from '../make-plan.ts';
 import { loadStack, stackNameSchema, stackSourceFields } from '../source.ts';
@@ -69,7 +69,7 @@ builder.queryFields((t) => ({
         prune: input.prune ?? false,
         mayWrite: getWritableKinds(hasPermission),
         stackScope,
-        ...rightsOf(deps, requester, found.id),
+        ...getHostAccessGrants(deps, requester, found.id),
       });
       for (const step of plan.steps)
         for (const permission of findMissingPermissions([step], hasPermission))
