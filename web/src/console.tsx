@@ -50,7 +50,7 @@ export const Console = ({
         void socket.dispose();
       };
     };
-    return { start, shared: { store, reads: createQueryCache(), request, socket: () => currentSocket } };
+    return { start, shared: { store, cache: createQueryCache(), request, socket: () => currentSocket } };
   }, [after, onEnd]);
   useEffect(start, [start]);
   return (

@@ -6,7 +6,7 @@ import { nextStep } from '../../operations/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
-import { byPlace, isComplete, isJob } from '../../swarm/services/standing.ts';
+import { groupTasksBySlot, isComplete, isJob } from '../../swarm/services/standing.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { TaskExplainer, TaskReason } from '../../swarm/services/why-task.ts';
 import type { Finding, ProblemKind } from './problem.ts';
@@ -185,7 +185,7 @@ const detectTaskProblems = async (
   context: DetectionContext,
 ): Promise<Finding[]> => {
   const { id, name } = service;
-  const slots = [...byPlace(service, tasks).values()];
+  const slots = [...groupTasksBySlot(service, tasks).values()];
   const desiredSlots = slots.filter((slotTasks) => isSlotDesired(service, slotTasks));
   if (desiredSlots.length === 0 && service.mode === 'GLOBAL') return detectUnplaceable(service, context);
   const failingSlots = desiredSlots

@@ -16,7 +16,7 @@ import { startInSlices } from '../../platform/time-slices.ts';
 import { requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { converge } from '../../swarm/services/converge.ts';
 import { pickHostAccessGrants } from '../../swarm/services/privileged.ts';
-import { standingOf } from '../../swarm/services/standing.ts';
+import { getRolloutStatus } from '../../swarm/services/standing.ts';
 import { createProgressAggregator } from '../../swarm/services/sum.ts';
 import { indexByName } from './by-name.ts';
 import { checkServiceAccess, createClassifier, type StacksDeps } from './checks.ts';
@@ -187,7 +187,7 @@ const deployService = async (
   }
   if (changes.length === 0 && (!isResent || denied)) {
     run.skip('send', found.id, 'nothing differs');
-    if (before && standingOf(before).isReached) return run.skip('converge', found.id, 'its tasks run');
+    if (before && getRolloutStatus(before).isReached) return run.skip('converge', found.id, 'its tasks run');
   } else {
     const sent = await sendService(
       context,

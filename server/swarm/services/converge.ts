@@ -8,7 +8,13 @@ import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
-import { findsNoPlace, keepsFailing, lacksImage, reasonsOf, standingOf } from './standing.ts';
+import {
+  getRolloutStatus,
+  hasUnschedulableTask,
+  keepsFailing,
+  lacksImage,
+  summarizeTaskErrors,
+} from './standing.ts';
 import type { Service } from './swarm-service.ts';
 
 const everyMs = 250;
@@ -18,7 +24,7 @@ const monitorMs = 5_000;
 const overMs = 2_000;
 
 const saying = (service: Service, tasks: readonly Task[]): string => {
-  const reasons = reasonsOf(service, tasks);
+  const reasons = summarizeTaskErrors(service, tasks);
   return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
 };
 
@@ -111,11 +117,13 @@ export const converge = async (
     const status = unchanged ? null : seen.service.updateStatus;
     if (status?.state === 'rollback_started' && !rollingBack) why = status.message;
     const tasks = ofNow(seen, earlier);
-    const { running, desired, isReached, isOver } = standingOf(seen);
+    const { running, desired, isReached, isOver } = getRolloutStatus(seen);
     progress(running.length, desired);
     if (running.length > most.running) most = { running: running.length, at: run.clock.now() };
-    nowhereSince = findsNoPlace(seen.service, tasks) ? (nowhereSince ?? run.clock.now()) : null;
-    const waitReason = isReached ? undefined : reasonsOf(seen.service, tasks).join('; ') || undefined;
+    nowhereSince = hasUnschedulableTask(seen.service, tasks) ? (nowhereSince ?? run.clock.now()) : null;
+    const waitReason = isReached
+      ? undefined
+      : summarizeTaskErrors(seen.service, tasks).join('; ') || undefined;
     tell(
       `${running.length} of ${desired} tasks run${status ? `, ${status.state}` : ''}${waitReason ? `: ${waitReason}` : ''}`,
       {
@@ -169,7 +177,7 @@ export const converge = async (
 };
 
 const failed = ({ name }: Target, read: ServiceRead, tasks: readonly Task[], why: string): Failure => {
-  const { running, desired } = standingOf(read);
+  const { running, desired } = getRolloutStatus(read);
   const state = read.service.updateStatus?.state;
   return new Failure(
     'NOT_CONVERGED',

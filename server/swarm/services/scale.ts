@@ -1,5 +1,5 @@
-// scaleService: docker service scale, for several at once. Done when as many tasks run.
-// https://docs.docker.com/engine/swarm/swarm-tutorial/scale-service/
+// The scaleService action: `docker service scale` for one or more services. It succeeds when the requested
+// number of tasks run. https://docs.docker.com/engine/swarm/swarm-tutorial/scale-service/
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -15,7 +15,7 @@ import { isStuck } from './stuck.ts';
 import { createProgressAggregator } from './sum.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
-const input = z.object({
+const inputSchema = z.object({
   cluster: z.string(),
   services: z
     .array(z.object({ service: serviceRef, replicas: z.number().int().min(0).max(1_000_000) }))
@@ -29,7 +29,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
   defineAction({
     name: 'scaleService',
     permission: 'service:write',
-    input,
+    input: inputSchema,
     namedTargets: ({ services }) => services.map(({ service }) => ({ kind: 'SERVICE', name: service })),
     resolve: async ({ cluster: ref, services, deadlineSeconds, detach }, requester) => {
       const cluster = findWritableCluster(deps, ref, requester);
@@ -59,7 +59,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
     validate: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
       const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
-      for (const [id, wanted] of Object.entries(replicas)) {
+      for (const [id, desiredReplicas] of Object.entries(replicas)) {
         const read = await presentService(deps, clusterId, id, targets);
         const { service } = read;
         if (service.mode !== 'REPLICATED')
@@ -69,12 +69,12 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
             'leave it out',
           );
         warnings.push(
-          ...warnOfManyTasks(cluster, service.name, wanted),
+          ...warnOfManyTasks(cluster, service.name, desiredReplicas),
           ...getPlacementWarnings(
             deps,
             clusterId,
             { dryRun, actor },
-            { wanted: null, replicas: wanted, before: read },
+            { wanted: null, replicas: desiredReplicas, before: read },
           ),
         );
       }
@@ -82,8 +82,10 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
       return { warnings: [...warnings, ...warnOfMixedEngines(cluster)] };
     },
     execute: (run, { clusterId, replicas, deadlineSeconds, detach }) => {
-      const sum = createProgressAggregator((done, total) => run.progress({ done, total, unit: 'tasks' }));
-      for (const [id, wanted] of Object.entries(replicas)) sum(id, 0, wanted);
+      const reportProgress = createProgressAggregator((done, total) =>
+        run.progress({ done, total, unit: 'tasks' }),
+      );
+      for (const [id, desiredReplicas] of Object.entries(replicas)) reportProgress(id, 0, desiredReplicas);
       return run.forEachTarget(
         async (target) => {
           const serviceId = target.id ?? '';
@@ -105,7 +107,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
                 mayPrivileged: false,
               },
             },
-            (done, total) => sum(serviceId, done, total),
+            (done, total) => reportProgress(serviceId, done, total),
           );
         },
         { parallel: true },

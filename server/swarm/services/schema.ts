@@ -1,4 +1,4 @@
-// Services in GraphQL: the type, list and lookup, and the mutations.
+// The GraphQL schema for services: the type, its queries and its mutations.
 import './schema/enums.ts';
 import './schema/swarm-service.ts';
 import './schema/task-cause.ts';

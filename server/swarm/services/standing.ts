@@ -1,76 +1,86 @@
-// How far a service is, and what keeps it, told by its tasks. Pure. What an orchestrator does with a task that ends:
-// swarmkit manager/orchestrator/restart/restart.go.
+// Pure functions that derive a service's rollout status and its obstacles from its tasks. For how the
+// orchestrator handles an ended task, see swarmkit's manager/orchestrator/restart/restart.go.
 import { isPullError } from '../nodes/pull-error.ts';
 import { describeMemoryLimitExceeded, explainAllocationWait } from '../nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ServiceRead } from './read.ts';
 import type { Service } from './swarm-service.ts';
 
-const namedErrors = 3;
-/** An image that could not be had so often for a task is not waited for any longer. */
-const pullTries = 3;
+const maxReportedErrors = 3;
+/** After this many failed pulls for a slot, the image is no longer waited for. */
+const maxPullAttempts = 3;
 
-/** `running`: ids of the tasks that count. `isOver`: nothing that is missing will be started any more. */
-export type Standing = { running: string[]; desired: number; isReached: boolean; isOver: boolean };
+/**
+ * `running` lists the ids of the running, up-to-date tasks. `isOver` means that none of the missing tasks
+ * will be started any more.
+ */
+export type RolloutStatus = { running: string[]; desired: number; isReached: boolean; isOver: boolean };
 
 export const isGlobal = ({ mode }: Service): boolean => mode.startsWith('GLOBAL');
 export const isJob = ({ mode }: Service): boolean => mode.endsWith('_JOB');
 
-/** Meanwhile the managers decide what becomes of a task that fails. */
+/** During an update, the managers decide what happens to a failed task. */
 const isUpdating = ({ updateStatus }: Service): boolean =>
   ['updating', 'rollback_started'].includes(updateStatus?.state ?? '');
 
-/** What one task after the other takes: a slot, or a node. */
-const placeOf =
+/** Successive tasks share a key: their slot, or their node for a global service. */
+const createSlotKeyGetter =
   (service: Service) =>
   ({ slot, nodeId, id }: Task): string =>
     isGlobal(service) ? (nodeId ?? id) : String(slot);
 
-/** The tasks of each place, the newest first. */
-export const byPlace = (service: Service, tasks: readonly Task[]): Map<string, Task[]> => {
-  const places = new Map<string, Task[]>();
+/** Groups the tasks by slot or node, newest first. */
+export const groupTasksBySlot = (service: Service, tasks: readonly Task[]): Map<string, Task[]> => {
+  const slots = new Map<string, Task[]>();
   for (const task of [...tasks].sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1))) {
-    const place = placeOf(service)(task);
-    places.set(place, [...(places.get(place) ?? []), task]);
+    const slotKey = createSlotKeyGetter(service)(task);
+    slots.set(slotKey, [...(slots.get(slotKey) ?? []), task]);
   }
-  return places;
+  return slots;
 };
 
-/** It ended well, and is not started again. */
+/** Whether the task exited successfully and will not be restarted. */
 export const isComplete = ({ restartPolicy }: Service, task: Task | undefined): boolean =>
   task?.state === 'COMPLETE' && ['none', 'on-failure'].includes(restartPolicy?.condition ?? 'any');
 
-export const standingOf = ({ service, tasks, upToDate }: Omit<ServiceRead, 'began'>): Standing => {
-  const place = placeOf(service);
-  const present = byPlace(
+export const getRolloutStatus = ({ service, tasks, upToDate }: Omit<ServiceRead, 'began'>): RolloutStatus => {
+  const getSlotKey = createSlotKeyGetter(service);
+  const upToDateBySlot = groupTasksBySlot(
     service,
     tasks.filter(({ id }) => upToDate.has(id)),
   );
-  const complete = [...present].filter(([, own]) => isComplete(service, own[0])).map(([key]) => key);
-  const meant = tasks.filter(({ desiredState }) => desiredState === 'RUNNING');
-  const running = meant.filter(({ state }) => state === 'RUNNING');
+  const complete = [...upToDateBySlot]
+    .filter(([, slotTasks]) => isComplete(service, slotTasks[0]))
+    .map(([key]) => key);
+  const desiredRunning = tasks.filter(({ desiredState }) => desiredState === 'RUNNING');
+  const running = desiredRunning.filter(({ state }) => state === 'RUNNING');
   const current = running.filter(({ id }) => upToDate.has(id));
-  const done = new Set([...current.map(place), ...complete]);
+  const done = new Set([...current.map(getSlotKey), ...complete]);
   const desired = isGlobal(service)
-    ? new Set([...meant.map(place), ...complete]).size
+    ? new Set([...desiredRunning.map(getSlotKey), ...complete]).size
     : (service.replicas ?? 0);
   const isDone = done.size === desired && running.length === current.length;
-  // A task that is started again has a successor at once. It waits for its delay with the desired state READY, also when
-  // its image is missing and it was rejected already.
-  const isComing = (task: Task): boolean => hasNotEnded(task) || task.desiredState === 'READY';
-  const given = [...present].filter(([key, own]) => !done.has(key) && !own.some(isComing));
+  // A restarted task gets a successor immediately. The successor waits out the restart delay with the desired
+  // state READY, even if it was already rejected for a missing image.
+  const isUnderway = (task: Task): boolean => hasNotEnded(task) || task.desiredState === 'READY';
+  const abandonedSlots = [...upToDateBySlot].filter(
+    ([key, slotTasks]) => !done.has(key) && !slotTasks.some(isUnderway),
+  );
   return {
     running: current.map(({ id }) => id),
     desired,
-    // A job is taken, and then runs for as long as it does.
+    // A job counts as reached once it is accepted, however long it then runs.
     isReached: (isDone || isJob(service)) && !isUpdating(service),
     isOver:
-      !isJob(service) && !isUpdating(service) && given.length > 0 && given.length + done.size === desired,
+      !isJob(service) &&
+      !isUpdating(service) &&
+      abandonedSlots.length > 0 &&
+      abandonedSlots.length + done.size === desired,
   };
 };
 
-/** What the engine says of a task that failed, and what that leaves out. */
-const errorOf = (service: Service, task: Task): string | null => {
+/** Returns the engine's error for a failed task, and adds the memory limit if that is the likely cause. */
+const describeTaskError = (service: Service, task: Task): string | null => {
   const { memoryLimitBytes } = service.resources;
   return task.error &&
     memoryLimitBytes &&
@@ -80,46 +90,53 @@ const errorOf = (service: Service, task: Task): string | null => {
 };
 
 /**
- * What tasks say is wrong: of each slot or node the newest word, with how many say the same. Each task is new for a moment, so
- * that one waits is told only where none has failed.
+ * Lists the newest error of each slot or node, with the number of tasks that share it. Every task is briefly
+ * NEW, so waiting is reported only for slots without an error.
  */
-export const reasonsOf = (service: Service, tasks: readonly Task[]): string[] => {
+export const summarizeTaskErrors = (service: Service, tasks: readonly Task[]): string[] => {
   const counts = new Map<string, number>();
-  for (const own of byPlace(service, tasks).values()) {
-    const waiting = own[0]?.state === 'NEW' ? explainAllocationWait(service).text : null;
-    const reason = own.map((task) => errorOf(service, task)).find((text) => text) ?? waiting;
+  for (const slotTasks of groupTasksBySlot(service, tasks).values()) {
+    const waiting = slotTasks[0]?.state === 'NEW' ? explainAllocationWait(service).text : null;
+    const reason = slotTasks.map((task) => describeTaskError(service, task)).find((text) => text) ?? waiting;
     if (reason) counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }
   return [...counts]
-    .slice(0, namedErrors)
+    .slice(0, maxReportedErrors)
     .map(([reason, count]) => (count > 1 ? `${reason} (${count} tasks)` : reason));
 };
 
-/** Whether a slot's task finds no node or address. One that waits for the end of the task before it is only slow. */
-export const findsNoPlace = (service: Service, tasks: readonly Task[]): boolean =>
-  [...byPlace(service, tasks).values()].some(
-    (own) =>
-      (own[0]?.state === 'NEW' || (own[0]?.state === 'PENDING' && own[0].error)) &&
-      !own.some(({ state, desiredState }) => state === 'RUNNING' && desiredState !== 'RUNNING'),
-  );
-
-/** Whether one task after the other fails on a slot or node. One that failed once, or is starting, may be only slow. */
-export const keepsFailing = (service: Service, tasks: readonly Task[]): boolean =>
-  [...byPlace(service, tasks).values()].some(
-    (own) =>
-      !['PREPARING', 'STARTING', 'RUNNING'].includes(own[0]?.state ?? '') &&
-      own.filter(({ error }) => error).length > 1,
+/**
+ * Whether a slot's task finds no node or address. A task that waits for its predecessor to stop is only slow.
+ */
+export const hasUnschedulableTask = (service: Service, tasks: readonly Task[]): boolean =>
+  [...groupTasksBySlot(service, tasks).values()].some(
+    (slotTasks) =>
+      (slotTasks[0]?.state === 'NEW' || (slotTasks[0]?.state === 'PENDING' && slotTasks[0].error)) &&
+      !slotTasks.some(({ state, desiredState }) => state === 'RUNNING' && desiredState !== 'RUNNING'),
   );
 
 /**
- * Whether what is missing was tried several times and found no image: the engine would try for ever.
- * @param tasks those of now: earlier ones of the same specification do not count.
+ * Whether tasks fail repeatedly in a slot or on a node. A task that failed once, or is starting, may only be
+ * slow.
+ */
+export const keepsFailing = (service: Service, tasks: readonly Task[]): boolean =>
+  [...groupTasksBySlot(service, tasks).values()].some(
+    (slotTasks) =>
+      !['PREPARING', 'STARTING', 'RUNNING'].includes(slotTasks[0]?.state ?? '') &&
+      slotTasks.filter(({ error }) => error).length > 1,
+  );
+
+/**
+ * Whether every missing task has repeatedly failed to pull its image, which the engine would retry forever.
+ * @param tasks the current tasks; earlier ones with the same spec do not count.
  */
 export const lacksImage = ({ service, tasks, upToDate }: Omit<ServiceRead, 'began'>): boolean => {
-  const present = tasks.filter(({ id }) => upToDate.has(id));
-  const missing = [...byPlace(service, present).values()].filter(
-    (own) => !own.some(({ state }) => state === 'RUNNING'),
+  const upToDateTasks = tasks.filter(({ id }) => upToDate.has(id));
+  const missing = [...groupTasksBySlot(service, upToDateTasks).values()].filter(
+    (slotTasks) => !slotTasks.some(({ state }) => state === 'RUNNING'),
   );
-  const failures = missing.map((own) => own.filter(({ error }) => isPullError(error ?? '')).length);
-  return !isUpdating(service) && missing.length > 0 && failures.every((count) => count >= pullTries);
+  const failures = missing.map(
+    (slotTasks) => slotTasks.filter(({ error }) => isPullError(error ?? '')).length,
+  );
+  return !isUpdating(service) && missing.length > 0 && failures.every((count) => count >= maxPullAttempts);
 };

@@ -115,7 +115,7 @@ export const createTaskExplainer = ({
     const nodes = clusters.find(clusterId)?.nodes ?? new Map();
     const cached = known.get(clusterId);
     if (cached?.nodes === nodes) return cached;
-    const entry = { of: nodes, rooms: getCurrentCapacities(clusterId, null), placements: new Map() };
+    const entry = { nodes, capacities: getCurrentCapacities(clusterId, null), placements: new Map() };
     known.set(clusterId, entry);
     return entry;
   };
