@@ -31,7 +31,7 @@ import { createRoleSettler } from './nodes/settle.ts';
 import { createWorkloadReader } from './nodes/workload.ts';
 import { createPublishObjects } from './objects/publish.ts';
 import { createDigest, createReadObjects } from './objects/read.ts';
-import { createWatchObjects } from './objects/watch.ts';
+import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
@@ -100,7 +100,7 @@ export const openSwarm = async ({
   const registries = await createRegistries({ db, clusters, seal, log });
   const readServices = createReadServices({ clusters, managers, commands, explainKills, state, clock });
   const readChanges = createReadChanges({ clusters, managers, commands, state, explainKills, clock });
-  const watchObjects = createWatchObjects({
+  const watchObjects = createObjectWatcher({
     clusters,
     hosts,
     read: createReadObjects({

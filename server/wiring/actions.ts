@@ -78,7 +78,7 @@ import { updateNodeLabelsAction } from '../swarm/nodes/labels.ts';
 import type { FindNodes } from '../swarm/nodes/reference.ts';
 import { demoteNodesAction, promoteNodesAction } from '../swarm/nodes/roles.ts';
 import type { WorkloadReader } from '../swarm/nodes/workload.ts';
-import { createKeptAction } from '../swarm/secrets/create.ts';
+import { createSecretOrConfigAction } from '../swarm/secrets/create.ts';
 import { removeKeptAction } from '../swarm/secrets/remove.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
 import { warnOfRollbacks } from '../swarm/services/needed-to-roll-back.ts';
@@ -163,9 +163,9 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     removeNodesAction(deps),
     unlockHostsAction(deps),
     decommissionNodesAction(deps),
-    createKeptAction(deps, 'SECRET'),
+    createSecretOrConfigAction(deps, 'SECRET'),
     warnOfRollbacks(deps, removeKeptAction(deps, 'SECRET')),
-    createKeptAction(deps, 'CONFIG'),
+    createSecretOrConfigAction(deps, 'CONFIG'),
     warnOfRollbacks(deps, removeKeptAction(deps, 'CONFIG')),
     createNetworkAction(deps),
     warnOfRollbacks(deps, removeNetworkAction(deps)),

@@ -6,7 +6,7 @@ import { imageLabel } from '../../../stack-file/converting.ts';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
-import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
+import { getServiceImage, resolveRegistryAuth } from '../../swarm/registries/credentials.ts';
 import {
   hasDigest,
   type RegistryImage,
@@ -58,9 +58,9 @@ export const getRegistryAuth = (
   existing: DeployedService | null,
   credentials: string | null,
 ): string | null =>
-  registryAuthFor(registries, clusterId, {
-    after: pulledOf(desiredSpec),
-    before: existing && pulledOf(existing.spec),
+  resolveRegistryAuth(registries, clusterId, {
+    after: getServiceImage(desiredSpec),
+    before: existing && getServiceImage(existing.spec),
     given: credentials,
   });
 
@@ -102,8 +102,12 @@ export const withDigests = async (
   await Promise.all(
     images.map(async (image) => {
       const service = firstUsers.get(image) as DesiredObject;
-      const after = pulledOf(service.spec);
-      const auth = registryAuthFor(deps.registries, clusterId, { after, before: null, given: credentials });
+      const after = getServiceImage(service.spec);
+      const auth = resolveRegistryAuth(deps.registries, clusterId, {
+        after,
+        before: null,
+        given: credentials,
+      });
       const result = await readImage(deps, clusterId, image, auth);
       if (typeof result !== 'string') resolved.set(image, result);
       else if (!isDeployed(image))

@@ -8,7 +8,7 @@ import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeThroughManager } from '../../swarm/clusters/managers/change-through-manager.ts';
 import { authorizeHostAccess } from '../../swarm/clusters/object-rules/host-access.ts';
-import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
+import { getServiceImage, resolveRegistryAuth } from '../../swarm/registries/credentials.ts';
 import { changeService } from '../../swarm/services/change.ts';
 import { type HostAccessGrants, pickHostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { StacksDeps } from './checks.ts';
@@ -91,8 +91,8 @@ export const revertChange = async (
       'deploy the earlier stack file again',
     );
   const needs = authorizeHostAccess(classifyService(before.spec), plan);
-  const after = pulledOf(before.spec);
-  const registryAuth = registryAuthFor(deps.registries, plan.clusterId, {
+  const after = getServiceImage(before.spec);
+  const registryAuth = resolveRegistryAuth(deps.registries, plan.clusterId, {
     after,
     before: null,
     given: null,

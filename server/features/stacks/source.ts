@@ -6,7 +6,7 @@ import type { Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { objectNameRule } from '../../swarm/clusters/object-rules/object-name.ts';
-import { credentialsList } from '../../swarm/registries/credentials.ts';
+import { credentialsListSchema } from '../../swarm/registries/credentials.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import { resolveImageSchema, withDigests } from './images.ts';
 import { readStackServices } from './present.ts';
@@ -51,7 +51,7 @@ export const stackSourceFields = {
   variables: asJsonString(
     optional(z.array(variableSchema).max(10_000, 'has more than the limit of 10,000 variables')),
   ),
-  credentials: optional(credentialsList),
+  credentials: optional(credentialsListSchema),
   resolveImage: resolveImageSchema,
   folder: optional(z.string().max(4_096).startsWith('/', 'must be an absolute path')),
 };

@@ -1,5 +1,6 @@
-// One watcher a cluster of its services with their tasks, networks, secrets and configs: reads what an event names at once,
-// what is changing every second, and everything on a timer, since events are lossy.
+// Runs one watcher per cluster for its services, tasks, networks, secrets and configs. It reads an object as
+// soon as an event names it, changing objects every second, and everything on a timer, because events can be
+// lost.
 import type { Notice } from '../../../protocol/messages.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -14,29 +15,37 @@ import { type ObjectKind, objectKinds } from './object.ts';
 import type { PublishObjects } from './publish.ts';
 import type { ReadObjects } from './read.ts';
 
-/** Events come in bursts, one for each manager; one read answers them. */
+/** Events arrive in bursts, one per manager, and one read covers a whole burst. */
 const debounceMs = 50;
-/** While tasks are not as they are to be, they are read this often; twice as long after each read without news. */
+/**
+ * The poll interval while tasks are not in their desired state. It doubles after each read without changes.
+ */
 const unsettledMs = 1_000;
-/** All tasks: those on hosts without an agent change without a word. */
-const allTasksMs = 60_000;
+/** The interval for reading all tasks, because tasks on hosts without an agent change without any event. */
+const allTasksIntervalMs = 60_000;
 
-/** More at once are cheaper to list with all others. */
-const maxNamed = 200;
-/** Between two reads of everything, as many times as long as one takes: a large cluster is read up to once a minute. */
+/** Above this number, listing all services is cheaper than reading them by id. */
+const maxServicesById = 200;
+/**
+ * The pause between full reads, as a multiple of one read's duration. For a large cluster it grows to at most
+ * a minute.
+ */
 const restFactor = 30;
 
-const missed: Notice = { gap: true, nodes: [], seen: [], objects: [], services: [], containers: [] };
+const gapNotice: Notice = { gap: true, nodes: [], seen: [], objects: [], services: [], containers: [] };
 
 const isUnsettled = ({ runningTasks, desiredTasks, updateStatus }: Service): boolean =>
   runningTasks !== desiredTasks || ['updating', 'rollback_started'].includes(updateStatus?.state ?? '');
 
-/** Docker does not count a task of a global service that is to be started again, and one that is rejected has no container. */
+/**
+ * Docker does not count a global service's task that is waiting to restart, and a rejected task has no
+ * container.
+ */
 const isRetried = ({ state, desiredState }: Task): boolean =>
   desiredState === 'READY' || (desiredState === 'RUNNING' && state !== 'RUNNING' && hasNotEnded({ state }));
 
-/** @param intervalMs between two reads of everything but the tasks. */
-export const createWatchObjects = ({
+/** @param intervalMs the time between full reads of everything except tasks. */
+export const createObjectWatcher = ({
   clusters,
   hosts,
   read,
@@ -59,111 +68,120 @@ export const createWatchObjects = ({
   const watched = new Map<string, ReadHints>();
   const listeners: ((clusterId: string) => void)[] = [];
 
-  /** Nobody can be asked now, or no agent may tell: that is told where it is asked for. */
-  const unlessRefused = (clusterId: string, kind: ObjectKind | 'TASK', error: unknown): void => {
+  /**
+   * A Failure means that no manager is available or allowed to respond. It is reported to callers that
+   * request the data, so it is not logged here.
+   */
+  const logUnexpectedError = (clusterId: string, kind: ObjectKind | 'TASK', error: unknown): void => {
     if (!(error instanceof Failure) && !stopping.signal.aborted)
       log.error({ err: error, cluster: clusterId, kind }, 'a cluster could not be read or published');
   };
 
-  /** @returns whether there was anything new. */
-  const look = async (
+  /** @returns whether anything changed. */
+  const pollObjects = async (
     clusterId: string,
     kind: ObjectKind,
     ids: string[] | null,
-    restless: Set<string>,
+    taskServices: Set<string>,
   ): Promise<boolean> => {
     const began = clock.now();
     try {
-      const { taken, ...seen } = await read(kind, clusterId, ids);
-      // No event told of these, so none told of their tasks either.
-      if (kind === 'SERVICE' && ids === null) for (const { id } of seen.seen) restless.add(id);
-      const isTold = await publish({ clusterId, kind, ...seen, ids, began, ended: clock.now() });
+      const { taken, ...result } = await read(kind, clusterId, ids);
+      // No event named these services, so none reported their tasks either.
+      if (kind === 'SERVICE' && ids === null) for (const { id } of result.seen) taskServices.add(id);
+      const isPublished = await publish({ clusterId, kind, ...result, ids, began, ended: clock.now() });
       taken();
-      if (isTold) for (const listener of listeners) listener(clusterId);
-      return isTold;
+      if (isPublished) for (const listener of listeners) listener(clusterId);
+      return isPublished;
     } catch (error) {
       if (kind === 'SERVICE') state.failed(clusterId);
-      unlessRefused(clusterId, kind, error);
+      logUnexpectedError(clusterId, kind, error);
       return false;
     }
   };
 
-  const lookAtTasks = async (clusterId: string, services: string[] | null): Promise<void> => {
+  const pollTasks = async (clusterId: string, services: string[] | null): Promise<void> => {
     const began = clock.now();
     try {
       await changes.tasks(clusterId, services ?? state.services(clusterId).map(({ id }) => id));
       if (services === null) state.hasAllTasks(clusterId, began);
     } catch (error) {
-      unlessRefused(clusterId, 'TASK', error);
+      logUnexpectedError(clusterId, 'TASK', error);
     }
   };
 
   const watch = async (clusterId: string, hints: ReadHints): Promise<void> => {
-    let allAt = Number.NEGATIVE_INFINITY;
-    let allEveryMs = intervalMs;
-    let allTasksAt = Number.NEGATIVE_INFINITY;
-    let soonMs = unsettledMs;
-    /** Whose tasks may be on their way to something else. */
+    let lastFullReadMs = Number.NEGATIVE_INFINITY;
+    let fullReadIntervalMs = intervalMs;
+    let lastTaskReadMs = Number.NEGATIVE_INFINITY;
+    let nextPollMs = unsettledMs;
+    /** Services whose tasks may be changing state. */
     let moving: readonly string[] = [];
     const isDue = (sinceMs: number, everyMs: number): boolean =>
-      // A timer may end a moment early.
+      // A timer may fire slightly early.
       clock.monotonicMs() - sinceMs >= 0.9 * everyMs;
     while (!stopping.signal.aborted && clusters.find(clusterId)?.dissolvedAt === null) {
-      // Listening before reading: what happens meanwhile is read again.
-      const hint = new AbortController();
-      const woken = hints.wakeSignal.wait(intervalMs, AbortSignal.any([stopping.signal, hint.signal]));
-      const named = hints.take();
-      const restless = new Set([...moving, ...named.taskServices]);
-      const some = [...new Set([...restless, ...named.services])];
-      const isAll = isDue(allAt, allEveryMs) || state.hasFailed(clusterId);
-      const kinds = new Set(isAll ? objectKinds : named.kinds);
-      if (some.length > maxNamed) kinds.add('SERVICE');
+      // Start listening before the read, so that an event during the read triggers another one.
+      const pollTimer = new AbortController();
+      const woken = hints.wakeSignal.wait(intervalMs, AbortSignal.any([stopping.signal, pollTimer.signal]));
+      const pending = hints.take();
+      const taskServices = new Set([...moving, ...pending.taskServices]);
+      const serviceIds = [...new Set([...taskServices, ...pending.services])];
+      const isFullRead = isDue(lastFullReadMs, fullReadIntervalMs) || state.hasFailed(clusterId);
+      const kinds = new Set(isFullRead ? objectKinds : pending.kinds);
+      if (serviceIds.length > maxServicesById) kinds.add('SERVICE');
 
-      const beganMs = clock.monotonicMs();
-      let isNews = named.taskServices.size > 0;
-      for (const kind of kinds) isNews = (await look(clusterId, kind, null, restless)) || isNews;
-      if (isAll) {
-        allAt = clock.monotonicMs();
-        allEveryMs = Math.max(intervalMs, Math.min(allTasksMs, (allAt - beganMs) * restFactor));
+      const startedMs = clock.monotonicMs();
+      let hasChanges = pending.taskServices.size > 0;
+      for (const kind of kinds)
+        hasChanges = (await pollObjects(clusterId, kind, null, taskServices)) || hasChanges;
+      if (isFullRead) {
+        lastFullReadMs = clock.monotonicMs();
+        fullReadIntervalMs = Math.max(
+          intervalMs,
+          Math.min(allTasksIntervalMs, (lastFullReadMs - startedMs) * restFactor),
+        );
       }
-      if (!kinds.has('SERVICE') && some.length > 0)
-        isNews = (await look(clusterId, 'SERVICE', some, restless)) || isNews;
+      if (!kinds.has('SERVICE') && serviceIds.length > 0)
+        hasChanges = (await pollObjects(clusterId, 'SERVICE', serviceIds, taskServices)) || hasChanges;
 
       const unsettled = state
         .services(clusterId)
         .filter(
-          (each) =>
-            isUnsettled(each) || (each.mode === 'GLOBAL' && state.tasks(clusterId, each.id).some(isRetried)),
+          (service) =>
+            isUnsettled(service) ||
+            (service.mode === 'GLOBAL' && state.tasks(clusterId, service.id).some(isRetried)),
         );
-      const isKnown = state.readAt(clusterId).services !== null;
-      if (isKnown && isDue(allTasksAt, Math.max(allTasksMs, intervalMs))) {
-        // Of a large cluster it takes seconds, in which nothing else waits.
-        allTasksAt = Number.POSITIVE_INFINITY;
-        void lookAtTasks(clusterId, null).finally(() => {
-          allTasksAt = clock.monotonicMs();
+      const hasReadServices = state.readAt(clusterId).services !== null;
+      if (hasReadServices && isDue(lastTaskReadMs, Math.max(allTasksIntervalMs, intervalMs))) {
+        // This takes seconds in a large cluster, so it is not awaited.
+        lastTaskReadMs = Number.POSITIVE_INFINITY;
+        void pollTasks(clusterId, null).finally(() => {
+          lastTaskReadMs = clock.monotonicMs();
         });
       }
-      for (const { id } of unsettled) restless.add(id);
-      for (const id of some) if (state.tasks(clusterId, id).length === 0) restless.add(id);
+      for (const { id } of unsettled) taskServices.add(id);
+      for (const id of serviceIds) if (state.tasks(clusterId, id).length === 0) taskServices.add(id);
       // Containers of a service that was removed still end, and the engine refuses to list its tasks.
-      const due = [...restless].filter((id) => state.service(clusterId, id) !== null);
-      if (due.length > 0) await lookAtTasks(clusterId, due);
+      const due = [...taskServices].filter((id) => state.service(clusterId, id) !== null);
+      if (due.length > 0) await pollTasks(clusterId, due);
 
-      // The managers may hear of a container later than its host: it is looked at twice.
-      moving = [...named.taskServices, ...unsettled.map(({ id }) => id)];
-      soonMs = isNews ? unsettledMs : Math.min(2 * soonMs, intervalMs);
+      // The managers may learn of a container's change later than its host does, so these services are read
+      // twice.
+      moving = [...pending.taskServices, ...unsettled.map(({ id }) => id)];
+      nextPollMs = hasChanges ? unsettledMs : Math.min(2 * nextPollMs, intervalMs);
       const isSoon = moving.length > 0 || state.hasFailed(clusterId);
-      const cancel = isSoon ? clock.after(soonMs, () => hint.abort()) : undefined;
-      const isHinted = (await woken) === 'woken';
+      const cancel = isSoon ? clock.after(nextPollMs, () => pollTimer.abort()) : undefined;
+      const wasWoken = (await woken) === 'woken';
       cancel?.();
-      if (isHinted) await clock.delay(debounceMs);
+      if (wasWoken) await clock.delay(debounceMs);
     }
     watched.delete(clusterId);
   };
 
-  const begin = (clusterId: string): ReadHints => {
-    const known = watched.get(clusterId);
-    if (known) return known;
+  const startWatching = (clusterId: string): ReadHints => {
+    const existing = watched.get(clusterId);
+    if (existing) return existing;
     const hints = createReadHints({ clusterId, state, kills, clock });
     watched.set(clusterId, hints);
     watch(clusterId, hints).catch((error: unknown) =>
@@ -172,23 +190,26 @@ export const createWatchObjects = ({
     return hints;
   };
 
-  for (const { id } of clusters.list()) begin(id);
-  clusters.onChange(({ id, nodes }) => begin(id).onNodes(nodes));
-  const hear = (host: Host, notice: Notice): void => {
+  for (const { id } of clusters.list()) startWatching(id);
+  clusters.onChange(({ id, nodes }) => startWatching(id).onNodes(nodes));
+  const handleNotice = (host: Host, notice: Notice): void => {
     const clusterId = host.report?.swarm?.clusterId ?? host.membership?.clusterId;
     if (clusterId) watched.get(clusterId)?.onNotice(host, notice);
   };
   hosts.onChange((host, before) => {
-    // What its agent heard without a connection is lost.
-    if (host.status === 'CONNECTED' && before?.status !== 'CONNECTED') hear(host, missed);
+    // Events that the agent received while it was disconnected are lost.
+    if (host.status === 'CONNECTED' && before?.status !== 'CONNECTED') handleNotice(host, gapNotice);
   });
   return {
-    /** An agent heard something of its swarm's objects or of its own containers, or may have missed it. */
+    /**
+     * Handles an agent's events about swarm objects or its own containers, or its report that it may have
+     * missed some.
+     */
     notice: (hostId: string, notice: Notice): void => {
       const host = hosts.find(hostId);
-      if (host) hear(host, notice);
+      if (host) handleNotice(host, notice);
     },
-    /** Told of a cluster after a change of its objects was published. */
+    /** Registers a listener that is called after a change to a cluster's objects was published. */
     onChange: (listener: (clusterId: string) => void): void => void listeners.push(listener),
     stop: (): void => stopping.abort(),
   };

@@ -1,4 +1,4 @@
-// Which credentials an engine gets with a change of a service, for the nodes that pull its image.
+// Selects the registry credentials to send with a service change, which the nodes use to pull its image.
 import * as z from 'zod';
 import type { CommandName } from '../../../protocol/commands.ts';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
@@ -6,61 +6,71 @@ import { getImageRegistry, normalizeRegistryName } from '../../../stack-file/reg
 import { optional } from '../../operations/input.ts';
 import type { Registries } from './saved.ts';
 
-const credential = z.object({ registry: z.string().min(1).max(255), auth: z.string().min(1).max(65_536) });
-/** A secret of the caller: it leaves as one text. */
-export const credentialsList = z
-  .array(credential)
+const credentialSchema = z.object({
+  registry: z.string().min(1).max(255),
+  auth: z.string().min(1).max(65_536),
+});
+/** The caller's credentials are a secret, so they are serialized into a single string. */
+export const credentialsListSchema = z
+  .array(credentialSchema)
   .max(100)
-  .transform((all) => JSON.stringify(all));
+  .transform((credentials) => JSON.stringify(credentials));
 
-/** What a caller may say of the image of a service, beside its name. */
-export const imageInputs = {
-  credentials: optional(credentialsList),
+/** Input fields for a service's image, other than its name. */
+export const imageInputFields = {
+  credentials: optional(credentialsListSchema),
   resolveImage: optional(z.boolean(), true),
 };
 
-/** Agents that know this command send credentials on; earlier ones would drop them without a word. */
-export const neededFor = (credentials: string | null): CommandName[] =>
+/** Agents that support this command forward credentials. Older agents would silently drop them. */
+export const getCredentialCommands = (credentials: string | null): CommandName[] =>
   credentials === null ? [] : ['CheckRegistryLogin'];
 
-/** Of those that the caller sent, only the ones for the registry of the image. */
-const givenFor = (image: string, credentials: string | null): string | null =>
-  ((JSON.parse(credentials ?? 'null') ?? []) as z.output<typeof credential>[]).find(
+/** Returns the caller's credentials for the image's registry, and no others. */
+const findCallerAuth = (image: string, credentials: string | null): string | null =>
+  ((JSON.parse(credentials ?? 'null') ?? []) as z.output<typeof credentialSchema>[]).find(
     ({ registry }) => normalizeRegistryName(registry) === getImageRegistry(image),
   )?.auth ?? null;
 
 /** With the value `false` a service uses no saved credentials. */
-export const savedLabel = 'skep.saved-credentials';
+export const savedCredentialsLabel = 'skep.saved-credentials';
 
 /** An image and its service's labels. */
-export type Pulled = { image: string; labels: Readonly<Record<string, unknown>> };
+export type ServiceImage = { image: string; labels: Readonly<Record<string, unknown>> };
 
 /** @param spec Docker's ServiceSpec */
-export const pulledOf = (spec: Json): Pulled => ({
+export const getServiceImage = (spec: Json): ServiceImage => ({
   image: String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image') ?? ''),
   labels: isObject(spec.Labels) ? spec.Labels : {},
 });
 
-/** Whether it uses what is saved for its registry. */
-export const usesSaved = ({ labels }: Pulled): boolean => labels[savedLabel] !== 'false';
-
-/** A login without a name: the only way to take credentials away, since an update without any keeps them. */
-export const noLogin = 'e30=';
+/** Whether the service uses the saved credentials for its registry. */
+export const usesSavedCredentials = ({ labels }: ServiceImage): boolean =>
+  labels[savedCredentialsLabel] !== 'false';
 
 /**
- * Docker's header X-Registry-Auth. Null: the service keeps what it has.
- * @param before as the service is; null: it is new
- * @param given by the caller, as `credentialsList` leaves them
+ * An empty login. It is the only way to remove credentials, because an update without any keeps the existing
+ * ones.
  */
-export const registryAuthFor = (
+export const emptyRegistryAuth = 'e30=';
+
+/**
+ * Returns Docker's X-Registry-Auth header, or null to keep the service's credentials. `before` is the current
+ * service, or null if it is new. `given` holds the caller's credentials, as serialized by
+ * `credentialsListSchema`.
+ */
+export const resolveRegistryAuth = (
   registries: Pick<Registries, 'authFor'>,
   clusterId: string,
-  { after, before, given }: { after: Pulled; before: Pulled | null; given: string | null },
+  { after, before, given }: { after: ServiceImage; before: ServiceImage | null; given: string | null },
 ): string | null => {
   const found =
-    givenFor(after.image, given) ?? (usesSaved(after) ? registries.authFor(clusterId, after.image) : null);
+    findCallerAuth(after.image, given) ??
+    (usesSavedCredentials(after) ? registries.authFor(clusterId, after.image) : null);
   if (found !== null || before === null) return found;
   // Docker would send the credentials of the old registry to the new one.
-  const isOther = getImageRegistry(before.image) !== getImageRegistry(after.image);
-  return isOther || (usesSaved(before) && !usesSaved(after)) ? noLogin : null;
+  const isOtherRegistry = getImageRegistry(before.image) !== getImageRegistry(after.image);
+  return isOtherRegistry || (usesSavedCredentials(before) && !usesSavedCredentials(after))
+    ? emptyRegistryAuth
+    : null;
 };

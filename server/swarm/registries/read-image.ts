@@ -1,17 +1,17 @@
-// What a registry has under the name of an image now, as the engine of a manager reads it, or why that is not known.
+// Resolves an image name in its registry through a manager's engine, or explains why that failed.
 
 import type { ResultOf } from '../../../protocol/results.ts';
 import { sh } from '../../../shared/shell-word.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
-import { noLogin } from './credentials.ts';
+import { emptyRegistryAuth } from './credentials.ts';
 
 export type RegistryImage = ResultOf<'ReadImage'>;
 
-type Say = (registry: string, hasLogin: boolean) => string;
-/** The texts are those of engines 20.10 to 28.5 and of registries; the first that matches counts. */
-const causes: readonly (readonly [RegExp, Say])[] = [
+type FormatCause = (registry: string, hasLogin: boolean) => string;
+/** The patterns match errors of engines 20.10 to 28.5 and of registries. The first match wins. */
+const causes: readonly (readonly [RegExp, FormatCause])[] = [
   [
     /toomanyrequests|rate limit/i,
     (registry) => `${registry} limits pulls. Save a login: ${sh`skep registry add ${registry}`}`,
@@ -42,11 +42,11 @@ const causes: readonly (readonly [RegExp, Say])[] = [
   ],
 ];
 
-/** In words, with the next step. */
-export const whyNoAnswer = (registry: string, error: Failure, hasLogin: boolean): string => {
-  const [, say] = causes.find(([text]) => text.test(error.message)) ?? [];
+/** Explains a registry error and suggests the next step. */
+export const explainRegistryError = (registry: string, error: Failure, hasLogin: boolean): string => {
+  const [, format] = causes.find(([pattern]) => pattern.test(error.message)) ?? [];
   if (error.code !== 'ENGINE_ERROR' && error.code !== 'ENGINE_TIMEOUT') return error.message;
-  return say?.(registry, hasLogin) ?? `${registry} answered: ${error.message}`;
+  return format?.(registry, hasLogin) ?? `${registry} answered: ${error.message}`;
 };
 
 export const hasDigest = (image: string): boolean => image.includes('@');
@@ -55,13 +55,15 @@ export const hasDigest = (image: string): boolean => image.includes('@');
 export const withDigest = (image: string, { digest }: RegistryImage): string =>
   hasDigest(image) ? image : `${image}@${digest}`;
 
-/** The warning for an image whose registry gave no answer. */
-export const unresolvedWarning = (image: string, why: string): string =>
+/** The warning for an image that could not be resolved in its registry. */
+export const unresolvedWarning = (image: string, reason: string): string =>
   hasDigest(image)
-    ? `the platforms of ${image} are unknown, so its tasks may start on nodes that cannot run it: ${why}`
-    : `no digest of ${image}, so nodes may run different versions: ${why}`;
+    ? `the platforms of ${image} are unknown, so its tasks may start on nodes that cannot run it: ${reason}`
+    : `no digest of ${image}, so nodes may run different versions: ${reason}`;
 
-/** The digest of an image, and what it runs on. A text: why there is none, and the next step. */
+/**
+ * Returns an image's digest and platforms, or a message with the reason for the failure and the next step.
+ */
 export const readImage = async (
   deps: ManagerDeps,
   clusterId: string,
@@ -72,6 +74,10 @@ export const readImage = async (
     return await queryManager(deps, clusterId, { kind: 'ReadImage', image, registryAuth });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return whyNoAnswer(getImageRegistry(image), error, registryAuth !== null && registryAuth !== noLogin);
+    return explainRegistryError(
+      getImageRegistry(image),
+      error,
+      registryAuth !== null && registryAuth !== emptyRegistryAuth,
+    );
   }
 };

@@ -1,4 +1,5 @@
-// Registry credentials that were saved for the services of a cluster: a row each, and in memory, sealed in both.
+// Stores the registry credentials for a cluster's services, one row each and cached in memory. Passwords are
+// sealed in both places.
 import type { RegistryCredentials as Row } from '../../../prisma/generated/client.ts';
 import { encodeRegistryAuth, getImageRegistry } from '../../../stack-file/registry.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -8,7 +9,7 @@ import type { Clusters } from '../clusters/registry.ts';
 export type SavedCredentials = Omit<Row, 'passwordSealed'>;
 export type Registries = Awaited<ReturnType<typeof createRegistries>>;
 
-const keyOf = (clusterId: string, registry: string): string => `registry ${clusterId} ${registry}`;
+const toKey = (clusterId: string, registry: string): string => `registry ${clusterId} ${registry}`;
 
 export const createRegistries = async ({
   db,
@@ -35,7 +36,7 @@ export const createRegistries = async ({
 
   for (const row of await db.read.registryCredentials.findMany()) {
     const { clusterId, registry } = row;
-    const key = keyOf(clusterId, registry);
+    const key = toKey(clusterId, registry);
     if (!clusters.find(clusterId)) forget(clusterId);
     else if (seal.decrypt(row.passwordSealed, key) !== null) rows.set(key, row);
     else
@@ -47,15 +48,15 @@ export const createRegistries = async ({
   clusters.onForgotten(forget);
 
   return {
-    /** Never the password. By registry. */
+    /** Lists the credentials without their passwords, sorted by registry. */
     list: (clusterId: string): SavedCredentials[] =>
       [...rows.values()]
         .filter((row) => row.clusterId === clusterId)
-        .map(({ passwordSealed: _, ...told }) => told)
+        .map(({ passwordSealed: _, ...fields }) => fields)
         .sort((a, b) => (a.registry < b.registry ? -1 : 1)),
-    save: async ({ clusterId, registry, ...told }: SavedCredentials, password: string): Promise<void> => {
-      const key = keyOf(clusterId, registry);
-      const row = { clusterId, registry, ...told, passwordSealed: seal.encrypt(password, key) };
+    save: async ({ clusterId, registry, ...fields }: SavedCredentials, password: string): Promise<void> => {
+      const key = toKey(clusterId, registry);
+      const row = { clusterId, registry, ...fields, passwordSealed: seal.encrypt(password, key) };
       await db.write(async (tx) => {
         await tx.registryCredentials.deleteMany({ where: { clusterId, registry } });
         await tx.registryCredentials.create({ data: row });
@@ -63,10 +64,13 @@ export const createRegistries = async ({
       rows.set(key, row);
     },
     remove,
-    /** Docker's header X-Registry-Auth, for the registry of this image and no other. Null: nothing is saved for it. */
+    /**
+     * Returns Docker's X-Registry-Auth header for this image's registry only, or null if no credentials are
+     * saved for it.
+     */
     authFor: (clusterId: string, image: string): string | null => {
       const registry = getImageRegistry(image);
-      const key = keyOf(clusterId, registry);
+      const key = toKey(clusterId, registry);
       const row = rows.get(key);
       const password = row && seal.decrypt(row.passwordSealed, key);
       return row && password != null

@@ -1,5 +1,5 @@
-// createSecret and createConfig: the value lives in memory from the caller to the engine, and nowhere else.
-// https://docs.docker.com/engine/swarm/secrets/ https://docs.docker.com/engine/swarm/configs/
+// The createSecret and createConfig actions. The value is held only in memory on its way from the caller to
+// the engine. https://docs.docker.com/engine/swarm/secrets/ https://docs.docker.com/engine/swarm/configs/
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -7,26 +7,26 @@ import { Failure } from '../../platform/failure.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { labelsInputSchema } from '../nodes/labels.ts';
-import { makeKept } from './make.ts';
+import { createSecretOrConfig } from './make.ts';
 import { type KeptKind, keptKinds, keptName, readKept } from './secret-or-config.ts';
 import { withValue } from './value.ts';
 
-const plugin = optional(z.string().trim().min(1).max(255));
-const fields = z.object({
+const pluginSchema = optional(z.string().trim().min(1).max(255));
+const fieldsSchema = z.object({
   cluster: z.string().min(1),
   name: keptName,
   labels: labelsInputSchema,
-  /** Of secrets alone. */
-  driver: plugin,
-  templateDriver: plugin,
+  /** Applies only to secrets. */
+  driver: pluginSchema,
+  templateDriver: pluginSchema,
 });
 
-export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
+export const createSecretOrConfigAction = (deps: ObjectDeps, kind: KeptKind) => {
   const { singular, most } = keptKinds[kind];
   return defineAction({
     name: `create${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
     permission: `${singular}:write`,
-    input: withValue(fields, most),
+    input: withValue(fieldsSchema, most),
     secrets: ['value'],
     namedTargets: ({ name }) => [{ kind, name }],
     resolve: async ({ cluster, name, labels, driver, templateDriver }, requester) => {
@@ -42,13 +42,14 @@ export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
     validate: async ({ cluster, name }) => {
       getWritableCluster(deps, cluster);
       const { kept } = await readKept(deps, kind, cluster, true);
-      if (kept.some((each) => each.name === name))
+      if (kept.some((existing) => existing.name === name))
         throw new Failure(
           'NAME_TAKEN',
           `the name ${name} is taken by another ${singular}`,
           'choose another name; a value cannot be changed',
         );
     },
-    execute: (run, plan) => run.forEachTarget((target) => makeKept(deps, kind, run, target, plan)),
+    execute: (run, plan) =>
+      run.forEachTarget((target) => createSecretOrConfig(deps, kind, run, target, plan)),
   });
 };

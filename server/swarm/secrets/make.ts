@@ -1,4 +1,4 @@
-// One more secret or config in a swarm: the command with its value, and the reads until a manager lists it.
+// Creates a secret or config: sends the command with its value, then polls until a manager lists it.
 import type { Completion } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -8,32 +8,35 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { type Kept, type KeptKind, keptKinds, readKept } from './secret-or-config.ts';
 
-/** Never the value: that is in `run.given.value`, in base64, while the process lives that was asked. */
-export type Making = {
+/**
+ * Never contains the value. That is in `run.secrets.value` (base64), and only in the process that received
+ * the request.
+ */
+export type CreatePlan = {
   cluster: string;
   name: string;
   labels: readonly { key: string; value: string }[];
-  /** Names of plugins; absent in plans of earlier versions. */
+  /** Plugin names. They are absent in plans from earlier versions. */
   driver?: string | null;
   templateDriver?: string | null;
 };
 
-/** What makes one of the kind. */
+/** The create command for each kind. */
 export const createCommands = { SECRET: 'CreateSecret', CONFIG: 'CreateConfig' } as const;
 
 const observe = async (
   deps: ObjectDeps,
   kind: KeptKind,
   run: Run,
-  { cluster, name, labels }: Making,
+  { cluster, name, labels }: CreatePlan,
   id: string | null,
 ): Promise<Kept> => {
   const { singular, all } = keptKinds[kind];
-  const seen = await waitUntilObserved(
+  const observed = await waitUntilObserved(
     run,
     async () =>
-      (await readKept(deps, kind, cluster, true)).kept.find((each) =>
-        id === null ? each.name === name : each.id === id,
+      (await readKept(deps, kind, cluster, true)).kept.find((item) =>
+        id === null ? item.name === name : item.id === id,
       ),
     () =>
       new Failure(
@@ -42,23 +45,23 @@ const observe = async (
         `list ${all}, then decide`,
       ),
   );
-  run.changed(seen.id, [
+  run.changed(observed.id, [
     { path: 'name', old: null, new: name },
     ...labels.map(({ key, value }) => ({ path: `labels.${key}`, old: null, new: value })),
   ]);
-  return seen;
+  return observed;
 };
 
 /**
- * After a restart the value is gone. The command is sent without: an agent that has it in its journal tells what became
- * of it then, and any other engine refuses to keep nothing.
+ * After a restart the value is lost, so the command is sent without it. An agent that has the command in its
+ * journal returns the earlier result, and any other engine rejects the empty value.
  */
 const send = async (
   deps: ObjectDeps,
   kind: KeptKind,
   run: Run,
-  { cluster, name, labels, driver, templateDriver }: Making,
-  tell: (detail: string) => void,
+  { cluster, name, labels, driver, templateDriver }: CreatePlan,
+  setDetail: (detail: string) => void,
 ): Promise<Completion<'CreateSecret' | 'CreateConfig'>> => {
   const { value } = run.secrets;
   const spec = {
@@ -67,10 +70,10 @@ const send = async (
   };
   const isPlain = Object.keys(spec).length === 0;
   const body = { kind: createCommands[kind], name, value: value ?? '', labels, ...(!isPlain && { spec }) };
-  // Earlier agents would leave out what they do not know.
+  // Older agents would ignore the fields that they do not know.
   const needs = isPlain ? [] : ['ReplaceService'];
   try {
-    return await changeThroughManager(deps, run, cluster, { step: 'create', body, needs }, tell);
+    return await changeThroughManager(deps, run, cluster, { step: 'create', body, needs }, setDetail);
   } catch (error) {
     if (value === undefined && error instanceof Failure && error.code === 'INVALID_ARGUMENT')
       throw interrupted(
@@ -81,18 +84,20 @@ const send = async (
 };
 
 /**
- * Makes it and waits until a manager lists it; the target has its id then.
- * @throws Failure of the engine, INTERRUPTED, NOT_OBSERVED, OUTCOME_UNKNOWN
+ * Creates the object, waits until a manager lists it, and sets the target's id.
+ * @throws Failure from the engine, INTERRUPTED, NOT_OBSERVED, OUTCOME_UNKNOWN
  */
-export const makeKept = async (
+export const createSecretOrConfig = async (
   deps: ObjectDeps,
   kind: KeptKind,
   run: Run,
   target: Target,
-  making: Making,
+  plan: CreatePlan,
 ): Promise<void> => {
-  const { outcome, result } = await run.step('create', null, (tell) => send(deps, kind, run, making, tell));
+  const { outcome, result } = await run.step('create', null, (setDetail) =>
+    send(deps, kind, run, plan, setDetail),
+  );
   const id = outcome === 'DONE' ? result.id : null;
   target.id = id;
-  target.id = (await run.step('observe', id, () => observe(deps, kind, run, making, id))).id;
+  target.id = (await run.step('observe', id, () => observe(deps, kind, run, plan, id))).id;
 };

@@ -10,7 +10,7 @@ import type { Change as SeenChange } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { neededFor, registryAuthFor } from '../registries/credentials.ts';
+import { getCredentialCommands, resolveRegistryAuth } from '../registries/credentials.ts';
 import { authorizeRollback } from './authorize-rollback.ts';
 import { converge } from './converge.ts';
 import { optionsIn, seenOf } from './options.ts';
@@ -51,7 +51,7 @@ const withAuth = (
       : null;
   const after = getPullContext({ image, labels }, before);
   const how = { after, before: getPullContext({}, before), given: credentials };
-  const registryAuth = registryAuthFor(registries, clusterId, how);
+  const registryAuth = resolveRegistryAuth(registries, clusterId, how);
   return registryAuth === null ? body : { ...body, registryAuth, ...(renewAuth && { renewAuth }) };
 };
 
@@ -90,7 +90,7 @@ export const changeService = async (
       expectations: expectObjects(clusterId, body, options),
       needs: [
         ...allowances,
-        ...neededFor(wanted.credentials ?? null),
+        ...getCredentialCommands(wanted.credentials ?? null),
         // Earlier agents would write all of the change.
         ...(body.kind === 'UpdateService' && body.before ? (['CheckRegistryLogin'] as const) : []),
       ],

@@ -14,7 +14,7 @@ import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
-import { imageInputs, neededFor, registryAuthFor } from '../registries/credentials.ts';
+import { getCredentialCommands, imageInputFields, resolveRegistryAuth } from '../registries/credentials.ts';
 import { converge } from './converge.ts';
 import { deadlineInput, detachInput, envInput, givenEnv, serviceName } from './input.ts';
 import { unanswered } from './kernels.ts';
@@ -56,7 +56,7 @@ const input = z
     cluster: z.string(),
     ...createServiceParts,
     env: envInput,
-    ...imageInputs,
+    ...imageInputFields,
     spec: specInputSchema,
     detach: detachInput,
   })
@@ -122,7 +122,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
     if ((plan.envGiven && env === null) || (plan.credentialsGiven && credentials === null))
       return findEarlier(run, plan);
     const pulled = { after: getPullContext(given, null), before: null, given: credentials };
-    const registryAuth = registryAuthFor(deps.registries, clusterId, pulled);
+    const registryAuth = resolveRegistryAuth(deps.registries, clusterId, pulled);
     const body = {
       kind: 'CreateService' as const,
       spec: buildSpec(plan, given),
@@ -130,7 +130,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
       ...(registryAuth !== null && { registryAuth }),
       ...pickHostAccessGrants(plan),
     };
-    const needs = [...(plan.allowances ?? []), ...neededFor(credentials)];
+    const needs = [...(plan.allowances ?? []), ...getCredentialCommands(credentials)];
     const result = await changeThroughManager(deps, run, clusterId, { step: 'create:1', body, needs }, tell);
     if (result.outcome === 'DONE') {
       const { id, warnings } = result.result;

@@ -7,7 +7,7 @@ import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
-import { makeKept } from '../secrets/make.ts';
+import { createSecretOrConfig } from '../secrets/make.ts';
 import { dropKept } from '../secrets/remove.ts';
 import { type KeptKind, readKept, usersOf } from '../secrets/secret-or-config.ts';
 import { changeService } from './change.ts';
@@ -123,7 +123,11 @@ export const moveOver = async (
   };
 
   await run.runTarget(made, (target) =>
-    makeKept(deps, kind, run, target, { cluster: clusterId, name: plan.name, labels: plan.labels }),
+    createSecretOrConfig(deps, kind, run, target, {
+      cluster: clusterId,
+      name: plan.name,
+      labels: plan.labels,
+    }),
   );
   // Nothing was begun but this: its failure is that of all.
   if (made.state === 'FAILED')

@@ -4,7 +4,7 @@ import type { Json } from '../../../shared/json.ts';
 import { toFamiliarImage } from '../../../stack-file/container.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
-import { type Pulled, registryAuthFor } from '../registries/credentials.ts';
+import { resolveRegistryAuth, type ServiceImage } from '../registries/credentials.ts';
 import { hasDigest, readImage, unresolvedWarning, withDigest } from '../registries/read-image.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { Label } from './options.ts';
@@ -24,7 +24,10 @@ const toLabelMap = (labels: readonly Label[]): Record<string, string> =>
 export const getPullContext = (
   { image, labels }: { image?: string | null; labels?: readonly Label[] | null },
   before: Pick<Service, 'image' | 'labels'> | null,
-): Pulled => ({ image: image ?? before?.image ?? '', labels: toLabelMap(labels ?? before?.labels ?? []) });
+): ServiceImage => ({
+  image: image ?? before?.image ?? '',
+  labels: toLabelMap(labels ?? before?.labels ?? []),
+});
 
 /** @param credentials the caller's credentials, in the form that `credentialsList` produces. */
 export const pinImage = async (
@@ -47,7 +50,7 @@ export const pinImage = async (
   const isSameDigest = hasDigest(image) && image === before?.image;
   if (!resolveImage) return { image, ...(!isSameDigest && { platforms: null }), warnings: [] };
   const [after, old] = [getPullContext(wanted, before), before && getPullContext({}, before)];
-  const auth = registryAuthFor(deps.registries, clusterId, { after, before: old, given: credentials });
+  const auth = resolveRegistryAuth(deps.registries, clusterId, { after, before: old, given: credentials });
   const found = await readImage(deps, clusterId, image, auth);
   if (typeof found !== 'string')
     return { image: withDigest(image, found), platforms: found.platforms, warnings: [] };

@@ -10,8 +10,8 @@ import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.
 import { findCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
-import { usesSaved } from '../registries/credentials.ts';
-import { whyNoAnswer } from '../registries/read-image.ts';
+import { usesSavedCredentials } from '../registries/credentials.ts';
+import { explainRegistryError } from '../registries/read-image.ts';
 import { lockOf, presentService, type ServicesDeps } from './parts.ts';
 import { getPullContext } from './pin-image.ts';
 import type { Service } from './swarm-service.ts';
@@ -74,7 +74,7 @@ const verifyLogin = async (
     ({ accepted } = await queryManager(deps, clusterId, body));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const message = `saved without a check: ${whyNoAnswer(registry, error, true)}`;
+    const message = `saved without a check: ${explainRegistryError(registry, error, true)}`;
     run.warn({ code: 'REGISTRY_NOT_CHECKED', message, target: registry });
   }
   if (!accepted)
@@ -92,7 +92,7 @@ const findServicesUsingRegistry = async (
 ): Promise<Service[]> =>
   (await deps.services.all(clusterId)).filter((service) => {
     const pulled = getPullContext({}, service);
-    return getImageRegistry(pulled.image) === registry && usesSaved(pulled);
+    return getImageRegistry(pulled.image) === registry && usesSavedCredentials(pulled);
   });
 
 const warnAboutOldCredentials = async (

@@ -14,7 +14,7 @@ import { getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
-import { imageInputs } from '../registries/credentials.ts';
+import { imageInputFields } from '../registries/credentials.ts';
 import { changeService } from './change.ts';
 import { removedBy } from './differences.ts';
 import { deadlineInput, detachInput, envInput, givenEnv, serviceRef } from './input.ts';
@@ -49,7 +49,7 @@ const inputSchema = z.object({
   from: specInputSchema,
   ...optionInputs,
   forceUpdate: optional(z.boolean(), false),
-  ...imageInputs,
+  ...imageInputFields,
   deadlineSeconds: deadlineInput,
   detach: detachInput,
 });

@@ -1,4 +1,4 @@
-// What the history has of a service.
+// The Service.history field, which lists a service's audit records.
 
 import { AuditRecordRef, readTargetAuditRecords } from '../../../audit/schema/record.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';

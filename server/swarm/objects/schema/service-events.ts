@@ -1,4 +1,4 @@
-// The live feed of services.
+// The serviceChanged subscription.
 
 import { builder } from '../../../graphql/builder.ts';
 import {
@@ -10,18 +10,18 @@ import { matchesServiceFilter, ServiceFilterInput } from '../../services/schema/
 import { ServiceRef, type ServiceView } from '../../services/schema/swarm-service.ts';
 import type { ObjectSnapshot } from '../object.ts';
 
-/** As events keep it: times are text. */
-const serviceOf = (told: ObjectSnapshot): ServiceView => {
-  const { createdAt, updatedAt, updateStatus, ...rest } = told as unknown as ServiceView;
-  const dated = (at: Date | null): Date | null => at && new Date(at);
+/** Events store timestamps as strings, so this converts them back to dates. */
+const toServiceView = (snapshot: ObjectSnapshot): ServiceView => {
+  const { createdAt, updatedAt, updateStatus, ...rest } = snapshot as unknown as ServiceView;
+  const toDate = (at: Date | null): Date | null => at && new Date(at);
   return {
     ...rest,
     createdAt: new Date(createdAt),
     updatedAt: new Date(updatedAt),
     updateStatus: updateStatus && {
       ...updateStatus,
-      startedAt: dated(updateStatus.startedAt),
-      completedAt: dated(updateStatus.completedAt),
+      startedAt: toDate(updateStatus.startedAt),
+      completedAt: toDate(updateStatus.completedAt),
     },
   };
 };
@@ -35,7 +35,7 @@ const ServiceEvent = builder.objectRef<ChangeEvent & { of: ObjectSnapshot }>('Se
       type: ServiceRef,
       description:
         'The service at that time, with names but no values of environment variables. Its tasks are as of now.',
-      resolve: ({ of }) => serviceOf(of),
+      resolve: ({ of }) => toServiceView(of),
     }),
   }),
 });
@@ -47,7 +47,7 @@ addChangeSubscription('serviceChanged', {
   description:
     'Sends every observed change of a service, in one cluster or all that you can see. A filter matches if the service fits before or after the change. Requires a manager whose agent allows services. Changes made with other tools are recorded as EXTERNAL.',
   args: (arg) => ({ cluster: arg.id(), filter: arg({ type: ServiceFilterInput }) }),
-  matches: (told, { cluster, filter }) =>
-    (cluster == null || told.clusterId === cluster) &&
-    matchesServiceFilter(filter, told as unknown as ServiceView),
+  matches: (snapshot, { cluster, filter }) =>
+    (cluster == null || snapshot.clusterId === cluster) &&
+    matchesServiceFilter(filter, snapshot as unknown as ServiceView),
 });

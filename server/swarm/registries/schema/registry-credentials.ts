@@ -1,4 +1,5 @@
-// Registry credentials in the API: what a caller sends with an image, and what is saved for a cluster.
+// GraphQL schema of registry credentials: those that a caller sends with an image, and those saved for a
+// cluster.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { requireCluster } from '../../clusters/find.ts';
@@ -15,7 +16,7 @@ export const RegistryCredentialsInput = builder.inputType('RegistryCredentialsIn
   }),
 });
 
-/** Of a service that is created or updated. */
+/** The image-related input fields for creating or updating a service. */
 export const imageFields = (t: InputFields) => ({
   credentials: t.field({
     type: [RegistryCredentialsInput],

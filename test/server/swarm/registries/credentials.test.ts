@@ -1,7 +1,7 @@
 // Registry credentials that are saved for a cluster: which services receive them, and that they are never
 // displayed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { registryAuthFor } from '../../../../server/swarm/registries/credentials.ts';
+import { resolveRegistryAuth } from '../../../../server/swarm/registries/credentials.ts';
 import { at } from '../../../support/at.ts';
 import { readJournal } from '../../../support/commands.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
@@ -165,7 +165,7 @@ describe('the credentials that an engine receives with a service', () => {
   const given = JSON.stringify([{ registry: 'given.test', auth: 'given' }]);
   const own = { 'skep.saved-credentials': 'false' };
   const authOf = (image: string, before: string | null, labels = {}, old = {}) =>
-    registryAuthFor(registries, 'c', {
+    resolveRegistryAuth(registries, 'c', {
       after: { image, labels },
       before: before === null ? null : { image: before, labels: old },
       given,
