@@ -166,11 +166,11 @@ export async function startFakeServer(socketPath: string, { heartbeatSeconds = 1
     },
     /** Signs a head of the audit log and sends it, optionally with the id of a witness request. */
     sendHead: (content: { generation: string; seq: number; hash: string }, ask: string | null = null) => {
-      const told = { server: 'stand-in', at: new Date().toISOString(), ...content };
-      const { generation, seq, hash, at } = told;
+      const head = { server: 'stand-in', at: new Date().toISOString(), ...content };
+      const { generation, seq, hash, at } = head;
       const text = `skep-audit-head-v1\nstand-in\n${generation}\n${seq}\n${hash}\n${at}`;
       const signature = sign(null, Buffer.from(text), key.privateKey).toString('base64url');
-      notices.push({ head: { ...told, signature: mode.forge ? 'AAAA' : signature }, ask });
+      notices.push({ head: { ...head, signature: mode.forge ? 'AAAA' : signature }, ask });
       flush();
     },
     /** Removes a command, so that it is not sent again. */

@@ -11,20 +11,20 @@ import { exceptions, nonSwarmCommands, testedElsewhere } from './docker/exceptio
 import { otherCases } from './docker/other-cases.ts';
 import { normalizeOutput } from './docker/printed.ts';
 import { expected, isRecording, readHelp, writeRecording } from './docker/recorded.ts';
-import { typeSkep } from './docker/run-command.ts';
-import { startWorld, type World } from './docker/sample-swarm.ts';
-import { baseSpec, createCases, updateCases, webSpec } from './docker/service-cases.ts';
-import { meaningOf } from './docker/specifications.ts';
+import { runSkep } from './docker/run-command.ts';
+import { type SampleSwarm, startSampleSwarm } from './docker/sample-swarm.ts';
+import { createBaseSpec, createCases, updateCases, webSpec } from './docker/service-cases.ts';
+import { normalizeSpec } from './docker/specifications.ts';
 
 type Case = { flag: string; line: string };
 type By = 'docker' | 'skep';
 
 describe('commands and flags of docker, on SIMULATED engines', () => {
-  let world: World;
+  let world: SampleSwarm;
   const same = new Set<string>();
 
   beforeAll(async () => {
-    world = await startWorld();
+    world = await startSampleSwarm();
   });
   afterAll(async () => {
     if (isRecording) writeRecording();
@@ -47,20 +47,20 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
         const typed = line.replace('NAME', `${by}-${index}`);
         // Faster, and all are looked at in the end.
         const fast = by === 'skep' && !flag.endsWith('--detach');
-        const { failure } = await world.type[by](fast ? typed.replace('--detach', '--no-wait') : typed);
+        const { failure } = await world.run[by](fast ? typed.replace('--detach', '--no-wait') : typed);
         if (by === 'skep' && failure !== null) failures.set(flag, failure);
       }
     };
     if (isRecording) {
       await typeAll('docker');
-      const found = await world.stored('services');
+      const found = await world.readStored('services');
       for (const [index, { flag }] of cases.entries()) expected[flag] = found.get(`docker-${index}`);
       await removeServices();
     }
     await typeAll('skep');
     let different: string[] = [];
     const isSame = async (): Promise<boolean> => {
-      const found = await world.stored('services');
+      const found = await world.readStored('services');
       different = cases.flatMap(({ flag }, index) => {
         const changes = diffValues(expected[flag] ?? null, found.get(`skep-${index}`) ?? null);
         const why = failures.get(flag) ?? (changes.length > 0 ? JSON.stringify(changes) : null);
@@ -89,7 +89,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
     }));
     const prepare = async (name: string, line: string) => {
       const { engine, ids } = world;
-      const { ID } = JSON.parse((await engine.post('/services/create', baseSpec(name, ids))).text);
+      const { ID } = JSON.parse((await engine.post('/services/create', createBaseSpec(name, ids))).text);
       if (!line.includes('--rollback ')) return;
       const { Version, Spec } = await engine.get(`/services/${ID}`);
       const Labels = { ...Spec.Labels, b: '' };
@@ -99,7 +99,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
   }, 600_000);
 
   it('all other commands', async () => {
-    const { engine, type, names, stored, remove } = world;
+    const { engine, run, names, readStored, remove } = world;
     const { text } = await engine.post('/services/create', webSpec);
     names.set(JSON.parse(text).ID, 'web');
     await until(
@@ -108,7 +108,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
     );
     for (const { ID, Slot } of await engine.get('/tasks')) names.set(ID, `task-${Slot}`);
     for (const { Id, Name } of await engine.get('/networks')) names.set(Id, Name);
-    await until(async () => (await type.skep('service ls')).out.includes('1/1'), 'Skep knows that web runs');
+    await until(async () => (await run.skep('service ls')).out.includes('1/1'), 'Skep knows that web runs');
     const nodes = await engine.nodes();
     const hostnames = Object.keys(nodes).sort();
     for (const [index, hostname] of hostnames.entries()) names.set(nodes[hostname].ID, `node-${index}`);
@@ -123,17 +123,17 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
       await engine.post(`/swarm/update?version=${swarm.Version.Index}`, first.swarm);
     };
     const look = async (list: string, name: string): Promise<unknown> => {
-      if (list === 'nodes') return meaningOf((await engine.nodes())[worker].Spec, names);
-      if (list === 'swarm') return meaningOf((await engine.get('/swarm')).Spec, names);
-      return (await stored(list)).get(name) ?? null;
+      if (list === 'nodes') return normalizeSpec((await engine.nodes())[worker].Spec, names);
+      if (list === 'swarm') return normalizeSpec((await engine.get('/swarm')).Spec, names);
+      return (await readStored(list)).get(name) ?? null;
     };
     const resultOf = async (by: By, flag: string, index: number): Promise<unknown> => {
       const { line, before, compare: list } = otherCases[flag] ?? { line: '' };
       const name = `${by}-${index}`;
       const fill = (words: string): string => words.replace('NAME', name).replace('WORKER', worker);
       if (list === 'nodes' || list === 'swarm') await reset();
-      for (const first of [before ?? []].flat()) await type[by](fill(first));
-      const { out, failure } = await type[by](fill(line));
+      for (const first of [before ?? []].flat()) await run[by](fill(first));
+      const { out, failure } = await run[by](fill(line));
       const isRefused = (expected[flag] as { failure?: string } | null)?.failure === 'refused';
       if (failure !== null) return { failure: by === 'docker' || isRefused ? 'refused' : failure };
       if (list === undefined) return normalizeOutput(out, names, hostnames);
@@ -171,7 +171,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
       const { host } = at(system.members, 0);
       const env = { SKEP_SERVER: system.server.url, SKEP_KEY: system.server.adminKey, HOME: system.dir };
       const line = `swarm init --host ${host.hostname} --availability drain --cert-expiry 720h --dispatcher-heartbeat 7s --max-snapshots 2 --snapshot-interval 5000 --task-history-limit 3 --external-ca protocol=cfssl,url=https://ca.example.com`;
-      expect(await typeSkep(line, env)).toMatchObject({ failure: null });
+      expect(await runSkep(line, env)).toMatchObject({ failure: null });
       const { Spec } = await createEngineApi(host).get('/swarm');
       expect(Spec).toMatchObject({
         CAConfig: {

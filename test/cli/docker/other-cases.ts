@@ -31,7 +31,7 @@ const createTaskFlags = (command: string, target: string): Record<string, string
 });
 
 const createStateCases = (
-  look: CommandCase['compare'],
+  compare: CommandCase['compare'],
   command: string,
   flags: Readonly<Record<string, string>>,
   rest = '',
@@ -39,7 +39,7 @@ const createStateCases = (
   Object.fromEntries(
     Object.entries({ '': '', ...flags }).map(([flag, text]) => [
       flag === '' ? command : `${command} --${flag}`,
-      { line: `${command} ${text} NAME${rest}`, look },
+      { line: `${command} ${text} NAME${rest}`, compare },
     ]),
   );
 

@@ -1,4 +1,4 @@
-// A swarm with one thing of each kind, on which docker's and Skep's command lines are typed.
+// A swarm with a sample of each kind of object, on which the command lines of docker and Skep are run.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { callEngine } from '../../../lab/engines/engine-http.ts';
@@ -6,24 +6,24 @@ import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
-import { type Typed, typeDocker, typeSkep } from './run-command.ts';
-import { meaningOf } from './specifications.ts';
+import { type CommandOutput, runDocker, runSkep } from './run-command.ts';
+import { normalizeSpec } from './specifications.ts';
 
-export type World = {
+export type SampleSwarm = {
   system: System;
   engine: EngineApi;
-  /** Of what there was in the beginning. */
+  /** The ids of the initial objects, by name. */
   ids: Readonly<Record<string, string>>;
-  /** Names by ids, for comparing runs. */
+  /** Maps ids to names, for comparing runs. */
   names: Map<string, string>;
-  /** With the files that a line names. */
-  type: Record<'docker' | 'skep', (line: string) => Promise<Typed>>;
-  /** What the engine has in a list, by name. */
-  stored(list: string): Promise<Map<string, unknown>>;
+  /** Runs a line with either CLI, replacing its file placeholders with real paths. */
+  run: Record<'docker' | 'skep', (line: string) => Promise<CommandOutput>>;
+  /** Reads the objects of a list from the engine, keyed by name. */
+  readStored(list: string): Promise<Map<string, unknown>>;
   remove(list: string, id: string): Promise<unknown>;
 };
 
-export const startWorld = async (): Promise<World> => {
+export const startSampleSwarm = async (): Promise<SampleSwarm> => {
   const system = await startSystem({
     engines: { kind: 'simulated', version: '28.5', speed: 20 },
     hosts: 2,
@@ -37,34 +37,35 @@ export const startWorld = async (): Promise<World> => {
   const engine = createEngineApi(host);
   const ids: Record<string, string> = {};
   const names = new Map<string, string>();
-  const make = async (kind: string, Name: string, body: object): Promise<void> => {
+  const createObject = async (kind: string, Name: string, body: object): Promise<void> => {
     const { ID, Id = ID } = JSON.parse((await engine.post(`/${kind}/create`, { Name, ...body })).text);
     ids[Name] = Id;
     names.set(Id, Name);
   };
-  for (const name of ['password', 'token']) await make('secrets', name, { Data: 'YQ==', Labels: { a: 'b' } });
-  for (const name of ['site', 'extra']) await make('configs', name, { Data: 'YQ==' });
-  for (const name of ['back', 'front']) await make('networks', name, { Driver: 'overlay' });
-  const variables = join(system.dir, 'variables.env');
-  writeFileSync(variables, '# comment\nA=1\nB="two"\n\nFROM_SHELL\nNOT_THERE\n');
+  for (const name of ['password', 'token'])
+    await createObject('secrets', name, { Data: 'YQ==', Labels: { a: 'b' } });
+  for (const name of ['site', 'extra']) await createObject('configs', name, { Data: 'YQ==' });
+  for (const name of ['back', 'front']) await createObject('networks', name, { Driver: 'overlay' });
+  const envFile = join(system.dir, 'variables.env');
+  writeFileSync(envFile, '# comment\nA=1\nB="two"\n\nFROM_SHELL\nNOT_THERE\n');
   process.env.FROM_SHELL = 'of the shell';
   const env = { SKEP_SERVER: system.server.url, SKEP_KEY: payload.key, HOME: system.dir };
-  const whole = (line: string): string => line.replace(/variables\.env|\bFILE\b/, variables);
+  const resolveFilePaths = (line: string): string => line.replace(/variables\.env|\bFILE\b/, envFile);
   return {
     system,
     engine,
     ids,
     names,
-    type: {
-      docker: (line) => typeDocker(whole(line), host.socketPath),
-      skep: (line) => typeSkep(whole(line), env),
+    run: {
+      docker: (line) => runDocker(resolveFilePaths(line), host.socketPath),
+      skep: (line) => runSkep(resolveFilePaths(line), env),
     },
-    stored: async (list) => {
-      const all: { Name?: string; Spec?: { Name: string } }[] = await engine.get(`/${list}`);
+    readStored: async (list) => {
+      const objects: { Name?: string; Spec?: { Name: string } }[] = await engine.get(`/${list}`);
       return new Map(
-        all.map(({ Spec, ...rest }) => {
-          const { Name = '', ...found } = Spec ?? (rest as { Name?: string });
-          return [Name, meaningOf(found, names)];
+        objects.map(({ Spec, ...rest }) => {
+          const { Name = '', ...spec } = Spec ?? (rest as { Name?: string });
+          return [Name, normalizeSpec(spec, names)];
         }),
       );
     },

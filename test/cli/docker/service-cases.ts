@@ -1,6 +1,6 @@
-// Each flag of `docker service create` and `docker service update`, as people type it.
+// A realistic test case for each flag of `docker service create` and `docker service update`.
 
-/** What stands behind `service create`, before the image. */
+/** The arguments between `service create` and the image. */
 export const createCases: Readonly<Record<string, string>> = {
   'cap-add': '--cap-add net_admin --cap-add SYS_TIME',
   'cap-drop': '--cap-drop MKNOD --cap-add CAP_SYS_TIME --cap-drop SYS_TIME',
@@ -78,7 +78,7 @@ export const createCases: Readonly<Record<string, string>> = {
   workdir: '-w /srv',
 };
 
-/** What stands behind `service update`, before the service of `baseSpec`. */
+/** The arguments between `service update` and the name of a service from `createBaseSpec`. */
 export const updateCases: Readonly<Record<string, string>> = {
   args: `--args 'sleep "1 d"'`,
   'cap-add': '--cap-add NET_ADMIN --cap-add MKNOD',
@@ -175,10 +175,10 @@ export const updateCases: Readonly<Record<string, string>> = {
 };
 
 type Ids = Readonly<Record<string, string>>;
-const file = (Name: string) => ({ Name, UID: '0', GID: '0', Mode: 0o444 });
+const createFileTarget = (Name: string) => ({ Name, UID: '0', GID: '0', Mode: 0o444 });
 
-/** A service that has something for each flag to change. */
-export const baseSpec = (Name: string, ids: Ids): object => ({
+/** Returns a service spec that has something for each flag to change. */
+export const createBaseSpec = (Name: string, ids: Ids): object => ({
   Name,
   Labels: { owner: 'shop', tier: 'web' },
   TaskTemplate: {
@@ -197,8 +197,8 @@ export const baseSpec = (Name: string, ids: Ids): object => ({
       Healthcheck: { Test: ['NONE'] },
       Hosts: ['10.0.0.5 db', '10.0.0.6 db mail'],
       DNSConfig: { Nameservers: ['10.0.0.53'], Search: ['example.com'], Options: ['ndots:2'] },
-      Secrets: [{ SecretID: ids.password, SecretName: 'password', File: file('password') }],
-      Configs: [{ ConfigID: ids.site, ConfigName: 'site', File: file('site') }],
+      Secrets: [{ SecretID: ids.password, SecretName: 'password', File: createFileTarget('password') }],
+      Configs: [{ ConfigID: ids.site, ConfigName: 'site', File: createFileTarget('site') }],
       Sysctls: { 'net.core.somaxconn': '1024' },
       CapabilityAdd: ['CAP_SYS_TIME'],
       CapabilityDrop: ['CAP_MKNOD'],
@@ -222,7 +222,7 @@ export const baseSpec = (Name: string, ids: Ids): object => ({
   },
 });
 
-/** One that runs. */
+/** A service with a running task. */
 export const webSpec = {
   Name: 'web',
   Labels: { tier: 'web', 'com.docker.stack.namespace': 'shop' },

@@ -1,4 +1,5 @@
-// Where chaos plays: two clusters, each agent behind a proxy of its own, and all that is needed to break any part.
+// The environment for chaos tests: two clusters, each agent behind its own proxy, and the means to break any
+// part.
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,8 +14,11 @@ import type { Random } from '../../support/random.ts';
 import { createService } from '../../support/services.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 
-/** What is looked for at the end: it may have been on the way, and must have stayed nowhere. */
-const secrets =
+/**
+ * Matches the secrets that are searched for at the end: they may have been in transit, but must not be stored
+ * anywhere.
+ */
+const secretPattern =
   /SWMTKN-1-[\w-]+|SWMKEY-1-[\w+/=]+|skep_enr_[0-9a-f]{12}\.[\w-]{43}|skep_key_\w{8}_[\w-]{43}/g;
 
 export type Arena = {
@@ -22,32 +26,38 @@ export type Arena = {
   random: Random;
   clusters: readonly string[];
   proxies: ReadonlyMap<LabHost, FaultProxy>;
-  /** Read by the next start of the server or of the agent on that host. */
+  /** The environments for the next start of the server, and of the agent on a host. */
   serverEnv: NodeJS.ProcessEnv;
   agentEnv(host: LabHost): NodeJS.ProcessEnv;
-  /** Folder of histories, kept after a violation. */
+  /** The directory of the history files. It is retained after a violation. */
   folder: string;
-  /** One line of a history, on the disk. */
-  note(history: string, line: object): void;
-  /** Secrets that crossed the proxies or were answered. */
+  /** Appends a line to a history file. */
+  appendHistory(history: string, line: object): void;
+  /** Secrets that crossed the proxies or appeared in a response. */
   secrets: Set<string>;
-  /** Violations found while things happen. */
+  /** Violations found during the run. */
   violations: string[];
   simulated(host: LabHost): SimulatedEngine | null;
-  /** Says that the end of this process is wanted, and ends it. */
-  kill(who: 'server' | Member, how: 'kill9' | 'stop'): Promise<void>;
-  /** Starts it, and calls each end that nobody wanted a violation. `mayDie`: a failpoint is armed to kill it. */
-  start(who: 'server' | Member, mayDie?: boolean): Promise<void>;
+  /** Marks the exit of a process as expected, then ends the process. */
+  kill(target: 'server' | Member, method: 'kill9' | 'stop'): Promise<void>;
+  /**
+   * Starts a process and treats any unexpected exit as a violation. `mayDie` means that a failpoint is armed
+   * to kill it.
+   */
+  start(target: 'server' | Member, mayDie?: boolean): Promise<void>;
   stop(options: { keep: boolean }): Promise<void>;
 };
 
-/** Engines of each cluster: managers, then workers. */
-const shape = [
+/** The engines of each cluster: managers, then workers. */
+const clusterLayouts = [
   { name: 'alpha', managers: 3, workers: 1 },
   { name: 'beta', managers: 3, workers: 0 },
 ];
 
-/** @param engines simulated ones have faults by name and a truth of their own; real ones can be killed, frozen and cut off. */
+/**
+ * @param engines simulated ones support named faults and record what really happened; real ones can be
+ * killed, frozen and disconnected.
+ */
 export const createArena = async ({
   engines,
   random,
@@ -57,49 +67,49 @@ export const createArena = async ({
 }): Promise<Arena> => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-chaos-'));
   const proxies = new Map<LabHost, FaultProxy>();
-  // Whatever ends this process ends them.
+  // The child processes exit with this process, however it ends.
   const endWithParent = new URL('../../../lab/end-with-parent.mjs', import.meta.url).href;
-  const ours = { NODE_OPTIONS: `--import ${endWithParent}` };
-  const serverEnv: NodeJS.ProcessEnv = { ...ours, SKEP_EVENTS_KEPT: '5000000' };
+  const baseEnv = { NODE_OPTIONS: `--import ${endWithParent}` };
+  const serverEnv: NodeJS.ProcessEnv = { ...baseEnv, SKEP_EVENTS_KEPT: '5000000' };
   const agentEnvs = new Map<LabHost, NodeJS.ProcessEnv>();
   const agentEnv = (host: LabHost): NodeJS.ProcessEnv => {
-    const env = agentEnvs.get(host) ?? { ...ours };
+    const env = agentEnvs.get(host) ?? { ...baseEnv };
     agentEnvs.set(host, env);
     return env;
   };
   const violations: string[] = [];
-  const found = new Set<string>();
-  const wanted = new Set<unknown>();
+  const collectedSecrets = new Set<string>();
+  const expectedExits = new Set<unknown>();
   const system = await startSystem({
     processes: 'all',
     engines,
-    hosts: shape.reduce((sum, { managers, workers }) => sum + managers + workers, 0),
+    hosts: clusterLayouts.reduce((sum, { managers, workers }) => sum + managers + workers, 0),
     env: serverEnv,
     agentEnv,
     resolveAgentUrl: async (url, host) => {
       const path = join(folder, `p${proxies.size}.sock`);
-      const proxy = await createFaultProxy({ path, server: url, random, collect: secrets });
+      const proxy = await createFaultProxy({ path, server: url, random, collect: secretPattern });
       proxies.set(host, proxy);
       return proxy.url;
     },
   });
 
-  const watchEnd = (who: 'server' | Member, mayDie: boolean): void => {
-    const process = who === 'server' ? system.server : who.agent;
-    const name = who === 'server' ? 'the server' : `the agent of ${who.host.hostname}`;
+  const watchExit = (target: 'server' | Member, mayDie: boolean): void => {
+    const process = target === 'server' ? system.server : target.agent;
+    const name = target === 'server' ? 'the server' : `the agent of ${target.host.hostname}`;
     const pid = process.pid();
     void process.whenEnded().then(({ code, signal }: ExitStatus) => {
-      if (wanted.delete(pid) || (mayDie && signal === 'SIGKILL')) return;
+      if (expectedExits.delete(pid) || (mayDie && signal === 'SIGKILL')) return;
       violations.push(`${name} ended by itself: code ${code}, signal ${signal}`);
     });
   };
-  watchEnd('server', false);
-  for (const member of system.members) watchEnd(member, false);
+  watchExit('server', false);
+  for (const member of system.members) watchExit(member, false);
 
-  const form = async (): Promise<string[]> => {
+  const formClusters = async (): Promise<string[]> => {
     const clusters: string[] = [];
     let next = 0;
-    for (const { name, managers, workers } of shape) {
+    for (const { name, managers, workers } of clusterLayouts) {
       const members = system.members.slice(next, next + managers + workers);
       next += members.length;
       const first = at(members, 0);
@@ -125,7 +135,7 @@ export const createArena = async ({
         const operation = await waitForOperation(system.graphql, id);
         if (operation.state !== 'SUCCEEDED') throw new Error(`join: ${JSON.stringify(operation)}`);
       }
-      // Something to move when a node is drained.
+      // This gives a drain tasks to move.
       if (engines.kind === 'simulated') await createService(first.host, { name: 'web', replicas: 4 });
       clusters.push(cluster);
     }
@@ -133,8 +143,8 @@ export const createArena = async ({
   };
 
   const stop: Arena['stop'] = async ({ keep }) => {
-    for (const { agent } of system.members) wanted.add(agent.pid());
-    wanted.add(system.server.pid());
+    for (const { agent } of system.members) expectedExits.add(agent.pid());
+    expectedExits.add(system.server.pid());
     if (keep) process.env.SKEP_KEEP_TEST_DIRS = 'yes';
     await system.stop();
     await Promise.all([...proxies.values()].map((proxy) => proxy.close()));
@@ -145,26 +155,26 @@ export const createArena = async ({
     return {
       system,
       random,
-      clusters: await form(),
+      clusters: await formClusters(),
       proxies,
       serverEnv,
       agentEnv,
       folder,
-      note: (history, line) =>
+      appendHistory: (history, line) =>
         appendFileSync(join(folder, `${history}.jsonl`), `${JSON.stringify({ t: Date.now(), ...line })}\n`),
-      secrets: found,
+      secrets: collectedSecrets,
       violations,
       simulated: (host) =>
         system.machines.world?.engines().find(({ hostname }) => hostname === host.hostname) ?? null,
-      kill: async (who, how) => {
-        const process = who === 'server' ? system.server : who.agent;
-        wanted.add(process.pid());
-        await process[how]();
+      kill: async (target, method) => {
+        const process = target === 'server' ? system.server : target.agent;
+        expectedExits.add(process.pid());
+        await process[method]();
       },
-      start: async (who, mayDie = false) => {
-        const process = who === 'server' ? system.server : who.agent;
+      start: async (target, mayDie = false) => {
+        const process = target === 'server' ? system.server : target.agent;
         await process.start();
-        watchEnd(who, mayDie);
+        watchExit(target, mayDie);
       },
       stop,
     };

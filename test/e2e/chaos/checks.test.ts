@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Effect } from '../../../lab/simulated/effect.ts';
 import type { Arena } from './arena.ts';
-import { checkAnswers, checkAudit, checkEnds } from './check-records.ts';
+import { checkAudit, checkOutcomes, checkResponses } from './check-records.ts';
 import { checkSecrets } from './check-secrets.ts';
 import { checkEffects, checkSuccess } from './check-truth.ts';
 import type { Call } from './clients.ts';
@@ -112,8 +112,8 @@ const all = async ({
   const ask = async () => ({ verifyAudit: { ok: isChained, fault: null } }) as any;
   return [
     ...(await checkAudit(ask, given)),
-    ...checkAnswers(calls, given),
-    ...checkEnds(given),
+    ...checkResponses(calls, given),
+    ...checkOutcomes(given),
     ...checkEffects(arena, effects, given),
     ...checkSuccess(arena, effects, given),
   ].join('\n');

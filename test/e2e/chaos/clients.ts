@@ -201,14 +201,18 @@ export const createClients = (arena: Arena): Clients => {
       return body;
     } catch (error) {
       const { idempotencyKey } = call.input;
-      arena.note('clients', { attempt: call.attempts, of: idempotencyKey, failed: String(error) });
+      arena.appendHistory('clients', { attempt: call.attempts, of: idempotencyKey, failed: String(error) });
       return null;
     }
   };
 
   /** Asks until there is an answer; always with the same key, so that it is one intent. */
   const ask = async (call: Call): Promise<void> => {
-    arena.note('clients', { invoke: call.input.idempotencyKey, mutation: call.mutation, input: call.input });
+    arena.appendHistory('clients', {
+      invoke: call.input.idempotencyKey,
+      mutation: call.mutation,
+      input: call.input,
+    });
     for (; Date.now() - call.from < patienceMs; call.attempts += 1) {
       const answer = await send(call);
       call.error = null;
@@ -228,7 +232,13 @@ export const createClients = (arena: Arena): Clients => {
     }
     call.until = Date.now();
     const { id, state, failure } = call.operation ?? {};
-    arena.note('clients', { answer: call.input.idempotencyKey, id, state, failure, error: call.error });
+    arena.appendHistory('clients', {
+      answer: call.input.idempotencyKey,
+      id,
+      state,
+      failure,
+      error: call.error,
+    });
   };
 
   const work = async (client: number): Promise<void> => {

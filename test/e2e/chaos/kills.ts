@@ -53,6 +53,6 @@ export const killOnce = async (
   delete env[variable];
   await arena.start(who);
   const kill: Kill = { who: who === 'server' ? 'server' : 'agent', where, inFlight };
-  arena.note('faults', kill);
+  arena.appendHistory('faults', kill);
   return kill;
 };

@@ -40,7 +40,7 @@ export const killServers = async (
     arm(serverEnv, 'SKEP_FAILPOINTS', point, 1 + random.below(3));
     // A failpoint of the start itself kills before it listens.
     await arena.start('server', point !== null).catch(() => undefined);
-    arena.note('faults', kill);
+    arena.appendHistory('faults', kill);
     told(kill);
   }
   // The last may have been killed by its own start.
@@ -82,7 +82,7 @@ export const killAgents = async (
       inFlight: clients.inFlight(),
     };
     await startAgain(member, nextPoint(arena, agentKillpoints));
-    arena.note('faults', kill);
+    arena.appendHistory('faults', kill);
     told(kill);
   }
   // At rest nobody may die any more.

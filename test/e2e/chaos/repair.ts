@@ -5,7 +5,7 @@ import type { Arena } from './arena.ts';
 const leastManagers = 3;
 
 /** Brings both clusters back to something that can be broken: as far as it can be done, for the rest is checked elsewhere. */
-export const mend = async ({ system, clusters, note }: Arena): Promise<void> => {
+export const mend = async ({ system, clusters, appendHistory }: Arena): Promise<void> => {
   const act = async (mutation: string, input: Record<string, unknown>): Promise<void> => {
     try {
       const { id } = await startOperation(system.graphql, mutation, {
@@ -14,9 +14,9 @@ export const mend = async ({ system, clusters, note }: Arena): Promise<void> => 
         ...input,
       });
       const { state, failure } = await waitForOperation(system.graphql, id);
-      note('mend', { mutation, input, state, failure });
+      appendHistory('mend', { mutation, input, state, failure });
     } catch (error) {
-      note('mend', { mutation, input, error: String(error) });
+      appendHistory('mend', { mutation, input, error: String(error) });
     }
   };
   const { nodes, hosts } = await system.graphql(

@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 import type { EngineKind } from '../../../lab/machines.ts';
 import type { Random } from '../../support/random.ts';
 import { type Arena, createArena } from './arena.ts';
-import { useOf } from './check-processes.ts';
+import { readServerUsage } from './check-processes.ts';
 import { type Call, type Clients, createClients } from './clients.ts';
 import type { Stored } from './database.ts';
 import { type Fault, faultsOf } from './faults.ts';
@@ -81,7 +81,7 @@ const game = async ({
     say(`seed ${random.seed}, histories in ${arena.folder}, the server's folder is ${arena.system.dir}`);
     const clients = createClients(arena);
     const subscribers = await createSubscribers(arena);
-    const base = useOf(arena);
+    const base = readServerUsage(arena);
     let stored: Stored | null = null;
     const told = new Set<string>();
     for (let goesOn = true, round = 1; goesOn; round += 1) {
@@ -104,7 +104,7 @@ const game = async ({
         told.add(fault);
         arena.violations.push(fault);
       }
-      for (const fault of arena.violations) arena.note('violations', { fault });
+      for (const fault of arena.violations) arena.appendHistory('violations', { fault });
       const restMs = Math.round(performance.now() - since);
       say(
         `round ${round}: ${played} faults, ${clients.calls.length} calls, ${stored.operations.length} operations, ${arena.violations.length} violations; at rest and checked in ${restMs} ms`,
@@ -152,7 +152,7 @@ export const playFaults = ({
     play: async (arena, clients, count) => {
       for (let played = 0; played < perRound && performance.now() < until; played += 1) {
         const { name, play } = random.pick(bag);
-        arena.note('faults', { fault: name });
+        arena.appendHistory('faults', { fault: name });
         await play(arena, clients);
         count(name, clients.inFlight());
       }

@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Effect } from '../../../lab/simulated/effect.ts';
 import { until } from '../../support/until.ts';
 import type { Arena } from './arena.ts';
-import { checkLogs, checkUse, type Use } from './check-processes.ts';
-import { checkAnswers, checkAudit, checkEnds } from './check-records.ts';
+import { checkLogs, checkResourceUsage, type ResourceUsage } from './check-processes.ts';
+import { checkAudit, checkOutcomes, checkResponses } from './check-records.ts';
 import { checkSecrets } from './check-secrets.ts';
 import { checkEffects, checkSuccess } from './check-truth.ts';
 import type { Clients } from './clients.ts';
@@ -62,7 +62,7 @@ export const checkAll = async ({
   arena: Arena;
   clients: Clients;
   subscribers: Subscribers;
-  base: Use;
+  base: ResourceUsage;
   isLast: boolean;
 }): Promise<{ faults: string[]; stored: Stored }> => {
   // The last answers of the watchers and of the subscribers' tables.
@@ -79,12 +79,12 @@ export const checkAll = async ({
     faults: [
       ...stored.faults.map((fault) => `the database: ${fault}`),
       ...(await checkAudit(arena.system.graphql, stored)),
-      ...checkAnswers(clients.calls, stored),
-      ...checkEnds(stored),
+      ...checkResponses(clients.calls, stored),
+      ...checkOutcomes(stored),
       ...isTrue,
       ...streams,
       ...checkLogs(arena),
-      ...(await checkUse(arena, base)),
+      ...(await checkResourceUsage(arena, base)),
       ...(isLast ? checkSecrets(arena) : []),
     ],
   };

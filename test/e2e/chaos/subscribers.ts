@@ -22,7 +22,7 @@ const seqOf = (cursor: string): number =>
   Number(Buffer.from(cursor, 'base64url').toString().split(':').at(-1));
 
 export const createSubscribers = async (arena: Arena): Promise<Subscribers> => {
-  const { system, note } = arena;
+  const { system, appendHistory } = arena;
   const first: string = (await system.graphql('{ eventCursor }')).eventCursor;
   let running = true;
   const heard = new Map<string, number[]>();
@@ -60,7 +60,7 @@ export const createSubscribers = async (arena: Arena): Promise<Subscribers> => {
           arena.violations.push(`${field} was refused its own cursor: ${JSON.stringify(error)}`);
           running = false;
         }
-      note('subscribers', { field, after: seqOf(cursor), errors: subscriber.errors.map(String) });
+      appendHistory('subscribers', { field, after: seqOf(cursor), errors: subscriber.errors.map(String) });
       subscriber.stop();
       await client.dispose();
       await delay(200);
