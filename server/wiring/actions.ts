@@ -81,7 +81,7 @@ import type { WorkloadReader } from '../swarm/nodes/workload.ts';
 import { createSecretOrConfigAction } from '../swarm/secrets/create.ts';
 import { removeKeptAction } from '../swarm/secrets/remove.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
-import { warnOfRollbacks } from '../swarm/services/needed-to-roll-back.ts';
+import { withRollbackWarning } from '../swarm/services/needed-to-roll-back.ts';
 import type { ServicesDeps } from '../swarm/services/parts.ts';
 import {
   removeRegistryCredentialsAction,
@@ -164,11 +164,11 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     unlockHostsAction(deps),
     decommissionNodesAction(deps),
     createSecretOrConfigAction(deps, 'SECRET'),
-    warnOfRollbacks(deps, removeKeptAction(deps, 'SECRET')),
+    withRollbackWarning(deps, removeKeptAction(deps, 'SECRET')),
     createSecretOrConfigAction(deps, 'CONFIG'),
-    warnOfRollbacks(deps, removeKeptAction(deps, 'CONFIG')),
+    withRollbackWarning(deps, removeKeptAction(deps, 'CONFIG')),
     createNetworkAction(deps),
-    warnOfRollbacks(deps, removeNetworkAction(deps)),
+    withRollbackWarning(deps, removeNetworkAction(deps)),
     saveRegistryCredentialsAction(deps),
     removeRegistryCredentialsAction(deps),
     createServiceAction(deps),

@@ -8,7 +8,7 @@ import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
 import { createRestoreDetector } from '../hosts/agents/restored-server.ts';
 import type { Log } from '../platform/log.ts';
 import type { Swarm } from '../swarm/open.ts';
-import { forOlderAgents } from '../swarm/services/for-older-agents.ts';
+import { toLegacyCommand } from '../swarm/services/for-older-agents.ts';
 import type { Agents } from './agents.ts';
 import type { AuditLog } from './audit.ts';
 import type { Inventory } from './inventory.ts';
@@ -70,7 +70,7 @@ export const wireAgentEndpoint = ({
     traces: telemetry.isTracing,
     behindProxy: config.behindProxy,
     sourceOf: createSourceOf(config.behindProxy),
-    forOlderAgents,
+    forOlderAgents: toLegacyCommand,
     clock,
     log,
   });

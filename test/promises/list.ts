@@ -22,7 +22,7 @@ export const pledges: readonly Pledge[] = [
     shown: [
       {
         test: 'test/promises/recorded-first.test.ts',
-        name: 'no record, no act: the engine hears nothing, reads go on, and it works again by itself',
+        name: 'no record, no action: the engine receives nothing, reads continue, and it recovers by itself',
         broken: {
           file: 'server/operations/operations.ts',
           find: "log.error({ err: error, operation: operation.id }, 'an intent could not be recorded');",
@@ -31,7 +31,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/promises/recorded-first.test.ts',
-        name: 'an intent is on the disk before the engine hears of it, also when the server dies right then',
+        name: 'an intent is on disk before the engine is called, even if the server dies right then',
         broken: {
           file: 'server/operations/store.ts',
           find: 'await intent(tx, emit, operation);',
@@ -40,7 +40,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/platform/database.test.ts',
-        name: 'runs each with the settings that the promises rest on',
+        name: 'runs each with the settings that the guarantees depend on',
         broken: {
           file: 'server/platform/database/sqlite-connection.ts',
           find: "['synchronous', 2]",
@@ -82,7 +82,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/e2e/restart/server-killed.slow.test.ts',
-        name: 'leaves a history without a fault: no command begun twice, nothing EXTERNAL, one outcome each',
+        name: 'leaves a consistent audit log: no command started twice, nothing EXTERNAL, one outcome each',
         broken: {
           file: 'server/operations/operations.ts',
           find: 'if (action) runner.resume(action, operation);',
@@ -97,7 +97,7 @@ export const pledges: readonly Pledge[] = [
     shown: [
       {
         test: 'test/e2e/restart/lost-responses.slow.test.ts',
-        name: 'never says SUCCEEDED, nor tries again, when nothing was taken and nobody knows',
+        name: 'neither reports SUCCEEDED nor retries when the call had no effect and its outcome is unknown',
         broken: {
           file: 'agent/commands/journal.ts',
           find: "return { state: lines.some((line) => line.state === 'started') ? 'started' : 'accepted', isConfirmed };",
@@ -121,7 +121,7 @@ export const pledges: readonly Pledge[] = [
     shown: [
       {
         test: 'test/e2e/restart/lost-responses.slow.test.ts',
-        name: 'never says SUCCEEDED, nor tries again, when nothing was taken and nobody knows',
+        name: 'neither reports SUCCEEDED nor retries when the call had no effect and its outcome is unknown',
         broken: {
           file: 'server/swarm/nodes/change.ts',
           find: 'if (fresh && node && seen(node, fresh)) return fresh;',
@@ -130,7 +130,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/swarm/nodes/drain.test.ts',
-        name: 'ends when the node is empty, not when drain is set, and tells how far it is',
+        name: 'ends when the node is empty, not when drain is set, and reports progress',
         broken: {
           file: 'server/swarm/nodes/empty.ts',
           find: 'if (now.left.length > 0) {',
@@ -154,7 +154,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/swarm/nodes/quorum-rule.test.ts',
-        name: 'allows no sequence of steps that loses the majority, plural calls and people between them too',
+        name: 'allows no sequence of steps that loses the majority, even with multi-target calls and external changes between them',
         broken: {
           file: 'server/swarm/nodes/role-rules.ts',
           find: 'if (then.tolerates < 0)',
@@ -163,7 +163,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/swarm/nodes/quorum-rule.test.ts',
-        name: 'counts a demotion that the managers put off both ways',
+        name: 'counts a delayed demotion as both done and not done',
         broken: {
           file: 'server/swarm/nodes/role-rules.ts',
           find: 'const leaving = nodes.filter(isLeaving);',
@@ -172,7 +172,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/swarm/nodes/drain.test.ts',
-        name: 'of several drains that come at once, one is carried out',
+        name: 'executes only one of several concurrent drains',
         broken: {
           file: 'server/swarm/nodes/drain-guards.ts',
           find: 'before(operation).find(drainsNow);',
@@ -181,7 +181,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/features/maintenance/rule.test.ts',
-        name: 'never takes more than allowed and never loses quorum, whatever else goes away and comes back',
+        name: 'never exceeds the limit and never loses quorum, whatever else fails and recovers',
         broken: {
           file: 'server/features/maintenance/rule.ts',
           find: 'isManager(node) && tolerates < 0',
@@ -196,7 +196,7 @@ export const pledges: readonly Pledge[] = [
     shown: [
       {
         test: 'test/server/api/live/cursors.test.ts',
-        name: 'lets each query go on as a subscription that leads to the final state',
+        name: 'lets each query continue as a subscription that leads to the final state',
         broken: {
           file: 'server/platform/events/recent-events.ts',
           find: 'while ((kept[first - 1]?.event.seq ?? 0) > seq) first -= 1;',
@@ -214,7 +214,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/api/live/shared-subscriptions.test.ts',
-        name: 'go on from where they began or were held up, without a gap and once, however each reads',
+        name: 'continue from where they started or stalled, without gaps or duplicates, at any reading speed',
         broken: {
           file: 'server/platform/events/followers.ts',
           find: 'if (!offer(event)) break;',
@@ -223,7 +223,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/api/slow-connections.slow.test.ts',
-        name: 'is cut off with its connection, over a WebSocket and SSE; who reads hears all',
+        name: 'has its connection closed, over a WebSocket and SSE, while reading clients receive everything',
         broken: {
           file: 'server/api/live/slow-readers.ts',
           find: 'else if (now - seen.well > seconds * 1_000) socket.destroy();',
@@ -238,7 +238,7 @@ export const pledges: readonly Pledge[] = [
     shown: [
       {
         test: 'test/server/audit/secrets.test.ts',
-        name: 'one that somebody wrote where it does not belong is struck out',
+        name: 'one that a user put into the wrong field is redacted',
         broken: {
           file: 'server/operations/operations.ts',
           find: 'reason: common.reason && redactText(common.reason),',
@@ -265,7 +265,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/audit/secrets.test.ts',
-        name: 'no file that the server or an agent keeps or writes has one, but for the line of the first start',
+        name: 'no file of the server or an agent contains one, except for the line of the first start',
         broken: {
           file: 'server/features/webhooks/webhook.ts',
           find: 'seal.close(text, ',
@@ -280,7 +280,7 @@ export const pledges: readonly Pledge[] = [
     shown: [
       {
         test: 'test/server/audit/history.test.ts',
-        name: 'an edit of it shows, even by somebody who took the triggers away for it',
+        name: 'detects an edit, even one made with the triggers removed',
         broken: {
           file: 'server/audit/chain.ts',
           find: 'return row.hash === hashOf(row) ? null',
@@ -289,7 +289,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/audit/witness.test.ts',
-        name: 'a history that was chained and signed anew with the server’s key shows by what they keep',
+        name: 'their heads reveal a log that was rebuilt and signed again with the server’s key',
         broken: {
           file: 'server/audit/compare-heads.ts',
           find: "return hashes.get(head.seq) === head.hash ? 'FITS' : 'CONTRADICTS';",
@@ -298,7 +298,7 @@ export const pledges: readonly Pledge[] = [
       },
       {
         test: 'test/server/audit/seals.slow.test.ts',
-        name: 'a seal that somebody invented, to hide what he deleted below it, is found out',
+        name: 'detects a forged seal that hides deleted records',
         broken: {
           file: 'server/audit/verify-seals.ts',
           find: 'if (!isSigned(publicKey, sealText(seal), seal.signature))',
@@ -340,7 +340,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     shown: [
       {
         test: 'test/agent/tls.test.ts',
-        name: 'somebody who relays between two TLS connections hears no enrolment secret',
+        name: 'a relay between two TLS connections never sees the enrolment secret',
         broken: {
           file: 'agent/link/trusted-server.ts',
           find: 'if (!isSigned(publicKey, serverProof(opening, generation), signature)) {',
@@ -349,7 +349,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/agent/tls.test.ts',
-        name: 'an attach that was overheard is worth nothing on another connection',
+        name: 'a captured attach is useless on another connection',
         broken: {
           file: 'server/hosts/agents/conversation.ts',
           find: '(await proves(host.publicKey, agentProof(opening, claim), claim.signature));',
@@ -358,7 +358,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/agent/identity.test.ts',
-        name: 'since another start, and the older one answers: both are in quarantine',
+        name: 'with another boot and a responsive older connection, both are quarantined',
         broken: {
           file: 'server/hosts/agents/identity-rule.ts',
           find: '(await older.probe())',
@@ -367,7 +367,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/agent/identity.test.ts',
-        name: 'is cut off within a second without a word of its own, and does not come back',
+        name: 'is disconnected within a second although it sends nothing, and cannot reconnect',
         broken: {
           file: 'server/hosts/actions.ts',
           find: "links.of(id)?.close(4403, 'revoked');",
@@ -390,7 +390,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     shown: [
       {
         test: 'test/server/api/fast-path.slow.test.ts',
-        name: 'never gives a key the bytes that were kept for another with other rights',
+        name: 'never returns bytes that were cached for a key with other permissions',
         broken: {
           file: 'server/api/compiled/answer-cache.ts',
           find: 'permissionsKey(asker.viewer)}\\n',
@@ -399,7 +399,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/server/access/cluster-scope.test.ts',
-        name: 'a key for no cluster holds nothing anywhere, but may ask who it is',
+        name: 'a key for no cluster has no permissions anywhere, but may query its own identity',
         broken: {
           file: 'server/access/holders.ts',
           find: 'holder.clusters?.length === 0 ? [] : all;',
@@ -408,7 +408,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/server/api/rate-limits.test.ts',
-        name: '120 from one address: after 20 it is told to wait; the right key is taken, from there and from elsewhere',
+        name: '120 from one address: after 20 it must wait; the right key is accepted, from there and from elsewhere',
         broken: {
           file: 'server/api/authenticate.ts',
           find: 'await attempts.failed(sourceAddress);',
@@ -422,7 +422,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     shown: [
       {
         test: 'test/server/access/oidc-protocol.slow.test.ts',
-        name: 'an ID token with groups that were written in later',
+        name: 'an ID token whose groups were added after signing',
         broken: {
           file: 'server/access/oidc-provider.ts',
           find: '          enableNonRepudiationChecks,\n',
@@ -431,7 +431,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/server/access/oidc-protocol.slow.test.ts',
-        name: 'with another state, without one, in another browser, or a second time, leads nowhere',
+        name: 'fails with another state, without one, in another browser, or a second time',
         broken: {
           file: 'server/access/oidc-endpoint.ts',
           find: "({ checks }) => checks.state === searchParams.get('state')",
@@ -440,7 +440,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/server/access/oidc.test.ts',
-        name: 'that is revoked ends at once, with what is open over it, and no other of its person',
+        name: 'ends immediately when revoked, with its connections, but the user’s other sessions do not',
         broken: {
           file: 'server/access/sessions.ts',
           find: '        () => drop(id),\n      );\n      endings.ended(id);',
@@ -454,7 +454,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     shown: [
       {
         test: 'test/e2e/restart/restore.slow.test.ts',
-        name: 'begins a new generation when the database is older than the folder knows',
+        name: 'starts a new generation when the database is older than the data directory indicates',
         broken: {
           file: 'server/operations/operations.ts',
           find: 'if (restored) {',
@@ -468,7 +468,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     shown: [
       {
         test: 'test/server/features/webhooks/killed.slow.test.ts',
-        name: 'an alarm of which the event alone is known yet comes all the same',
+        name: 'an alarm is still delivered if only its event was stored',
         broken: {
           file: 'server/features/webhooks/watch.ts',
           find: 'let position = Math.min(kept ? Number(kept.value) : reader.head(), reader.head());',
@@ -477,7 +477,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/server/features/webhooks/units.test.ts',
-        name: 'what is over within the grace is told to nobody, however often it comes',
+        name: 'an alarm that ends within the grace period is never sent, however often it recurs',
         broken: {
           file: 'server/features/webhooks/conditions.ts',
           find: 'if (!known.toldAt) continue;',
@@ -500,7 +500,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
       },
       {
         test: 'test/server/swarm/clusters/split.test.ts',
-        name: 'is two when two hosts claim to be one node',
+        name: 'finds two when two hosts claim to be the same node',
         broken: {
           file: 'server/swarm/clusters/health/split-brain.ts',
           find: 'const key = twins.length > 0 ?',

@@ -2,7 +2,7 @@
 import type * as z from 'zod';
 import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
 import type { networkOptionsSchema } from '../../swarm/networks/create.ts';
-import type { Given } from '../../swarm/services/options.ts';
+import type { ServiceOptionsInput } from '../../swarm/services/options.ts';
 
 /** One entry of `nodes`. It applies to one host or to all matching hosts. */
 export type NodeEntry = {
@@ -39,7 +39,7 @@ export type ServiceEntry = {
   /** The raw input for createService, without the cluster. */
   input: Record<string, unknown>;
   /** The same input, parsed by the schema of createService. Null fields are left unchanged. */
-  desired: Given & { mode: 'REPLICATED' | 'GLOBAL' | null };
+  desired: ServiceOptionsInput & { mode: 'REPLICATED' | 'GLOBAL' | null };
 };
 
 /** The content of the files is sent with each request, because it may hold secrets. */

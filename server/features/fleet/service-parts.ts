@@ -6,7 +6,7 @@ import {
   defaultStopGracePeriodNs,
   defaultUpdateConfig,
 } from '../../../shared/service-defaults.ts';
-import type { Given, GivenFile } from '../../swarm/services/options.ts';
+import type { FileReferenceInput, ServiceOptionsInput } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
 type Label = { key: string; value: string };
@@ -83,7 +83,7 @@ const sortBySpecificity = <T extends object>(list: readonly T[]): T[] => {
 };
 
 type ServiceFile = Service['secrets'][number];
-const matchesFile = ({ ref, ...desired }: GivenFile, file: ServiceFile): boolean =>
+const matchesFile = ({ ref, ...desired }: FileReferenceInput, file: ServiceFile): boolean =>
   (ref === file.id || ref === file.name) &&
   (desired.fileName === null || desired.fileName === file.fileName) &&
   (desired.uid === null || desired.uid === file.uid) &&
@@ -91,7 +91,10 @@ const matchesFile = ({ ref, ...desired }: GivenFile, file: ServiceFile): boolean
   (desired.mode === null || desired.mode === file.mode);
 
 /** Replaces each actual file with the declaration that matches it, so that undeclared fields are ignored. */
-const toComparableFiles = (desired: readonly GivenFile[], files: readonly ServiceFile[]): unknown[] => {
+const toComparableFiles = (
+  desired: readonly FileReferenceInput[],
+  files: readonly ServiceFile[],
+): unknown[] => {
   const unmatched = sortBySpecificity(desired);
   return files.map((file) => {
     const index = unmatched.findIndex((candidate) => matchesFile(candidate, file));
@@ -101,7 +104,10 @@ const toComparableFiles = (desired: readonly GivenFile[], files: readonly Servic
   });
 };
 
-const toComparablePorts = (desired: NonNullable<Given['ports']>, ports: Service['ports']): unknown[] => {
+const toComparablePorts = (
+  desired: NonNullable<ServiceOptionsInput['ports']>,
+  ports: Service['ports'],
+): unknown[] => {
   const unmatched = sortBySpecificity(desired);
   return ports.map((port) => {
     const index = unmatched.findIndex((candidate) =>
@@ -119,13 +125,13 @@ const resolveNetworkNames = (refs: readonly string[], networks: readonly Network
 
 /** Pairs each declared field with its actual value, both in the same normalized form. */
 export const compareServiceFields = (
-  desired: Given,
+  desired: ServiceOptionsInput,
   service: Service,
   networks: readonly Network[],
 ): ComparedField[] => {
-  const compareField = <Field extends keyof Given>(
+  const compareField = <Field extends keyof ServiceOptionsInput>(
     path: Field,
-    toPair: (declared: NonNullable<Given[Field]>) => [declared: unknown, actual: unknown],
+    toPair: (declared: NonNullable<ServiceOptionsInput[Field]>) => [declared: unknown, actual: unknown],
   ): ComparedField[] => {
     const value = desired[path];
     if (value === null) return [];

@@ -15,7 +15,11 @@ import { findSuitableManagers } from '../../swarm/clusters/managers/suitable-man
 import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { formatExclusionReasons } from '../../swarm/nodes/explain-placement.ts';
 import { getTaskRequirements } from '../../swarm/nodes/needs.ts';
-import { type Given, nothingGiven, seenOf } from '../../swarm/services/options.ts';
+import {
+  emptyOptionsInput,
+  readServiceOptions,
+  type ServiceOptionsInput,
+} from '../../swarm/services/options.ts';
 import type { ServicesDeps } from '../../swarm/services/parts.ts';
 import { type HostAccessGrants, listHostNetworks } from '../../swarm/services/privileged.ts';
 import { findPortDeadlock } from '../../swarm/services/replacement.ts';
@@ -31,8 +35,11 @@ export type StacksDeps = ServicesDeps & ManagerDeps & { explainTask: TaskExplain
  * Converts a spec to the input of createService, limited to the fields that the checks need. Networks,
  * secrets and configs are omitted, because the deployment may create them.
  */
-const toServiceInput = (spec: Json): Given =>
-  ({ ...nothingGiven, ...seenOf(spec, 'image', 'ports', 'endpointMode', 'mounts') }) as Given;
+const toServiceInput = (spec: Json): ServiceOptionsInput =>
+  ({
+    ...emptyOptionsInput,
+    ...readServiceOptions(spec, 'image', 'ports', 'endpointMode', 'mounts'),
+  }) as ServiceOptionsInput;
 
 /**
  * Returns the stack with its service specs in the form that is checked and sent.
@@ -137,10 +144,15 @@ export const checkUpdateCanProgress = async (
   { spec }: DesiredObject,
   id: string,
 ): Promise<Failure | null> => {
-  const { updateConfig, ports, constraints } = seenOf(spec, 'updateConfig', 'ports', 'constraints');
+  const { updateConfig, ports, constraints } = readServiceOptions(
+    spec,
+    'updateConfig',
+    'ports',
+    'constraints',
+  );
   if (updateConfig?.order !== 'start-first' || !ports.some(({ mode }) => mode === 'host')) return null;
   const found = await services.one(clusterId, id);
-  const desired = { ...nothingGiven, updateConfig, ports, constraints } as Given;
+  const desired = { ...emptyOptionsInput, updateConfig, ports, constraints } as ServiceOptionsInput;
   const failure = found && findPortDeadlock(requireCluster(clusters, clusterId), found, desired);
   return failure && new Failure(failure.code, failure.message, 'write order: stop-first in update_config');
 };
@@ -161,7 +173,7 @@ export const explainPendingTasks = (
   serviceId: string | null,
   stackScope: readonly string[] | null,
 ): string | null => {
-  const { ports, replicas } = seenOf(spec, 'ports', 'replicas');
+  const { ports, replicas } = readServiceOptions(spec, 'ports', 'replicas');
   const [mode] = Object.keys(Object(spec.Mode));
   const desiredTasks = mode?.startsWith('Global') ? null : (replicas ?? 1);
   const placement = explainTask.placement(

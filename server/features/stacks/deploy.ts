@@ -9,7 +9,7 @@ import { Failure, interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
-import { deadlineInput } from '../../swarm/services/input.ts';
+import { deadlineSchema } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
@@ -46,7 +46,7 @@ const inputSchema = z.object({
   prune: flagSchema,
   detach: flagSchema,
   rollbackOnFailure: flagSchema,
-  deadlineSeconds: deadlineInput,
+  deadlineSeconds: deadlineSchema,
 });
 type Input = z.output<typeof inputSchema>;
 

@@ -3,7 +3,7 @@
 import { hasArbitraryTemplate, hasTemplate } from '../../../shared/spec-policy/templates.ts';
 import type { DesiredObject } from '../../../stack-file/stack.ts';
 import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
-import { seenOf } from '../../swarm/services/options.ts';
+import { readServiceOptions } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { createForeignPrefixTest } from './stack-scope.ts';
 
@@ -39,7 +39,7 @@ export const createVolumeCheck = (
       : otherVolumes.includes(name);
   };
   return ({ name, spec }) =>
-    listVolumeNames([seenOf(spec, 'mounts')]).find(
+    listVolumeNames([readServiceOptions(spec, 'mounts')]).find(
       (source) => !stackVolumes.has(source) && isForeign(source, name),
     );
 };

@@ -3,7 +3,7 @@
 import type { Stack } from '../../../stack-file/stack.ts';
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { seenOf } from '../../swarm/services/options.ts';
+import { readServiceOptions } from '../../swarm/services/options.ts';
 import type { HostAccessGrants } from '../../swarm/services/privileged.ts';
 import { indexByName } from './by-name.ts';
 import {
@@ -94,7 +94,7 @@ export const planStack = async (
   const stackServiceIds = new Set(current.services.map(({ id }) => id));
   const projected = await mapInSlices(remaining, (service) => {
     const desiredService = stackServiceIds.has(service.id) ? desired.get(service.name) : undefined;
-    return desiredService ? { ...service, ...seenOf(desiredService.spec, 'ports') } : service;
+    return desiredService ? { ...service, ...readServiceOptions(desiredService.spec, 'ports') } : service;
   });
   const projectedDeps = { ...deps, services: { ...deps.services, all: async () => projected } };
   const serviceSteps = indexByName(steps.filter(({ kind }) => kind === 'SERVICE'));

@@ -8,7 +8,7 @@ import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { assertMayRollBack } from '../../swarm/services/authorize-rollback.ts';
-import { deadlineInput } from '../../swarm/services/input.ts';
+import { deadlineSchema } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
@@ -23,7 +23,7 @@ import { type AppliedChange, type RollbackOptions, revertChange } from './restor
 const inputSchema = z.object({
   cluster: z.string().min(1),
   stack: z.string().trim().min(1).max(255),
-  deadlineSeconds: deadlineInput,
+  deadlineSeconds: deadlineSchema,
 });
 type Input = z.output<typeof inputSchema>;
 type Plan = RollbackOptions &

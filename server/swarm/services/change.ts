@@ -13,7 +13,7 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { getCredentialCommands, resolveRegistryAuth } from '../registries/credentials.ts';
 import { authorizeRollback } from './authorize-rollback.ts';
 import { converge } from './converge.ts';
-import { optionsIn, seenOf } from './options.ts';
+import { listChangedOptions, readServiceOptions } from './options.ts';
 import { presentService, type ServicesDeps } from './parts.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
@@ -43,7 +43,7 @@ const withAuth = (
   before: Service,
 ): Change['body'] => {
   if (body.kind !== 'UpdateService') return body;
-  const { image, labels: given } = seenOf(body.change, 'image', 'labels');
+  const { image, labels: given } = readServiceOptions(body.change, 'image', 'labels');
   const labels = body.before
     ? applyLabelEdit(before.labels, body.before, body.change)
     : body.change.Labels
@@ -83,7 +83,7 @@ export const changeService = async (
     ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
   );
   const unchanged = await run.step('update', serviceId, async (tell) => {
-    const options = body.kind === 'UpdateService' ? optionsIn(body.change) : [];
+    const options = body.kind === 'UpdateService' ? listChangedOptions(body.change) : [];
     const change = {
       step: `${step}:1`,
       body,
@@ -133,7 +133,7 @@ export const changeService = async (
 
 /** After a restart `before` may have been read too late; Docker keeps what it was. Others may have changed it meanwhile. */
 const changesBefore = (service: Service, body: Change['body']): SeenChange[] => {
-  const own = body.kind === 'UpdateService' ? new Set<string>(optionsIn(body.change)) : null;
+  const own = body.kind === 'UpdateService' ? new Set<string>(listChangedOptions(body.change)) : null;
   if (service.previous === null) return [];
   const changes = diffValues(getUserSetFields(service.previous), getUserSetFields(service));
   return changes.filter(({ path }) => own?.has(path.split('.')[0] ?? path) ?? true);

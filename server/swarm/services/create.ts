@@ -16,9 +16,16 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { getCredentialCommands, imageInputFields, resolveRegistryAuth } from '../registries/credentials.ts';
 import { converge } from './converge.ts';
-import { deadlineInput, detachInput, envInput, givenEnv, serviceName } from './input.ts';
-import { unanswered } from './kernels.ts';
-import { changedBy, changeOf, type Given, givenIn, image, optionInputs } from './options.ts';
+import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceNameSchema } from './input.ts';
+import { findIpvsWarnings } from './kernels.ts';
+import {
+  changedBy,
+  getPlannedOptions,
+  imageSchema,
+  optionInputs,
+  type ServiceOptionsInput,
+  toSpecChange,
+} from './options.ts';
 import type { ServicesDeps } from './parts.ts';
 import { getPullContext, type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
@@ -37,11 +44,11 @@ import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from '.
 const { image: _, ...otherInputs } = optionInputs;
 /** All that a service is made of, but its environment. */
 export const createServiceParts = {
-  name: serviceName,
-  image,
+  name: serviceNameSchema,
+  image: imageSchema,
   mode: optional(z.enum(['REPLICATED', 'GLOBAL'], 'must be REPLICATED or GLOBAL'), 'REPLICATED'),
   ...otherInputs,
-  deadlineSeconds: deadlineInput,
+  deadlineSeconds: deadlineSchema,
 };
 
 export const replicasFitMode = ({ mode, replicas }: { mode: string; replicas: number | null }): boolean =>
@@ -55,10 +62,10 @@ const input = z
   .object({
     cluster: z.string(),
     ...createServiceParts,
-    env: envInput,
+    env: envInputSchema,
     ...imageInputFields,
     spec: specInputSchema,
-    detach: detachInput,
+    detach: detachSchema,
   })
   .refine(replicasFitMode, replicasMisfit);
 type Plan = {
@@ -66,7 +73,7 @@ type Plan = {
   name: string;
   everyNode: boolean;
   /** Absent in plans of earlier versions. */
-  given?: Given;
+  given?: ServiceOptionsInput;
   /** Docker's own, in the place of most of what is given. */
   spec?: Json | null;
   /** Whether an environment was given: never what. */
@@ -82,12 +89,12 @@ type Plan = {
 } & HostAccessGrants;
 
 /** The spec that is both checked and sent. */
-const buildSpec = ({ spec, name, everyNode, pinned }: Plan, given: Given): Json =>
+const buildSpec = ({ spec, name, everyNode, pinned }: Plan, given: ServiceOptionsInput): Json =>
   withPlacement({
     Labels: {},
     TaskTemplate: { ContainerSpec: {} },
     ...withPlatforms(
-      spec ? changedBy(spec, changeOf({ image: given.image })) : changeOf(given),
+      spec ? changedBy(spec, toSpecChange({ image: given.image })) : toSpecChange(given),
       pinned?.platforms,
     ),
     Name: name,
@@ -116,8 +123,8 @@ export const createServiceAction = (deps: ServicesDeps) => {
 
   const create = async (run: Run, plan: Plan, tell: (detail: string) => void): Promise<string> => {
     const { clusterId } = plan;
-    const given = givenIn(plan, run.resumed);
-    const env = givenEnv(run.secrets);
+    const given = getPlannedOptions(plan, run.resumed);
+    const env = readEnvInput(run.secrets);
     const credentials = run.secrets.credentials ?? null;
     if ((plan.envGiven && env === null) || (plan.credentialsGiven && credentials === null))
       return findEarlier(run, plan);
@@ -180,7 +187,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
     isReachable: ({ clusterId }) => services.reachable(clusterId),
     validate: async (plan, { dryRun, actor }) => {
       const { clusterId, name } = plan;
-      const wanted = givenIn(plan, false);
+      const wanted = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
       plan.allowances = authorizeHostAccess(
         await findHostAccess(deps, clusterId, buildSpec(plan, wanted)),
@@ -215,7 +222,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
         ...warnOfManyTasks(cluster, name, wanted.replicas),
         ...warnOfMixedEngines(cluster),
         ...checkSwapSupport(cluster, plan.spec),
-        ...unanswered(deps, clusterId, reached),
+        ...findIpvsWarnings(deps, clusterId, reached),
       ];
       return { warnings };
     },

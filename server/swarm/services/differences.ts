@@ -3,7 +3,7 @@
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { diffValues } from '../../platform/changes.ts';
-import type { Given } from './options.ts';
+import type { ServiceOptionsInput } from './options.ts';
 import { getEnvName, getUserSetFields, type Service, type SettableFields } from './swarm-service.ts';
 
 /** `keys`: what it can be named by. */
@@ -38,7 +38,7 @@ const listsOf = (of: SettableFields, networks: readonly Network[]) => ({
   })),
 });
 
-const given = (parts: Given, env: readonly string[] | null) => ({
+const given = (parts: ServiceOptionsInput, env: readonly string[] | null) => ({
   labels: parts.labels?.map(({ key }) => key),
   containerLabels: parts.containerLabels?.map(({ key }) => key),
   env,
@@ -65,7 +65,7 @@ const titleOf = (part: string): string => titles[part] ?? part;
  */
 export const removedBy = (
   service: Service,
-  parts: Given,
+  parts: ServiceOptionsInput,
   env: readonly string[] | null,
   networks: readonly Network[],
 ): Warning[] => {

@@ -1,14 +1,14 @@
-// What callers say of a service beside its options.
+// The input schemas of service mutations, other than the service options.
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
 import { objectNameRule } from '../clusters/object-rules/object-name.ts';
 
 /**
- * A secret of the caller: it leaves here as one text, which `act` finds in `run.given` and nobody else does. The message
- * of a refusal never has a value in it.
+ * The environment is a secret input. It is serialized to one string, which only the executing action can read
+ * from its run. Validation messages never contain a value.
  */
-export const envInput = optional(
+export const envInputSchema = optional(
   z
     .array(
       z.object({
@@ -27,26 +27,29 @@ export const envInput = optional(
     ),
 );
 
-/** The environment as it was given; null: none was, or to an earlier process, which kept nothing. */
-export const givenEnv = (
-  given: Readonly<Record<string, string>>,
+/**
+ * Returns the environment from the input. Returns null if there was none, or if it was sent to an earlier
+ * server process, which did not store it.
+ */
+export const readEnvInput = (
+  secretInputs: Readonly<Record<string, string>>,
   field: 'env' | 'setEnv' = 'env',
 ): string[] | null => {
-  const text = given[field];
+  const text = secretInputs[field];
   return text === undefined ? null : JSON.parse(text);
 };
 
-/** Ends once the managers have taken the change, as docker does with --detach. */
-export const detachInput = optional(z.boolean(), false);
+/** Ends the operation once the managers have accepted the change, like docker's --detach. */
+export const detachSchema = optional(z.boolean(), false);
 
-/** How long it may take, from the start of the operation. */
-export const deadlineInput = optional(z.number().int().min(1).max(86_400), 600);
+/** The time limit in seconds, counted from the start of the operation. */
+export const deadlineSchema = optional(z.number().int().min(1).max(86_400), 600);
 
-/** One name in a DNS label's form (swarmkit manager/controlapi/common.go). */
-export const serviceName = z
+/** A name in the form of a DNS label (swarmkit manager/controlapi/common.go). */
+export const serviceNameSchema = z
   .string()
   .trim()
   .max(63)
   .regex(...objectNameRule);
 
-export const serviceRef = z.string().trim().min(1, 'must not be empty').max(255);
+export const serviceRefSchema = z.string().trim().min(1, 'must not be empty').max(255);

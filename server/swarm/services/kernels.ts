@@ -1,39 +1,43 @@
-// What the kernels of a cluster's hosts cannot do for a service: said before it is made, since it would fail in silence.
+// Warns about kernel features that a cluster's hosts lack for a service. The warning comes before the service
+// is created, because it would fail silently.
 
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { findKernelSupportGaps } from '../clusters/object-rules/kernel-support.ts';
 import type { Clusters } from '../clusters/registry.ts';
 
-/** As it will be. `endpointMode`, `mode`: the engine's words, in any case. */
-export type Reached = {
+/**
+ * The networking of a service after the change. `endpointMode` and `mode` are the engine's values, in upper
+ * or lower case.
+ */
+export type ServiceNetworking = {
   networks: readonly unknown[];
   endpointMode: string | null;
   ports: readonly { mode: string }[];
 };
 
 /**
- * A virtual IP, and ports through the ingress network, are answered by IPVS of the node that the caller is on.
+ * Virtual IPs and ingress ports are handled by IPVS on the caller's node.
  * https://docs.docker.com/engine/swarm/networking/
  */
-export const unanswered = (
-  parts: { clusters: Clusters; hosts: Hosts },
+export const findIpvsWarnings = (
+  deps: { clusters: Clusters; hosts: Hosts },
   clusterId: string,
-  { networks, endpointMode, ports }: Reached,
+  { networks, endpointMode, ports }: ServiceNetworking,
 ): Warning[] => {
-  const byVirtualIp = networks.length > 0 && endpointMode?.toUpperCase() !== 'DNSRR';
-  const byIngress = ports.some(({ mode }) => mode.toUpperCase() === 'INGRESS');
-  if (!byVirtualIp && !byIngress) return [];
-  const { missing } = findKernelSupportGaps(parts, clusterId, 'virtualIps');
+  const usesVirtualIp = networks.length > 0 && endpointMode?.toUpperCase() !== 'DNSRR';
+  const usesIngress = ports.some(({ mode }) => mode.toUpperCase() === 'INGRESS');
+  if (!usesVirtualIp && !usesIngress) return [];
+  const { missing } = findKernelSupportGaps(deps, clusterId, 'virtualIps');
   if (missing.length === 0) return [];
-  const what = [
-    ...(byVirtualIp ? ['tasks there cannot reach its virtual IP; use DNSRR, or the name tasks.NAME'] : []),
-    ...(byIngress ? ['its ingress ports do not work there; use host-mode ports'] : []),
+  const consequences = [
+    ...(usesVirtualIp ? ['tasks there cannot reach its virtual IP; use DNSRR, or the name tasks.NAME'] : []),
+    ...(usesIngress ? ['its ingress ports do not work there; use host-mode ports'] : []),
   ];
   return [
     {
       code: 'KERNEL_LACKS_IPVS',
-      message: `the kernels of ${missing.join(', ')} lack IPVS; ${what.join('; ')}`,
+      message: `the kernels of ${missing.join(', ')} lack IPVS; ${consequences.join('; ')}`,
       target: null,
     },
   ];

@@ -1,4 +1,5 @@
-// The act of a rotation: the new version is made, the services are moved over one after the other, the old one goes last.
+// Executes a rotation: creates the new version, switches the services to it one at a time, and removes the
+// old version last.
 
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -11,33 +12,39 @@ import { createSecretOrConfig } from '../secrets/make.ts';
 import { dropKept } from '../secrets/remove.ts';
 import { type KeptKind, readKept, usersOf } from '../secrets/secret-or-config.ts';
 import { changeService } from './change.ts';
-import { filesWith, uses } from './new-version.ts';
-import { changeOf } from './options.ts';
+import { replaceFileReference, usesSecretOrConfig } from './new-version.ts';
+import { toSpecChange } from './options.ts';
 import { presentService, type ServicesDeps } from './parts.ts';
 import { type HostAccessGrants, pickHostAccessGrants } from './privileged.ts';
 import { createProgressAggregator } from './sum.ts';
 
-/** Never the value. The targets of the operation: the new version, the services, and the old one if it is to go. */
+/**
+ * The plan never contains the value. The operation's targets are the new version, the services, and the old
+ * version if it is to be removed.
+ */
 export type RotationPlan = {
   clusterId: string;
   old: { id: string; name: string };
-  /** Of the new version. */
+  /** The name of the new version. */
   name: string;
   labels: { key: string; value: string }[];
   services: { id: string; name: string }[];
   removeOld: boolean;
-  /** Ids of the services that are privileged, as judged. */
+  /** The ids of the services that validation found to be privileged. */
   privileged: string[];
-  /** What the agent must allow for those. Absent in plans of earlier versions. */
+  /** What the agent must allow for the privileged services. It is absent in plans of earlier versions. */
   allowances?: string[];
-  /** Of the whole operation. */
+  /** The deadline of the entire operation. */
   deadlineSeconds: number;
 } & HostAccessGrants;
 
-const partOf = { SECRET: 'secrets', CONFIG: 'configs' } as const;
+const optionByKind = { SECRET: 'secrets', CONFIG: 'configs' } as const;
 
-/** Which services use which, for whoever has to decide how to go on; empty: it could not be read. */
-const whoUsesWhich = async (
+/**
+ * Describes which services use which version, to help the user decide how to continue. Returns an empty
+ * string if that cannot be read.
+ */
+const describeVersionUsage = async (
   deps: ObjectDeps,
   kind: KeptKind,
   { clusterId, old, name }: RotationPlan,
@@ -45,15 +52,15 @@ const whoUsesWhich = async (
 ): Promise<string> => {
   const read = await readKept(deps, kind, clusterId).catch(ignoreFailure);
   if (!read) return '';
-  const made = read.kept.find((each) => each.name === name);
-  const told = [old, ...(made ? [made] : [])].map((each) => {
-    const users = usersOf(read.services, each.id);
-    return `${each.name} is used by ${users.length > 0 ? listServiceNames(deps, operation, users) : 'none'}`;
+  const newVersion = read.kept.find((version) => version.name === name);
+  const descriptions = [old, ...(newVersion ? [newVersion] : [])].map((version) => {
+    const dependentServices = usersOf(read.services, version.id);
+    return `${version.name} is used by ${dependentServices.length > 0 ? listServiceNames(deps, operation, dependentServices) : 'none'}`;
   });
-  return `; ${told.join(', ')}`;
+  return `; ${descriptions.join(', ')}`;
 };
 
-export const moveOver = async (
+export const executeRotation = async (
   deps: ServicesDeps,
   kind: KeptKind,
   run: Run,
@@ -61,19 +68,24 @@ export const moveOver = async (
 ): Promise<void> => {
   const { clusterId, old, deadlineSeconds } = plan;
   const { targets } = run.operation;
-  const made = targets[0] as Target;
+  const newVersion = targets[0] as Target;
   const progress = createProgressAggregator((done, total) => run.progress({ done, total, unit: 'tasks' }));
 
-  const move = async (target: Target): Promise<void> => {
+  const switchService = async (target: Target): Promise<void> => {
     const serviceId = target.id ?? '';
-    const newId = made.id ?? '';
+    const newId = newVersion.id ?? '';
     const { service } = await presentService(deps, clusterId, serviceId, [target]);
-    if (!uses(service, kind, old.id) && !uses(service, kind, newId)) {
+    if (!usesSecretOrConfig(service, kind, old.id) && !usesSecretOrConfig(service, kind, newId)) {
       run.skip('update', serviceId, `it no longer uses ${old.name}`);
       return;
     }
-    const isBegun = run.operation.steps.some(({ name, target: id }) => name === 'update' && id === serviceId);
-    if (!isBegun && computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds) <= deps.clock.now())
+    const hasStarted = run.operation.steps.some(
+      ({ name, target: id }) => name === 'update' && id === serviceId,
+    );
+    if (
+      !hasStarted &&
+      computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds) <= deps.clock.now()
+    )
       throw new Failure('NOT_BEGUN', 'the deadline has passed', 'use a longer deadlineSeconds');
     await changeService(
       deps,
@@ -86,7 +98,7 @@ export const moveOver = async (
         body: {
           kind: 'UpdateService',
           service: serviceId,
-          change: changeOf({ [partOf[kind]]: filesWith(service, kind, old.id, newId) }),
+          change: toSpecChange({ [optionByKind[kind]]: replaceFileReference(service, kind, old.id, newId) }),
           env: null,
           forceUpdate: false,
           ...pickHostAccessGrants(plan),
@@ -98,47 +110,49 @@ export const moveOver = async (
   };
 
   const removeOld = async (): Promise<void> => {
-    const users = usersOf((await readKept(deps, kind, clusterId)).services, old.id);
-    if (users.length > 0)
+    const dependentServices = usersOf((await readKept(deps, kind, clusterId)).services, old.id);
+    if (dependentServices.length > 0)
       throw new Failure(
         'IN_USE',
-        `${old.name} was not removed, because it is in use by ${listServiceNames(deps, run.operation, users)}`,
+        `${old.name} was not removed, because it is in use by ${listServiceNames(deps, run.operation, dependentServices)}`,
         'update these services, then remove it',
       );
     await dropKept(deps, kind, run, clusterId, old.id);
   };
 
-  /** Says beside what went wrong who uses which. */
-  const told = async (work: Promise<void>): Promise<void> => {
+  /** Appends to a failure's message which services use which version. */
+  const withUsageOnFailure = async (work: Promise<void>): Promise<void> => {
     try {
       await work;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       throw new Failure(
         error.code,
-        `${error.message}${await whoUsesWhich(deps, kind, plan, run)}`,
+        `${error.message}${await describeVersionUsage(deps, kind, plan, run)}`,
         error.hint,
       );
     }
   };
 
-  await run.runTarget(made, (target) =>
+  await run.runTarget(newVersion, (target) =>
     createSecretOrConfig(deps, kind, run, target, {
       cluster: clusterId,
       name: plan.name,
       labels: plan.labels,
     }),
   );
-  // Nothing was begun but this: its failure is that of all.
-  if (made.state === 'FAILED')
-    for (const target of targets) Object.assign(target, { state: 'FAILED', failure: made.failure });
+  // Nothing else has started yet, so this failure applies to all targets.
+  if (newVersion.state === 'FAILED')
+    for (const target of targets) Object.assign(target, { state: 'FAILED', failure: newVersion.failure });
   for (const target of targets.slice(1)) {
     const hasFailed = targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
     if (hasFailed || (run.cancel.aborted && target.state === 'PENDING')) break;
-    await run.runTarget(target, (one) => (one.kind === 'SERVICE' ? told(move(one)) : removeOld()));
+    await run.runTarget(target, (current) =>
+      current.kind === 'SERVICE' ? withUsageOnFailure(switchService(current)) : removeOld(),
+    );
   }
-  skipPendingTargets(run, ({ kind: of, id }) => {
-    if (of === 'SERVICE') return `it still uses ${old.name}`;
+  skipPendingTargets(run, ({ kind: targetKind, id }) => {
+    if (targetKind === 'SERVICE') return `it still uses ${old.name}`;
     return id === old.id ? 'it is kept' : 'it was not made';
   });
 };

@@ -1,16 +1,18 @@
-// What a rotation decides without asking anybody: the name of the new version, and a service's files with it.
+// The pure logic of a rotation: the name of the new version, and a service's file references after the
+// switch.
 import { Failure } from '../../platform/failure.ts';
 import { type Kept, type KeptKind, keptKinds, longestName } from '../secrets/secret-or-config.ts';
-import type { GivenFile } from './options.ts';
+import type { FileReferenceInput } from './options.ts';
 import type { Service } from './swarm-service.ts';
 
 /**
- * `db-password`, `db-password-v2`, `db-password-v3` …: the first after the old one's that is free.
- * @throws Failure BAD_USER_INPUT when that is longer than a name may be.
+ * Returns the first free name after the old one in the series `db-password`, `db-password-v2`,
+ * `db-password-v3`, …
+ * @throws Failure BAD_USER_INPUT if that name is too long.
  */
-export const nextName = (old: string, all: readonly Kept[]): string => {
-  const [, stem = old, number = '1'] = /^(.+)-v(\d{1,9})$/.exec(old) ?? [];
-  const taken = new Set(all.map(({ name }) => name));
+export const chooseNextVersionName = (oldName: string, existing: readonly Kept[]): string => {
+  const [, stem = oldName, number = '1'] = /^(.+)-v(\d{1,9})$/.exec(oldName) ?? [];
+  const taken = new Set(existing.map(({ name }) => name));
   for (let next = Number(number) + 1; ; next += 1) {
     const name = `${stem}-v${next}`;
     if (taken.has(name)) continue;
@@ -24,10 +26,16 @@ export const nextName = (old: string, all: readonly Kept[]): string => {
 };
 
 /**
- * All of its secrets or configs, the old one's place taken by the new one: same file, owner and mode. A service that has
- * been moved already has the same ones, so that the command is the same after a restart.
+ * Returns a service's secrets or configs with the old one replaced by the new one, keeping file name, owner
+ * and mode. The result is the same for a service that was already switched, so the command is identical after
+ * a restart.
  */
-export const filesWith = (service: Service, kind: KeptKind, oldId: string, newId: string): GivenFile[] =>
+export const replaceFileReference = (
+  service: Service,
+  kind: KeptKind,
+  oldId: string,
+  newId: string,
+): FileReferenceInput[] =>
   service[keptKinds[kind].all].map(({ id, fileName, uid, gid, mode }) => ({
     ref: id === oldId ? newId : id,
     fileName,
@@ -36,9 +44,9 @@ export const filesWith = (service: Service, kind: KeptKind, oldId: string, newId
     mode,
   }));
 
-export const uses = (service: Service, kind: KeptKind, keptId: string): boolean =>
-  service[keptKinds[kind].all].some(({ id }) => id === keptId);
+export const usesSecretOrConfig = (service: Service, kind: KeptKind, objectId: string): boolean =>
+  service[keptKinds[kind].all].some(({ id }) => id === objectId);
 
-/** A config that is no file is a credential spec of Windows: Skep could not write it as it was. */
-export const hasOtherThanFiles = (service: Service, kind: KeptKind): boolean =>
+/** A config that is not a file is a Windows credential spec, which Skep could not write back unchanged. */
+export const hasNonFileReference = (service: Service, kind: KeptKind): boolean =>
   service[keptKinds[kind].all].some(({ fileName }) => fileName === null);

@@ -1,5 +1,6 @@
-// What people set of a service: for each option what a caller may give, and where Docker's ServiceSpec has it. The only place
-// that knows an option, beside its fields in schema/. https://docs.docker.com/reference/api/engine/version/v1.51/#tag/Service
+// Defines the options of a service: the input that each accepts, and its location in Docker's ServiceSpec.
+// Apart from the GraphQL fields in schema/, this is the only place that defines an option.
+// https://docs.docker.com/reference/api/engine/version/v1.51/#tag/Service
 
 import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
@@ -7,71 +8,72 @@ import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { dedupeLabels, labelInputSchema } from '../nodes/labels.ts';
 
-/** A ServiceSpec with nothing but a value at a path. */
-const specWith = (path: string, value: unknown): Json =>
+/** Creates a ServiceSpec that contains only `value` at `path`. */
+const createPartialSpec = (path: string, value: unknown): Json =>
   path.split('.').reduceRight<unknown>((inner, key) => ({ [key]: inner }), value) as Json;
 
-const textIn = (value: unknown): string | null => (typeof value === 'string' && value !== '' ? value : null);
-const numberIn = (value: unknown): number | null => (typeof value === 'number' ? value : null);
-const nanoIn = (value: unknown): number | null => (typeof value === 'number' ? value / 1e9 : null);
-const listIn = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
-const textsIn = (value: unknown): string[] => listIn(value).map(String);
-const nano = (value: number | null): number | null => (value === null ? null : Math.round(value * 1e9));
-/** Without what was not given: that stays as it is. */
-const given = (values: Json): Json =>
+const readString = (value: unknown): string | null =>
+  typeof value === 'string' && value !== '' ? value : null;
+const readNumber = (value: unknown): number | null => (typeof value === 'number' ? value : null);
+const readFromNanos = (value: unknown): number | null => (typeof value === 'number' ? value / 1e9 : null);
+const readArray = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
+const readStrings = (value: unknown): string[] => readArray(value).map(String);
+const toNanos = (value: number | null): number | null => (value === null ? null : Math.round(value * 1e9));
+/** Drops the null values, so that those fields stay unchanged. */
+const omitNulls = (values: Json): Json =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null));
 
-/** The same; undefined where nothing was given. */
-const said = (values: Json): Json | undefined => {
-  const found = given(values);
+/** Drops the null values, and returns undefined if none remain. */
+const omitNullsOrUndefined = (values: Json): Json | undefined => {
+  const found = omitNulls(values);
   return Object.keys(found).length > 0 ? found : undefined;
 };
 
-export const line = (most: number) =>
+export const singleLineSchema = (maxLength: number) =>
   z
     .string()
     .min(1, 'must not be empty')
-    .max(most)
+    .max(maxLength)
     .refine((text) => !/[\p{Cc}]/u.test(text), 'must have no control characters');
-const seconds = z.number().min(0).max(31_536_000);
-const count = z.number().int().min(0).max(1_000_000);
-const bytes = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-const cpus = z.number().min(0).max(10_000);
-const path = line(4_096).refine((text) => text.startsWith('/'), 'must be an absolute path');
-const texts = z.array(z.string().max(65_536)).max(1_000);
-/** A value of an enum as the engine writes it. */
-const word = <const Words extends readonly [string, ...string[]]>(words: Words) =>
-  z.enum(words).transform((value) => value.toLowerCase().replaceAll('_', '-'));
+const secondsSchema = z.number().min(0).max(31_536_000);
+const countSchema = z.number().int().min(0).max(1_000_000);
+const bytesSchema = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
+const cpusSchema = z.number().min(0).max(10_000);
+const path = singleLineSchema(4_096).refine((text) => text.startsWith('/'), 'must be an absolute path');
+const stringsSchema = z.array(z.string().max(65_536)).max(1_000);
+/** Accepts a GraphQL enum value and converts it to the engine's spelling. */
+const dockerEnumSchema = <const Values extends readonly [string, ...string[]]>(values: Values) =>
+  z.enum(values).transform((value) => value.toLowerCase().replaceAll('_', '-'));
 
-type Option<Given, Seen> = {
-  /** Where a ServiceSpec has it. */
-  at: string;
-  /** Null: not given. */
-  input: z.ZodType<Given | null>;
-  /** As a ServiceSpec that has nothing else. Null in it: what is there goes. */
-  write(value: Given): Json;
-  read(spec: Json): Seen;
+type Option<Input, Output> = {
+  /** The path of the option in a ServiceSpec. */
+  specPath: string;
+  /** The input schema. Null means that the option was not specified. */
+  input: z.ZodType<Input | null>;
+  /** Returns a ServiceSpec that contains only this option. A null in it removes the existing value. */
+  write(value: Input): Json;
+  read(spec: Json): Output;
 };
 
-const option = <Shape extends z.ZodType, Seen>(
-  shape: Shape,
+const defineOption = <Schema extends z.ZodType, Output>(
+  schema: Schema,
   at: string,
-  read: (value: unknown) => Seen,
-  write: (value: z.output<Shape>) => unknown = (value) => value,
-): Option<z.output<Shape>, Seen> => ({
-  at,
-  input: optional(shape) as unknown as z.ZodType<z.output<Shape> | null>,
+  read: (value: unknown) => Output,
+  write: (value: z.output<Schema>) => unknown = (value) => value,
+): Option<z.output<Schema>, Output> => ({
+  specPath: at,
+  input: optional(schema) as unknown as z.ZodType<z.output<Schema> | null>,
   write: (value) => {
     const written = write(value);
-    return written === undefined ? {} : specWith(at, written);
+    return written === undefined ? {} : createPartialSpec(at, written);
   },
   read: (spec) => read(getAtPath(spec, at)),
 });
 
-const container = 'TaskTemplate.ContainerSpec';
+const containerSpecPath = 'TaskTemplate.ContainerSpec';
 
-const labels = (at: string) =>
-  option(
+const defineLabelsOption = (at: string) =>
+  defineOption(
     z.array(labelInputSchema).max(1_000).transform(dedupeLabels),
     at,
     (found) =>
@@ -79,74 +81,74 @@ const labels = (at: string) =>
     (list) => Object.fromEntries(list.map(({ key, value }) => [key, value])),
   );
 
-/** `ref`: its id or name. Null: Docker’s default. */
-const file = z.object({
-  ref: line(255),
-  fileName: optional(line(255)),
-  uid: optional(line(20)),
-  gid: optional(line(20)),
+/** `ref` is an id or a name. Null in the other fields selects Docker's default. */
+const fileReferenceSchema = z.object({
+  ref: singleLineSchema(255),
+  fileName: optional(singleLineSchema(255)),
+  uid: optional(singleLineSchema(20)),
+  gid: optional(singleLineSchema(20)),
   mode: optional(z.number().int().min(0).max(0o7777)),
 });
 export type Label = z.output<typeof labelInputSchema>;
-export type GivenFile = z.output<typeof file>;
+export type FileReferenceInput = z.output<typeof fileReferenceSchema>;
 
-const files = (kind: 'Secret' | 'Config') =>
-  option(
-    z.array(file).max(500),
-    `${container}.${kind}s`,
+const defineFilesOption = (kind: 'Secret' | 'Config') =>
+  defineOption(
+    z.array(fileReferenceSchema).max(500),
+    `${containerSpecPath}.${kind}s`,
     (found) =>
-      listIn(found).map((each) => ({
-        id: String(each[`${kind}ID`]),
-        name: String(each[`${kind}Name`]),
-        fileName: textIn(getAtPath(each, 'File.Name')),
-        uid: textIn(getAtPath(each, 'File.UID')),
-        gid: textIn(getAtPath(each, 'File.GID')),
-        mode: numberIn(getAtPath(each, 'File.Mode')),
+      readArray(found).map((item) => ({
+        id: String(item[`${kind}ID`]),
+        name: String(item[`${kind}Name`]),
+        fileName: readString(getAtPath(item, 'File.Name')),
+        uid: readString(getAtPath(item, 'File.UID')),
+        gid: readString(getAtPath(item, 'File.GID')),
+        mode: readNumber(getAtPath(item, 'File.Mode')),
       })),
     (list) =>
       list.map(({ ref, fileName, uid, gid, mode }) => ({
         [`${kind}Name`]: ref,
-        File: given({ Name: fileName, UID: uid, GID: gid, Mode: mode }),
+        File: omitNulls({ Name: fileName, UID: uid, GID: gid, Mode: mode }),
       })),
   );
 
-const policy = (at: string) =>
-  option(
+const definePolicyOption = (at: string) =>
+  defineOption(
     z.object({
-      parallelism: optional(count),
-      delaySeconds: optional(seconds),
-      failureAction: optional(word(['PAUSE', 'CONTINUE', 'ROLLBACK'])),
-      monitorSeconds: optional(seconds),
+      parallelism: optional(countSchema),
+      delaySeconds: optional(secondsSchema),
+      failureAction: optional(dockerEnumSchema(['PAUSE', 'CONTINUE', 'ROLLBACK'])),
+      monitorSeconds: optional(secondsSchema),
       maxFailureRatio: optional(z.number().min(0).max(1)),
-      order: optional(word(['STOP_FIRST', 'START_FIRST'])),
+      order: optional(dockerEnumSchema(['STOP_FIRST', 'START_FIRST'])),
     }),
     at,
     (found) =>
       found == null
         ? null
         : {
-            parallelism: numberIn(getAtPath(found, 'Parallelism')),
-            delaySeconds: nanoIn(getAtPath(found, 'Delay')),
-            failureAction: textIn(getAtPath(found, 'FailureAction')),
-            monitorSeconds: nanoIn(getAtPath(found, 'Monitor')),
-            maxFailureRatio: numberIn(getAtPath(found, 'MaxFailureRatio')),
-            order: textIn(getAtPath(found, 'Order')),
+            parallelism: readNumber(getAtPath(found, 'Parallelism')),
+            delaySeconds: readFromNanos(getAtPath(found, 'Delay')),
+            failureAction: readString(getAtPath(found, 'FailureAction')),
+            monitorSeconds: readFromNanos(getAtPath(found, 'Monitor')),
+            maxFailureRatio: readNumber(getAtPath(found, 'MaxFailureRatio')),
+            order: readString(getAtPath(found, 'Order')),
           },
-    (wanted) =>
-      said({
-        Parallelism: wanted.parallelism,
-        Delay: nano(wanted.delaySeconds),
-        FailureAction: wanted.failureAction,
-        Monitor: nano(wanted.monitorSeconds),
-        MaxFailureRatio: wanted.maxFailureRatio,
-        Order: wanted.order,
+    (input) =>
+      omitNullsOrUndefined({
+        Parallelism: input.parallelism,
+        Delay: toNanos(input.delaySeconds),
+        FailureAction: input.failureAction,
+        Monitor: toNanos(input.monitorSeconds),
+        MaxFailureRatio: input.maxFailureRatio,
+        Order: input.order,
       }),
   );
 
-const mount = z
+const mountSchema = z
   .object({
-    type: word(['BIND', 'VOLUME', 'TMPFS']),
-    source: optional(line(4_096)),
+    type: dockerEnumSchema(['BIND', 'VOLUME', 'TMPFS']),
+    source: optional(singleLineSchema(4_096)),
     target: path,
     readOnly: optional(z.boolean(), false),
   })
@@ -159,226 +161,256 @@ const mount = z
     path: ['source'],
   });
 
-const portNumber = z.number().int().min(1).max(65_535);
-const port = z.object({
-  target: portNumber,
-  published: optional(portNumber),
-  protocol: optional(word(['TCP', 'UDP', 'SCTP']), 'tcp'),
-  mode: optional(word(['INGRESS', 'HOST']), 'ingress'),
+const portNumberSchema = z.number().int().min(1).max(65_535);
+const portSchema = z.object({
+  target: portNumberSchema,
+  published: optional(portNumberSchema),
+  protocol: optional(dockerEnumSchema(['TCP', 'UDP', 'SCTP']), 'tcp'),
+  mode: optional(dockerEnumSchema(['INGRESS', 'HOST']), 'ingress'),
 });
 
 /** swarmkit manager/constraint: `key == value` or `key != value`. */
-const constraint = line(1_000).refine(
+const constraintSchema = singleLineSchema(1_000).refine(
   (text) => /^\s*[a-z0-9][\w.-]*\s*(==|!=)\s*\S.*$/i.test(text),
   'is not a constraint such as node.labels.zone == a or node.role != manager',
 );
-/** The scheduler takes any, and spreads over labels alone: another one warns. */
-const preference = line(1_000).refine(
+/**
+ * The scheduler accepts any preference but spreads only over labels. Any other preference causes a warning.
+ */
+const preferenceSchema = singleLineSchema(1_000).refine(
   (text) => /^(?:node|engine)\.\S+$/i.test(text),
   'must be a label such as node.labels.zone or engine.labels.zone',
 );
-/** A registry's name, path, tag and digest: no white space. */
-export const image = z
+/** An image reference (registry, path, tag and digest), which must not contain white space. */
+export const imageSchema = z
   .string()
   .trim()
   .min(1, 'must not be empty')
   .max(1_024)
   .regex(/^[^\s\p{Cc}]+$/u, 'must have no white space');
 
-export const options = {
-  image: option(image, `${container}.Image`, textIn),
-  command: option(texts, `${container}.Command`, textsIn),
-  args: option(texts, `${container}.Args`, textsIn),
-  hostname: option(line(255), `${container}.Hostname`, textIn),
-  user: option(line(255), `${container}.User`, textIn),
-  workingDirectory: option(path, `${container}.Dir`, textIn),
-  stopGraceSeconds: option(seconds, `${container}.StopGracePeriod`, nanoIn, nano),
-  labels: labels('Labels'),
-  containerLabels: labels(`${container}.Labels`),
-  mounts: option(
-    z.array(mount).max(500),
-    `${container}.Mounts`,
+export const serviceOptions = {
+  image: defineOption(imageSchema, `${containerSpecPath}.Image`, readString),
+  command: defineOption(stringsSchema, `${containerSpecPath}.Command`, readStrings),
+  args: defineOption(stringsSchema, `${containerSpecPath}.Args`, readStrings),
+  hostname: defineOption(singleLineSchema(255), `${containerSpecPath}.Hostname`, readString),
+  user: defineOption(singleLineSchema(255), `${containerSpecPath}.User`, readString),
+  workingDirectory: defineOption(path, `${containerSpecPath}.Dir`, readString),
+  stopGraceSeconds: defineOption(
+    secondsSchema,
+    `${containerSpecPath}.StopGracePeriod`,
+    readFromNanos,
+    toNanos,
+  ),
+  labels: defineLabelsOption('Labels'),
+  containerLabels: defineLabelsOption(`${containerSpecPath}.Labels`),
+  mounts: defineOption(
+    z.array(mountSchema).max(500),
+    `${containerSpecPath}.Mounts`,
     (found) =>
-      listIn(found).map(({ Type, Source, Target, ReadOnly }) => ({
+      readArray(found).map(({ Type, Source, Target, ReadOnly }) => ({
         type: String(Type),
-        source: textIn(Source),
-        target: textIn(Target) ?? '',
+        source: readString(Source),
+        target: readString(Target) ?? '',
         readOnly: ReadOnly === true,
       })),
     (list) =>
       list.map(({ type, source, target, readOnly }) => ({
-        ...given({ Type: type, Source: source, Target: target }),
+        ...omitNulls({ Type: type, Source: source, Target: target }),
         ReadOnly: readOnly || null,
       })),
   ),
-  secrets: files('Secret'),
-  configs: files('Config'),
-  capabilitiesAdd: option(
+  secrets: defineFilesOption('Secret'),
+  configs: defineFilesOption('Config'),
+  capabilitiesAdd: defineOption(
     z
       .array(z.string().regex(/^(?:CAP_)?[A-Z_]+$/, 'is not a capability such as NET_ADMIN or CAP_SYS_TIME'))
       .max(100),
-    `${container}.CapabilityAdd`,
-    textsIn,
+    `${containerSpecPath}.CapabilityAdd`,
+    readStrings,
   ),
-  constraints: option(z.array(constraint).max(500), 'TaskTemplate.Placement.Constraints', textsIn),
-  preferences: option(
-    z.array(preference).max(100),
+  constraints: defineOption(
+    z.array(constraintSchema).max(500),
+    'TaskTemplate.Placement.Constraints',
+    readStrings,
+  ),
+  preferences: defineOption(
+    z.array(preferenceSchema).max(100),
     'TaskTemplate.Placement.Preferences',
-    (found) => listIn(found).flatMap((each) => textIn(getAtPath(each, 'Spread.SpreadDescriptor')) ?? []),
+    (found) =>
+      readArray(found).flatMap((item) => readString(getAtPath(item, 'Spread.SpreadDescriptor')) ?? []),
     (list) => list.map((SpreadDescriptor) => ({ Spread: { SpreadDescriptor } })),
   ),
-  /** Docker's 0: any number. */
-  maxReplicasPerNode: option(count, 'TaskTemplate.Placement.MaxReplicas', (found) => numberIn(found) || null),
-  replicas: option(
-    count,
+  /** Docker uses 0 for unlimited. */
+  maxReplicasPerNode: defineOption(
+    countSchema,
+    'TaskTemplate.Placement.MaxReplicas',
+    (found) => readNumber(found) || null,
+  ),
+  replicas: defineOption(
+    countSchema,
     'Mode',
     (found) =>
-      numberIn(getAtPath(found, 'Replicated.Replicas')) ??
-      numberIn(getAtPath(found, 'ReplicatedJob.TotalCompletions')),
+      readNumber(getAtPath(found, 'Replicated.Replicas')) ??
+      readNumber(getAtPath(found, 'ReplicatedJob.TotalCompletions')),
     (Replicas) => ({ Replicated: { Replicas } }),
   ),
-  resources: option(
+  resources: defineOption(
     z.object({
-      cpuLimit: optional(cpus),
-      memoryLimitBytes: optional(bytes),
-      cpuReservation: optional(cpus),
-      memoryReservationBytes: optional(bytes),
+      cpuLimit: optional(cpusSchema),
+      memoryLimitBytes: optional(bytesSchema),
+      cpuReservation: optional(cpusSchema),
+      memoryReservationBytes: optional(bytesSchema),
     }),
     'TaskTemplate.Resources',
     (found) => ({
-      cpuLimit: nanoIn(getAtPath(found, 'Limits.NanoCPUs')),
-      memoryLimitBytes: numberIn(getAtPath(found, 'Limits.MemoryBytes')),
-      cpuReservation: nanoIn(getAtPath(found, 'Reservations.NanoCPUs')),
-      memoryReservationBytes: numberIn(getAtPath(found, 'Reservations.MemoryBytes')),
+      cpuLimit: readFromNanos(getAtPath(found, 'Limits.NanoCPUs')),
+      memoryLimitBytes: readNumber(getAtPath(found, 'Limits.MemoryBytes')),
+      cpuReservation: readFromNanos(getAtPath(found, 'Reservations.NanoCPUs')),
+      memoryReservationBytes: readNumber(getAtPath(found, 'Reservations.MemoryBytes')),
     }),
-    (wanted) => {
-      const amounts = (count: number | null, memory: number | null) =>
-        said({ NanoCPUs: nano(count), MemoryBytes: memory }) ?? null;
-      return said({
-        Limits: amounts(wanted.cpuLimit, wanted.memoryLimitBytes),
-        Reservations: amounts(wanted.cpuReservation, wanted.memoryReservationBytes),
+    (input) => {
+      const toResourceAmounts = (cpuCount: number | null, memory: number | null) =>
+        omitNullsOrUndefined({ NanoCPUs: toNanos(cpuCount), MemoryBytes: memory }) ?? null;
+      return omitNullsOrUndefined({
+        Limits: toResourceAmounts(input.cpuLimit, input.memoryLimitBytes),
+        Reservations: toResourceAmounts(input.cpuReservation, input.memoryReservationBytes),
       });
     },
   ),
-  restartPolicy: option(
+  restartPolicy: defineOption(
     z.object({
-      condition: optional(word(['NONE', 'ON_FAILURE', 'ANY'])),
-      delaySeconds: optional(seconds),
-      maxAttempts: optional(count),
-      windowSeconds: optional(seconds),
+      condition: optional(dockerEnumSchema(['NONE', 'ON_FAILURE', 'ANY'])),
+      delaySeconds: optional(secondsSchema),
+      maxAttempts: optional(countSchema),
+      windowSeconds: optional(secondsSchema),
     }),
     'TaskTemplate.RestartPolicy',
     (found) =>
       found == null
         ? null
         : {
-            condition: textIn(getAtPath(found, 'Condition')),
-            delaySeconds: nanoIn(getAtPath(found, 'Delay')),
-            maxAttempts: numberIn(getAtPath(found, 'MaxAttempts')),
-            windowSeconds: nanoIn(getAtPath(found, 'Window')),
+            condition: readString(getAtPath(found, 'Condition')),
+            delaySeconds: readFromNanos(getAtPath(found, 'Delay')),
+            maxAttempts: readNumber(getAtPath(found, 'MaxAttempts')),
+            windowSeconds: readFromNanos(getAtPath(found, 'Window')),
           },
-    (wanted) =>
-      said({
-        Condition: wanted.condition,
-        Delay: nano(wanted.delaySeconds),
-        MaxAttempts: wanted.maxAttempts,
-        Window: nano(wanted.windowSeconds),
+    (input) =>
+      omitNullsOrUndefined({
+        Condition: input.condition,
+        Delay: toNanos(input.delaySeconds),
+        MaxAttempts: input.maxAttempts,
+        Window: toNanos(input.windowSeconds),
       }),
   ),
-  updateConfig: policy('UpdateConfig'),
-  rollbackConfig: policy('RollbackConfig'),
+  updateConfig: definePolicyOption('UpdateConfig'),
+  rollbackConfig: definePolicyOption('RollbackConfig'),
   networks: {
-    ...option(z.array(line(255)).max(100), 'TaskTemplate.Networks', textsIn, (refs) =>
+    ...defineOption(z.array(singleLineSchema(255)).max(100), 'TaskTemplate.Networks', readStrings, (refs) =>
       refs.map((Target) => ({ Target })),
     ),
-    // Services of before API 1.25 have them beside the template.
+    // Services from before API 1.25 have their networks outside the task template.
     read: (spec: Json): string[] =>
-      [listIn(getAtPath(spec, 'TaskTemplate.Networks')), listIn(spec.Networks)]
+      [readArray(getAtPath(spec, 'TaskTemplate.Networks')), readArray(spec.Networks)]
         .find((list) => list.length > 0)
         ?.map(({ Target }) => String(Target)) ?? [],
   },
-  endpointMode: option(word(['VIP', 'DNSRR']), 'EndpointSpec.Mode', (found) => textIn(found) ?? 'vip'),
-  ports: option(
-    z.array(port).max(500),
+  endpointMode: defineOption(
+    dockerEnumSchema(['VIP', 'DNSRR']),
+    'EndpointSpec.Mode',
+    (found) => readString(found) ?? 'vip',
+  ),
+  ports: defineOption(
+    z.array(portSchema).max(500),
     'EndpointSpec.Ports',
     (found) =>
-      listIn(found).map(({ Protocol, TargetPort, PublishedPort, PublishMode }) => ({
-        target: numberIn(TargetPort) ?? 0,
-        published: numberIn(PublishedPort),
-        protocol: textIn(Protocol) ?? 'tcp',
-        mode: textIn(PublishMode) ?? 'ingress',
+      readArray(found).map(({ Protocol, TargetPort, PublishedPort, PublishMode }) => ({
+        target: readNumber(TargetPort) ?? 0,
+        published: readNumber(PublishedPort),
+        protocol: readString(Protocol) ?? 'tcp',
+        mode: readString(PublishMode) ?? 'ingress',
       })),
     (list) =>
       list.map(({ target, published, protocol, mode }) =>
-        given({ Protocol: protocol, TargetPort: target, PublishedPort: published, PublishMode: mode }),
+        omitNulls({ Protocol: protocol, TargetPort: target, PublishedPort: published, PublishMode: mode }),
       ),
   ),
 };
 
-type Options = typeof options;
+type Options = typeof serviceOptions;
 export type OptionName = keyof Options;
-/** As a caller gives them. Null, also of a list or of one value of an object: as it is, or Docker's default. */
-export type Given = { [Name in OptionName]: z.output<Options[Name]['input']> };
-/** As a service has them. */
-export type Seen = { [Name in OptionName]: ReturnType<Options[Name]['read']> };
+/**
+ * The options as a caller specifies them. Null, also for a list or for one field of an object, keeps the
+ * current value or selects Docker's default.
+ */
+export type ServiceOptionsInput = { [Name in OptionName]: z.output<Options[Name]['input']> };
+/** The options as read from a service. */
+export type ServiceOptionValues = { [Name in OptionName]: ReturnType<Options[Name]['read']> };
 
-const names = Object.keys(options) as readonly OptionName[];
-const eachOption = (make: (name: OptionName) => unknown): Record<string, unknown> =>
-  Object.fromEntries(names.map((name) => [name, make(name)]));
+const optionNames = Object.keys(serviceOptions) as readonly OptionName[];
+const mapOptions = (getValue: (name: OptionName) => unknown): Record<string, unknown> =>
+  Object.fromEntries(optionNames.map((name) => [name, getValue(name)]));
 
-/** For the shape of an input. */
-export const optionInputs = eachOption((name) => options[name].input) as {
+/** The schema of each option, for use in an input schema. */
+export const optionInputs = mapOptions((name) => serviceOptions[name].input) as {
   [Name in OptionName]: Options[Name]['input'];
 };
-/** No option: all stays as it is. */
-export const nothingGiven = eachOption(() => null) as Given;
+/** An input that changes no option. */
+export const emptyOptionsInput = mapOptions(() => null) as ServiceOptionsInput;
 
-/** @param only these of the options; default: all */
-export const seenOf = <Name extends OptionName = OptionName>(
+/**
+ * Reads option values from a ServiceSpec.
+ * @param only the options to read. Default: all.
+ */
+export const readServiceOptions = <Name extends OptionName = OptionName>(
   spec: Json,
   ...only: readonly Name[]
-): Pick<Seen, Name> =>
+): Pick<ServiceOptionValues, Name> =>
   Object.fromEntries(
-    (only.length > 0 ? only : names).map((name) => [name, options[name].read(spec)]),
-  ) as Pick<Seen, Name>;
+    (only.length > 0 ? only : optionNames).map((name) => [name, serviceOptions[name].read(spec)]),
+  ) as Pick<ServiceOptionValues, Name>;
 
-/** One in the other, which it changes. */
-const putInto = (all: Record<string, unknown>, change: Json): void => {
+/** Deep-merges `change` into `target`, which is modified. */
+const mergeInto = (target: Record<string, unknown>, change: Json): void => {
   for (const [key, value] of Object.entries(change)) {
-    const before = all[key];
-    if (isObject(before) && isObject(value)) putInto(before as Record<string, unknown>, value);
-    else all[key] = value;
+    const before = target[key];
+    if (isObject(before) && isObject(value)) mergeInto(before as Record<string, unknown>, value);
+    else target[key] = value;
   }
 };
 
-/** What is given, as a ServiceSpec that has nothing else. */
-export const changeOf = (wanted: Partial<Given>): Json => {
+/** Converts an input to a ServiceSpec that contains only the specified options. */
+export const toSpecChange = (input: Partial<ServiceOptionsInput>): Json => {
   const change = {};
-  for (const name of names) {
-    const value = wanted[name];
-    if (value != null) putInto(change, (options[name].write as (value: unknown) => Json)(value));
+  for (const name of optionNames) {
+    const value = input[name];
+    if (value != null) mergeInto(change, (serviceOptions[name].write as (value: unknown) => Json)(value));
   }
   return change;
 };
 
-/** A ServiceSpec, or a part of it, with such a change. */
+/** Returns a copy of a full or partial ServiceSpec with the change applied. */
 export const changedBy = (before: Json, change: Json): Json => {
   const after = structuredClone(before);
-  putInto(after, change);
+  mergeInto(after, change);
   return after;
 };
 
-/** Which options such a ServiceSpec has. */
-export const optionsIn = (change: Json): OptionName[] =>
-  names.filter((name) => getAtPath(change, options[name].at) !== undefined);
+/** Lists the options that a partial ServiceSpec contains. */
+export const listChangedOptions = (change: Json): OptionName[] =>
+  optionNames.filter((name) => getAtPath(change, serviceOptions[name].specPath) !== undefined);
 
 /**
- * What an operation was given, from its plan.
- * @throws Failure when an earlier version of the server made the plan, in another form, and was updated before it ended.
+ * Returns the options in an operation's plan, where they are stored under the key `given`.
+ * @throws Failure if an earlier server version wrote the plan in another format and was updated before the
+ * operation ended.
  */
-export const givenIn = ({ given }: { given?: Given }, isBegun: boolean): Given => {
-  if (given) return given;
-  throw isBegun
+export const getPlannedOptions = (
+  { given: plannedOptions }: { given?: ServiceOptionsInput },
+  hasStarted: boolean,
+): ServiceOptionsInput => {
+  if (plannedOptions) return plannedOptions;
+  throw hasStarted
     ? new Failure(
         'OUTCOME_UNKNOWN',
         'the server was updated meanwhile, so it is unknown whether the change was made',

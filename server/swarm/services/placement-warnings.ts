@@ -3,7 +3,7 @@ import type { Json } from '../../../shared/json.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { formatExclusionReasons } from '../nodes/explain-placement.ts';
 import { getTaskRequirements, type TaskRequirements } from '../nodes/needs.ts';
-import { changedBy, changeOf, type Given } from './options.ts';
+import { changedBy, type ServiceOptionsInput, toSpecChange } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
 
@@ -12,13 +12,13 @@ import type { ServiceRead } from './read.ts';
  * per node. `before` is null for a new service.
  */
 type PlacementChange = {
-  wanted: Given | null;
+  wanted: ServiceOptionsInput | null;
   replicas: number | null;
   before: Pick<ServiceRead, 'service' | 'tasks'> | null;
 };
 
 const getRequirementsAfter = ({ wanted, before }: PlacementChange): TaskRequirements => {
-  const template = (wanted ? (changeOf(wanted).TaskTemplate ?? {}) : {}) as Json;
+  const template = (wanted ? (toSpecChange(wanted).TaskTemplate ?? {}) : {}) as Json;
   const newest = before?.tasks.toSorted((a, b) => (a.createdAt < b.createdAt ? 1 : -1))[0];
   const requirements = getTaskRequirements(
     changedBy(newest?.spec ?? {}, template),

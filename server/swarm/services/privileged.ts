@@ -7,10 +7,10 @@ import type { Actor } from '../../audit/actor.ts';
 import type { Authorize } from '../../operations/action.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
-import type { Given } from './options.ts';
+import type { ServiceOptionsInput } from './options.ts';
 
 /** Whether the change replaces the tasks. Labels, replicas and policies alone do not. */
-export const changesWorkload = (options: Given, env: boolean, forceUpdate: boolean): boolean =>
+export const changesWorkload = (options: ServiceOptionsInput, env: boolean, forceUpdate: boolean): boolean =>
   forceUpdate ||
   env ||
   Object.entries(options).some(

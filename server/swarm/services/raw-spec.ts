@@ -10,7 +10,13 @@ import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
-import { type Given, type Label, nothingGiven, type OptionName, options } from './options.ts';
+import {
+  emptyOptionsInput,
+  type Label,
+  type OptionName,
+  type ServiceOptionsInput,
+  serviceOptions,
+} from './options.ts';
 
 const envPath = 'TaskTemplate.ContainerSpec.Env';
 /** Environment variables may be secrets, and the spec is stored. */
@@ -46,16 +52,19 @@ const toFileReferences = (kind: 'Secret' | 'Config', list: unknown): unknown =>
  * Converts a spec to the equivalent input fields. The result is only for checks and is never sent.
  * @param from the spec that it changes.
  */
-export const specToOptions = (spec: Json, from: Json = {}): Given => {
-  const found = Object.entries(options).flatMap(([name, { at, read }]) => {
+export const specToOptions = (spec: Json, from: Json = {}): ServiceOptionsInput => {
+  const found = Object.entries(serviceOptions).flatMap(([name, { specPath, read }]) => {
     // A list whose entries were all removed counts as empty.
-    const value = getAtPath(spec, at) ?? (Array.isArray(getAtPath(from, at)) ? [] : null);
+    const value = getAtPath(spec, specPath) ?? (Array.isArray(getAtPath(from, specPath)) ? [] : null);
     if (value == null) return [];
     if (name === 'secrets') return [[name, toFileReferences('Secret', value)]];
     if (name === 'configs') return [[name, toFileReferences('Config', value)]];
     return [[name, read(spec)]];
   });
-  const result = { ...nothingGiven, ...(Object.fromEntries(found) as Pick<Given, OptionName>) };
+  const result = {
+    ...emptyOptionsInput,
+    ...(Object.fromEntries(found) as Pick<ServiceOptionsInput, OptionName>),
+  };
   return spec.Networks == null ? result : { ...result, networks: listSpecNetworks(spec) };
 };
 
@@ -72,7 +81,7 @@ export const applyLabelEdit = (current: readonly Label[], from: Json, spec: Json
   ];
 };
 
-const paths = Object.values(options).map(({ at }) => at);
+const paths = Object.values(serviceOptions).map(({ specPath }) => specPath);
 
 const hasField = ({ path }: Change): boolean => paths.some((at) => path === at || path.startsWith(`${at}.`));
 const changesSensitiveValues = ({ path, old, new: next }: Change): boolean =>

@@ -11,13 +11,17 @@ import { getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
-import { deadlineInput, serviceRef } from './input.ts';
+import { deadlineSchema, serviceRefSchema } from './input.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { isStuck } from './stuck.ts';
 import { getUserSetFields } from './swarm-service.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 
-const inputSchema = z.object({ cluster: z.string(), service: serviceRef, deadlineSeconds: deadlineInput });
+const inputSchema = z.object({
+  cluster: z.string(),
+  service: serviceRefSchema,
+  deadlineSeconds: deadlineSchema,
+});
 
 export type RemoveDeps = ServicesDeps & {
   /** Returns all tasks that the managers know on a node, including those of removed services. */

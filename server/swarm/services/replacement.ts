@@ -5,7 +5,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { matchesAllConstraints } from '../nodes/constraints.ts';
-import type { Given } from './options.ts';
+import type { ServiceOptionsInput } from './options.ts';
 import type { ServiceRead } from './read.ts';
 import type { Service } from './swarm-service.ts';
 
@@ -23,7 +23,7 @@ const listHostPorts = (ports: readonly HostPort[]): string[] =>
 export const findPortDeadlock = (
   cluster: Cluster,
   { service, tasks }: Pick<ServiceRead, 'service' | 'tasks'>,
-  desired: Given,
+  desired: ServiceOptionsInput,
 ): Failure | null => {
   if ((desired.updateConfig?.order ?? service.updateConfig?.order) !== 'start-first') return null;
   const currentPorts = listHostPorts(service.ports);

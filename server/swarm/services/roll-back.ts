@@ -8,7 +8,7 @@ import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { assertMayRollBack } from './authorize-rollback.ts';
 import { changeService } from './change.ts';
 import { changedByRollback } from './differences.ts';
-import { deadlineInput, detachInput, serviceRef } from './input.ts';
+import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
 import { warnIfAllAtOnce } from './replacement.ts';
@@ -17,9 +17,9 @@ import { warnOfMixedEngines } from './warnings.ts';
 
 const inputSchema = z.object({
   cluster: z.string(),
-  service: serviceRef,
-  deadlineSeconds: deadlineInput,
-  detach: detachInput,
+  service: serviceRefSchema,
+  deadlineSeconds: deadlineSchema,
+  detach: detachSchema,
 });
 
 const updateActions: ReadonlySet<string> = new Set([

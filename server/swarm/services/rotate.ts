@@ -24,9 +24,9 @@ import {
   usersOf,
 } from '../secrets/secret-or-config.ts';
 import { withValue } from '../secrets/value.ts';
-import { deadlineInput, serviceRef } from './input.ts';
-import { moveOver, type RotationPlan } from './move-over.ts';
-import { hasOtherThanFiles, nextName } from './new-version.ts';
+import { deadlineSchema, serviceRefSchema } from './input.ts';
+import { executeRotation, type RotationPlan } from './move-over.ts';
+import { chooseNextVersionName, hasNonFileReference } from './new-version.ts';
 import { lockOf, presentService, type ServicesDeps } from './parts.ts';
 import { getHostAccessGrants } from './privileged.ts';
 import { warnOfMixedEngines } from './warnings.ts';
@@ -34,9 +34,9 @@ import { warnOfMixedEngines } from './warnings.ts';
 const commonInputSchema = z.object({
   cluster: z.string().min(1),
   name: optional(keptName),
-  services: optional(z.array(serviceRef).max(500)),
+  services: optional(z.array(serviceRefSchema).max(500)),
   removeOld: optional(z.boolean(), false),
-  deadlineSeconds: deadlineInput,
+  deadlineSeconds: deadlineSchema,
 });
 const refSchema = z.string().trim().min(1, 'is empty');
 const inputSchemas = {
@@ -90,7 +90,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) =
         'include these services, or leave out removeOld',
       );
     const services = (await deps.services.all(clusterId)).filter(({ id }) => moved.has(id));
-    const nonFileUsers = services.filter((service) => hasOtherThanFiles(service, kind));
+    const nonFileUsers = services.filter((service) => hasNonFileReference(service, kind));
     if (nonFileUsers.length > 0)
       throw new Failure(
         'INVALID_ARGUMENT',
@@ -141,7 +141,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) =
       const moved = input.services
         ? selectServices(input.services, services.filter(isVisible), users, old.name)
         : users;
-      const newName = input.name ?? nextName(old.name, kept);
+      const newName = input.name ?? chooseNextVersionName(old.name, kept);
       return {
         clusterId,
         plan: {
@@ -172,6 +172,6 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) =
     isReachable: async ({ clusterId }) =>
       (await canQueryManager(deps, clusterId)) && (await deps.services.reachable(clusterId)),
     validate,
-    execute: (run, plan) => moveOver(deps, kind, run, plan),
+    execute: (run, plan) => executeRotation(deps, kind, run, plan),
   });
 };

@@ -7,8 +7,8 @@ import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { changeService } from './change.ts';
-import { deadlineInput, detachInput, serviceRef } from './input.ts';
-import { changeOf } from './options.ts';
+import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
+import { toSpecChange } from './options.ts';
 import { lockOf, namedService, presentService, type ServicesDeps } from './parts.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
 import { isStuck } from './stuck.ts';
@@ -18,11 +18,11 @@ import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 const inputSchema = z.object({
   cluster: z.string(),
   services: z
-    .array(z.object({ service: serviceRef, replicas: z.number().int().min(0).max(1_000_000) }))
+    .array(z.object({ service: serviceRefSchema, replicas: z.number().int().min(0).max(1_000_000) }))
     .min(1, 'must name at least one service')
     .max(500),
-  deadlineSeconds: deadlineInput,
-  detach: detachInput,
+  deadlineSeconds: deadlineSchema,
+  detach: detachSchema,
 });
 
 export const scaleServiceAction = (deps: ServicesDeps) =>
@@ -101,7 +101,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
               body: {
                 kind: 'UpdateService',
                 service: serviceId,
-                change: changeOf({ replicas: replicas[serviceId] ?? 0 }),
+                change: toSpecChange({ replicas: replicas[serviceId] ?? 0 }),
                 env: null,
                 forceUpdate: false,
                 mayPrivileged: false,

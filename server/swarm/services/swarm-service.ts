@@ -10,7 +10,7 @@ import {
   listSpecNetworks,
 } from '../../../shared/spec-policy/classify.ts';
 import { optional } from '../../operations/input.ts';
-import { type Seen, seenOf } from './options.ts';
+import { readServiceOptions, type ServiceOptionValues } from './options.ts';
 
 const nullableTextSchema = z
   .string()
@@ -57,7 +57,7 @@ const serviceSpecSchema = z.looseObject({
 });
 
 /** The fields that users set. `env` and `driverOptions` hold NAME=value pairs, which are secret. */
-export type SettableFields = Seen & {
+export type SettableFields = ServiceOptionValues & {
   name: string;
   mode: Mode;
   env: readonly string[];
@@ -80,16 +80,16 @@ const toSettableFields = (found: z.infer<typeof serviceSpecSchema>): SettableFie
     mode: mode ?? 'REPLICATED',
     env: found.TaskTemplate.ContainerSpec?.Env ?? [],
     driverOptions: getDriverOptions(found.TaskTemplate),
-    ...seenOf(found as Json),
+    ...readServiceOptions(found as Json),
   };
 };
 
-type Port = Seen['ports'][number];
+type Port = ServiceOptionValues['ports'][number];
 
 /** Returns the ports with the published numbers that Docker assigned, or null if the user set them all. */
 const resolveOpenPorts = (ports: readonly Port[], endpoint: Json): Port[] | null => {
   if (ports.every(({ published }) => published !== null)) return null;
-  const chosen = seenOf({ EndpointSpec: endpoint }, 'ports').ports.filter(
+  const chosen = readServiceOptions({ EndpointSpec: endpoint }, 'ports').ports.filter(
     (candidate) =>
       !ports.some((port) => port.published === candidate.published && port.protocol === candidate.protocol),
   );

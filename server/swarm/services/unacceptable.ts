@@ -7,7 +7,7 @@ import { isInStacks } from '../clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../clusters/object-rules/visible-names.ts';
 import { readNetworks } from '../networks/network.ts';
 import { type KeptKind, keptKinds, readKept } from '../secrets/secret-or-config.ts';
-import type { Given } from './options.ts';
+import type { ServiceOptionsInput } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
 import type { Service } from './swarm-service.ts';
 
@@ -18,7 +18,7 @@ import type { Service } from './swarm-service.ts';
 export type ServiceCandidate = {
   clusterId: string;
   name: string;
-  given: Given;
+  given: ServiceOptionsInput;
   before: Service | null;
   /** The stacks that the caller is limited to. Messages name no service outside them. */
   stacks?: readonly string[] | null;

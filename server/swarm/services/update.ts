@@ -17,9 +17,15 @@ import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { changeService } from './change.ts';
 import { removedBy } from './differences.ts';
-import { deadlineInput, detachInput, envInput, givenEnv, serviceRef } from './input.ts';
-import { unanswered } from './kernels.ts';
-import { changedBy, changeOf, type Given, givenIn, optionInputs } from './options.ts';
+import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
+import { findIpvsWarnings } from './kernels.ts';
+import {
+  changedBy,
+  getPlannedOptions,
+  optionInputs,
+  type ServiceOptionsInput,
+  toSpecChange,
+} from './options.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
@@ -41,17 +47,17 @@ import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from '.
 
 const inputSchema = z.object({
   cluster: z.string(),
-  service: serviceRef,
-  env: envInput,
-  setEnv: envInput,
+  service: serviceRefSchema,
+  env: envInputSchema,
+  setEnv: envInputSchema,
   removeEnv: optional(z.array(z.string().max(255)).max(1_000)),
   spec: specInputSchema,
   from: specInputSchema,
   ...optionInputs,
   forceUpdate: optional(z.boolean(), false),
   ...imageInputFields,
-  deadlineSeconds: deadlineInput,
-  detach: detachInput,
+  deadlineSeconds: deadlineSchema,
+  detach: detachSchema,
 });
 
 type SpecEdit = { from: Json; spec: Json };
@@ -63,10 +69,10 @@ const keepPlacement = ({ from, spec }: SpecEdit): Json =>
 /** Builds the change. The same value is validated and sent. */
 const buildChange = (
   { edit, pinned }: { edit: SpecEdit | null; pinned: PinnedImage | null },
-  options: Given,
+  options: ServiceOptionsInput,
 ): Json =>
   withPlatforms(
-    edit ? changedBy(keepPlacement(edit), changeOf({ image: options.image })) : changeOf(options),
+    edit ? changedBy(keepPlacement(edit), toSpecChange({ image: options.image })) : toSpecChange(options),
     pinned?.platforms,
   );
 
@@ -140,7 +146,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { dryRun, actor, targets }) => {
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
-      const desired = givenIn(plan, false);
+      const desired = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
       const read = await presentService(deps, clusterId, serviceId, targets);
       const { service } = read;
@@ -210,22 +216,22 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         ...warnOfManyTasks(cluster, service.name, desired.replicas),
         ...warnOfMixedEngines(cluster),
         ...checkSwapSupport(cluster, edit?.spec, edit?.from),
-        ...(networkingChange === null ? [] : unanswered(deps, clusterId, networking)),
+        ...(networkingChange === null ? [] : findIpvsWarnings(deps, clusterId, networking)),
       ];
       return { warnings };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {
         const { clusterId, serviceId, deadlineSeconds, detach, forceUpdate, allowances, edit } = plan;
-        const env = givenEnv(run.secrets);
+        const env = readEnvInput(run.secrets);
         const credentials = run.secrets.credentials ?? null;
-        const setEnv = givenEnv(run.secrets, 'setEnv');
+        const setEnv = readEnvInput(run.secrets, 'setEnv');
         const areSecretsLost =
           (plan.envGiven && env === null) ||
           (edit?.setsEnv && setEnv === null) ||
           (plan.credentialsGiven && credentials === null);
         if (areSecretsLost) throw createLostSecretsFailure(run.resumed);
-        const options = givenIn(plan, run.resumed);
+        const options = getPlannedOptions(plan, run.resumed);
         await changeService(deps, run, target, {
           clusterId,
           deadlineSeconds,

@@ -8,7 +8,7 @@ import { compareServices } from '../../../../server/features/fleet/compare-servi
 import type { ServiceEntry } from '../../../../server/features/fleet/document.ts';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
 import { normalizeConstraint, normalizeImage } from '../../../../server/features/fleet/service-parts.ts';
-import { changeOf } from '../../../../server/swarm/services/options.ts';
+import { toSpecChange } from '../../../../server/swarm/services/options.ts';
 import { engineServiceSchema, type Service } from '../../../../server/swarm/services/swarm-service.ts';
 import { applySpecChange } from '../../../../shared/spec-policy/apply-change.ts';
 
@@ -34,7 +34,7 @@ const engine = {
 /** As GET /services shows what the agent writes for it. */
 const serviceOf = async ({ desired }: ServiceEntry): Promise<Service> => {
   const Mode = desired.mode === 'GLOBAL' ? { Global: {} } : { Replicated: { Replicas: 1 } };
-  const Spec = applySpecChange({ Name: 'web', Mode }, await resolveReferences(engine, changeOf(desired)));
+  const Spec = applySpecChange({ Name: 'web', Mode }, await resolveReferences(engine, toSpecChange(desired)));
   const at = '2026-01-01T00:00:00Z';
   return engineServiceSchema.parse({ ID: 's', Version: { Index: 1 }, CreatedAt: at, UpdatedAt: at, Spec });
 };
