@@ -89,7 +89,7 @@ const buildOperationQuery = ({ document, operation }: RootField, { selectionSet 
   };
   collect(selectionSet);
   const declared = (operation.variableDefinitions ?? [])
-    .filter(({ getVariable }) => variables.has(getVariable.name.value))
+    .filter(({ variable }) => variables.has(variable.name.value))
     .map((definition) => `, ${print(definition)}`)
     .join('');
   return [

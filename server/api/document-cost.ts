@@ -48,7 +48,7 @@ const pageOf = (
     const value = variable === null ? undefined : variables[variable];
     if (typeof value === 'number') return [value];
     const otherwise = operation.variableDefinitions?.find(
-      (each) => each.getVariable.name.value === variable,
+      (each) => each.variable.name.value === variable,
     )?.defaultValue;
     if (otherwise?.kind === Kind.INT) return [Number(otherwise.value)];
     return [typeof defaultValue === 'number' ? defaultValue : 50];

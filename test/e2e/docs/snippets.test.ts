@@ -136,7 +136,7 @@ describe(`queries and dry runs, on ${enginesLabel}`, () => {
     const [definition] = parse(text).definitions;
     const names =
       definition?.kind === Kind.OPERATION_DEFINITION
-        ? (definition.variableDefinitions ?? []).map(({ getVariable }) => getVariable.name.value)
+        ? (definition.variableDefinitions ?? []).map(({ variable }) => variable.name.value)
         : [];
     const known = await variables();
     const answer = await system.graphql(text, Object.fromEntries(names.map((name) => [name, known[name]])));
