@@ -1,4 +1,5 @@
-// Listens to the engine's swarm events, and looks at once at the node of each: an event is lossy and never a fact.
+// Follows the engine's swarm events. Events are lossy and only hints, so the node of each one is read
+// immediately.
 
 import type { Readable } from 'node:stream';
 import type { ContainerEvent, RequestInput } from '../../protocol/messages.ts';
@@ -11,25 +12,26 @@ import type { NodeCache } from '../engine/last-read.ts';
 import type { Log } from '../log.ts';
 import { toContainerEvent } from './task-container.ts';
 
-/** A dead engine can leave its stream open and silent: `_ping` tells. */
+/** A dead engine can leave its stream open and silent, which `_ping` detects. */
 const pingMs = 10_000;
 const retryMs = 1000;
-/** Events this close together become one hint. In real time, as the next two. */
-const gatherMs = 50;
-/** A node that is not read by then is hinted at: the server reads for itself. */
-const readWithinMs = 50;
-const longestLine = 1024 * 1024;
-/** More nodes than these at once, as when a rack fails, are cheaper to list: the server does. */
-const looksAtOnce = 8;
+/** Events within this time are batched into one hint. This and the next delay use real time. */
+const batchMs = 50;
+/** If a node is not read within this time, the server gets only a hint and reads the node itself. */
+const readTimeoutMs = 50;
+const maxLineLength = 1024 * 1024;
+/** When more nodes change at once, as when a rack fails, it is cheaper for the server to list them. */
+const maxConcurrentReads = 8;
 
 /**
- * Keeps an event stream open until `signal` aborts; then resolves. Each time the stream begins there is a notice with
- * `gap`, since events before it are lost. An event becomes a notice with its node, or a hint alone where the node cannot
+ * Keeps an event stream open until `signal` aborts, then resolves. Each new stream sends a notice with `gap`,
+ * because earlier events are lost. An event becomes a notice with its node, or only a hint if the node cannot
  * be read in time.
  *
- * @param lastRead - what the server hears with the result of a command is not read and told again
- * @param onBreak - the stream ended: an engine that stops ends its streams, while it still answers whatever else it is asked
- * @param onNotice - resolves when the server has it: only then the same node is looked at again
+ * @param lastRead - avoids reading and reporting a node that the server receives in a command result
+ * @param onBreak - called when the stream ends. A stopping engine ends its streams while it still responds to
+ * other requests.
+ * @param onNotice - resolves when the server has the notice. The same node is not read again before that.
  */
 export async function watchEvents({
   engine,
@@ -48,20 +50,20 @@ export async function watchEvents({
   signal: AbortSignal;
   clock: Clock;
 }): Promise<void> {
-  /** Named by events, and the server was not told yet. */
-  const gathered = new Set<string>();
-  /** The kinds of other objects that events named: services, networks, secrets, configs. */
+  /** Nodes with events that have not been reported yet. */
+  const pendingNodes = new Set<string>();
+  /** The kinds of other objects with events: services, networks, secrets and configs. */
   const objects = new Set<string>();
   const services = new Set<string>();
   let containers: ContainerEvent[] = [];
-  /** Being looked at; true: named again since the look began. */
-  const looks = new Map<string, boolean>();
+  /** The nodes being read. True means that another event arrived since the read started. */
+  const activeReads = new Map<string, boolean>();
   let timer: NodeJS.Timeout | undefined;
   const flush = (): void => {
     clearTimeout(timer);
     timer = undefined;
-    if (gathered.size > 0) void onNotice({ nodes: [...gathered], gap: false, seen: [] });
-    gathered.clear();
+    if (pendingNodes.size > 0) void onNotice({ nodes: [...pendingNodes], gap: false, seen: [] });
+    pendingNodes.clear();
     const others = { objects: [...objects], services: [...services], containers };
     if (objects.size + containers.length > 0) void onNotice({ nodes: [], gap: false, seen: [], ...others });
     objects.clear();
@@ -69,71 +71,71 @@ export async function watchEvents({
     containers = [];
   };
   const hint = (id: string): void => {
-    gathered.add(id);
+    pendingNodes.add(id);
     flush();
   };
-  const look = async (id: string): Promise<void> => {
-    looks.set(id, false);
+  const readNode = async (id: string): Promise<void> => {
+    activeReads.set(id, false);
     let isHinted = false;
-    const late = setTimeout(() => {
+    const hintTimer = setTimeout(() => {
       isHinted = true;
       hint(id);
-    }, readWithinMs);
+    }, readTimeoutMs);
     const node = await engine.node(id).catch(() => undefined);
-    clearTimeout(late);
-    // Also answered for a hostname or the beginning of an id.
+    clearTimeout(hintTimer);
+    // The engine also matches a hostname or an id prefix.
     if (node?.ID === id) {
       const isReported = lastRead.isReported(node);
-      // Whoever writes it next writes over this version.
+      // The next update of the node can use this version.
       lastRead.one(node, isReported);
       if (!isReported) await onNotice({ nodes: [id], gap: false, seen: [node] });
     } else if (!isHinted) hint(id);
-    const isNamedAgain = looks.get(id) === true;
-    looks.delete(id);
-    if (isNamedAgain) hear(id);
+    const hasNewEvent = activeReads.get(id) === true;
+    activeReads.delete(id);
+    if (hasNewEvent) onNodeEvent(id);
   };
-  const hear = (id: string): void => {
-    if (looks.has(id)) looks.set(id, true);
-    else if (looks.size < looksAtOnce) void look(id);
+  const onNodeEvent = (id: string): void => {
+    if (activeReads.has(id)) activeReads.set(id, true);
+    else if (activeReads.size < maxConcurrentReads) void readNode(id);
     else {
-      gathered.add(id);
-      timer ??= setTimeout(flush, gatherMs);
+      pendingNodes.add(id);
+      timer ??= setTimeout(flush, batchMs);
     }
   };
-  const gather = (line: string): void => {
+  const handleLine = (line: string): void => {
     const event = eventSchema.safeParse(parseJson(line));
     if (!event.success) return;
     const { Type: type, Actor: actor, scope } = event.data;
     if (type === 'node') {
-      if (!lastRead.consumeOwnEvent(actor.ID)) hear(actor.ID);
+      if (!lastRead.consumeOwnEvent(actor.ID)) onNodeEvent(actor.ID);
       return;
     }
-    const happened = type === 'container' ? toContainerEvent(event.data) : null;
-    if (happened) containers.push(happened);
+    const containerEvent = type === 'container' ? toContainerEvent(event.data) : null;
+    if (containerEvent) containers.push(containerEvent);
     else if (scope === 'swarm') objects.add(type.toUpperCase());
     else return;
     if (type === 'service') services.add(actor.ID);
-    timer ??= setTimeout(flush, gatherMs);
+    timer ??= setTimeout(flush, batchMs);
   };
 
-  /** The engine itself ended the stream, or took no more calls. */
+  /** True if the engine itself ended the stream or stopped accepting calls. */
   let isEngineGone = false;
   const follow = async (): Promise<void> => {
     isEngineGone = false;
-    const dead = new AbortController();
-    const stream = await engine.swarmEvents(AbortSignal.any([signal, dead.signal]));
+    const streamAbort = new AbortController();
+    const stream = await engine.swarmEvents(AbortSignal.any([signal, streamAbort.signal]));
     isEngineGone = true;
     void onNotice({ nodes: [], gap: true, seen: [] });
     const stopPings = clock.every(pingMs, () =>
       engine.ping().catch((error: unknown) => {
-        if (dead.signal.aborted) return;
-        // An engine that answers late was not stopped: the stream is ended here, not there.
+        if (streamAbort.signal.aborted) return;
+        // A slow engine has not stopped: in that case the agent ends the stream, not the engine.
         isEngineGone = !(error instanceof CommandFailure && error.code === 'ENGINE_TIMEOUT');
-        dead.abort();
+        streamAbort.abort();
       }),
     );
     try {
-      for await (const line of linesOf(stream)) gather(line);
+      for await (const line of readLines(stream)) handleLine(line);
     } finally {
       stopPings();
       stream.destroy();
@@ -150,14 +152,14 @@ export async function watchEvents({
   clearTimeout(timer);
 }
 
-// Chunks are cut anywhere, also inside a character.
-async function* linesOf(stream: Readable): AsyncGenerator<string> {
+// Chunks can end anywhere, even inside a character.
+async function* readLines(stream: Readable): AsyncGenerator<string> {
   stream.setEncoding('utf8');
   let rest = '';
   for await (const chunk of stream) {
     const lines = `${rest}${chunk}`.split('\n');
     rest = lines.pop() ?? '';
-    if (rest.length > longestLine) throw new Error('an event without an end');
+    if (rest.length > maxLineLength) throw new Error('an event without an end');
     yield* lines;
   }
 }

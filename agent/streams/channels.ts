@@ -1,4 +1,5 @@
-// The channels that the server opens to this agent: whether it may, what serves each, and turns on the one socket.
+// Manages the channels that the server opens to this agent: it checks the allow list, serves each channel,
+// and queues their sends on the shared socket.
 import { type Channel, type ChannelFailure, createChannel } from '../../protocol/channel.ts';
 import {
   type AgentChannel,
@@ -10,68 +11,69 @@ import { toFailedCompletion } from '../commands/failure.ts';
 import type { ChannelPush, Sender } from '../link/link.ts';
 import type { Log } from '../log.ts';
 
-/** Serves one channel until it ends; what it throws is the channel's failure. */
-export type Serve = (body: StreamBody, channel: AgentChannel<StreamName>) => Promise<void>;
+/** Serves one channel until it ends. An error that it throws becomes the channel's failure. */
+export type ServeChannel = (body: StreamBody, channel: AgentChannel<StreamName>) => Promise<void>;
 
-type Opening = Extract<ChannelPush, { open: unknown }>['open'];
+type OpenChannelMessage = Extract<ChannelPush, { open: unknown }>['open'];
 
 export interface Channels {
-  /** @param size of the message, in characters */
-  receive(told: ChannelPush, size: number): void;
+  /** @param size the length of the message in characters */
+  receive(message: ChannelPush, size: number): void;
   attached(session: Sender): void;
-  /** Ends all that are open: the server opens them anew. */
+  /** Ends all open channels. The server reopens them. */
   detached(): void;
-  /** Resolves when nothing is served any more. */
+  /** Resolves when all channels have finished. */
   stopped(): Promise<void>;
 }
 
-/** @param allow - kinds that this agent serves */
+/** @param allow - the stream kinds that this agent serves */
 export function createChannels({
   serve,
   allow,
   log,
 }: {
-  serve: Serve;
+  serve: ServeChannel;
   allow: ReadonlySet<string>;
   log: Log;
 }): Channels {
   const channels = new Map<string, Channel>();
   let session: Sender | undefined;
   const serving = new Set<Promise<void>>();
-  let turn: Promise<void> = Promise.resolve();
+  let sendQueue: Promise<void> = Promise.resolve();
 
-  // One piece at a time in the socket, of all channels: a command's answer or a heartbeat waits for no more than that.
+  // Only one chunk of all channels is in the socket at a time, so a command result or a heartbeat waits for
+  // one chunk at most.
   const send = (text: string): Promise<void> => {
-    const to = session;
-    turn = turn.then(() => to?.send(text));
-    return turn;
+    const sender = session;
+    sendQueue = sendQueue.then(() => sender?.send(text));
+    return sendQueue;
   };
 
-  const open = async ({ channel: id, window, body: asked }: Opening): Promise<void> => {
+  const open = async ({ channel: id, window, body: rawBody }: OpenChannelMessage): Promise<void> => {
     const channel = createChannel(id, send, window);
     const refuse = (code: string, message: string): void => channel.end({ code, message });
-    if (!allow.has(asked.kind)) return refuse('NOT_ALLOWED', `this agent does not allow ${asked.kind}`);
-    const body = parseStreamBody(asked);
+    if (!allow.has(rawBody.kind)) return refuse('NOT_ALLOWED', `this agent does not allow ${rawBody.kind}`);
+    const body = parseStreamBody(rawBody);
     if (body === null)
-      return refuse('INVALID_ARGUMENT', `the agent does not understand the arguments of ${asked.kind}`);
+      return refuse('INVALID_ARGUMENT', `the agent does not understand the arguments of ${rawBody.kind}`);
     channels.set(id, channel);
     try {
       await serve(body, channel);
       channel.end();
     } catch (error) {
       log.debug({ channel: id, error: String(error) }, 'a channel ended early');
-      channel.end(failureOf(error));
+      channel.end(toChannelFailure(error));
     } finally {
       channels.delete(id);
     }
   };
 
   return {
-    receive: (told, size) => {
-      if ('open' in told) {
-        const served = open(told.open).finally(() => serving.delete(served));
+    receive: (message, size) => {
+      if ('open' in message) {
+        const served = open(message.open).finally(() => serving.delete(served));
         serving.add(served);
-      } else channels.get(told.channel)?.receive(told, size);
+      } else channels.get(message.channel)?.receive(message, size);
     },
     attached: (next) => {
       session = next;
@@ -86,7 +88,7 @@ export function createChannels({
   };
 }
 
-function failureOf(error: unknown): ChannelFailure {
+function toChannelFailure(error: unknown): ChannelFailure {
   const completion = toFailedCompletion(error);
   return completion.outcome === 'DONE'
     ? { code: 'ENGINE_ERROR', message: String(error) }

@@ -1,31 +1,32 @@
-// Ends a program in a container whose user went away: the engine has no call for it, and would let it run for ever.
+// Terminates a program in a container after its user disconnects. The engine has no call for this and would
+// let it run forever.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Engine } from '../engine/engine.ts';
 
-/** All that the program started has this in its environment. */
-export const markOf = (id: string): string => `SKEP_EXEC=${id}`;
+/** An environment variable that all processes of the program inherit. */
+export const formatExecMarker = (id: string): string => `SKEP_EXEC=${id}`;
 
-/** Time to put things in order after the hang-up. */
+/** The time to clean up after SIGHUP. */
 const graceMs = 1_000;
 
-/** Only what every shell has itself. `read` leaves out the zero bytes between the variables. */
-const script = `for p in /proc/[0-9]*; do
+/** Uses only shell builtins. `read` drops the null bytes between the variables. */
+const killScript = `for p in /proc/[0-9]*; do
   while IFS= read -r line || [ -n "$line" ]; do
     case $line in *"$1"*) kill "-$2" "\${p#/proc/}"; break;; esac
   done < "$p/environ"
 done 2> /dev/null`;
 
-/** @returns false: the container has no shell, or the engine refuses. */
-export async function endProgram(
+/** @returns false if the container has no shell or the engine refuses. */
+export async function terminateProgram(
   engine: Engine,
   container: string,
   { id, user }: { id: string; user: string | undefined },
 ): Promise<boolean> {
-  const send = async (signal: string): Promise<boolean> => {
+  const sendSignal = async (signal: string): Promise<boolean> => {
     const { Id } = await engine.createExec(container, {
-      Cmd: ['sh', '-c', script, 'sh', markOf(id), signal],
+      Cmd: ['sh', '-c', killScript, 'sh', formatExecMarker(id), signal],
       AttachStdout: true,
-      // Who has other rights than the program may not see its environment.
+      // A different user may not be able to read the program's environment.
       User: user,
     });
     const stream = await engine.attach(Id, false);
@@ -34,9 +35,9 @@ export async function endProgram(
     return ExitCode !== 126 && ExitCode !== 127;
   };
   try {
-    if (!(await send('HUP'))) return false;
+    if (!(await sendSignal('HUP'))) return false;
     await delay(graceMs);
-    return await send('KILL');
+    return await sendSignal('KILL');
   } catch {
     return false;
   }

@@ -1,35 +1,44 @@
-// One container's log, read from a place in it: the same lines whoever asks again, and a gap where some are gone.
+// Reads a container's log from a position. Repeated reads return the same lines, and lost lines are reported
+// as a gap.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LogLine, LogPosition } from '../../protocol/streams.ts';
 import type { Engine } from '../engine/engine.ts';
 import { createLogParser } from './log-lines.ts';
 
-/** Standard output and standard error have a time each of their own: that far they may be out of order. */
-const disorderMs = 100;
-const leastTail = 1_000;
-const gatheredSize = 64 * 1024;
-const gatherMs = 10;
+/**
+ * Standard output and standard error are timestamped separately, so lines can be out of order by this much.
+ */
+const maxReorderMs = 100;
+const minTail = 1_000;
+const batchSize = 64 * 1024;
+const batchMs = 10;
 
-/** Lines as they come, and how many pieces the engine counted so far. */
-export type Read = { lines: LogLine[]; pieces: number };
-/** `hasGap`: lines between the position and these are gone. */
-export type ReadOn = { lines: LogLine[]; hasGap: boolean };
+/** A batch of lines. `pieces` is the number of line fragments that the engine has sent so far. */
+export type LogBatch = { lines: LogLine[]; pieces: number };
+/** `hasGap` is true if lines between the position and this batch are lost. */
+export type ResumedBatch = { lines: LogLine[]; hasGap: boolean };
 
 export interface LogSource {
-  /** `tail`: the last pieces, not lines; Infinity: all. `since`: from this time on. */
-  read(asked: { tail: number; since: string | null; follow: boolean }): AsyncGenerator<Read>;
   /**
-   * What stands behind the position; null: from the beginning.
-   * `tail`: how many pieces that may be. More is read where it is seen not to be enough.
+   * `tail` counts fragments from the end, not lines, and Infinity means all. `since` is the inclusive start
+   * time.
    */
-  readOn(position: LogPosition | null, asked: { tail: number; follow: boolean }): AsyncGenerator<ReadOn>;
-  /** The time of the last line; null: there is none. */
+  read(asked: { tail: number; since: string | null; follow: boolean }): AsyncGenerator<LogBatch>;
+  /**
+   * Reads the lines after the position, or from the start if it is null. `tail` estimates their number of
+   * fragments; more are read if it proves too small.
+   */
+  readAfter(
+    position: LogPosition | null,
+    asked: { tail: number; follow: boolean },
+  ): AsyncGenerator<ResumedBatch>;
+  /** Returns the timestamp of the last line, or null if the log is empty. */
   newest(): Promise<string | null>;
   /**
-   * The engine ends its answers at a damaged line, such as a full disk or a power cut leaves, and says nothing of it. From
-   * now on only what is behind is read.
+   * The engine silently ends its response at a corrupt line, such as a full disk or a power cut leaves. After
+   * this call, only the lines after it are read.
    */
-  passDamage(): Promise<void>;
+  skipCorruption(): Promise<void>;
 }
 
 export function createLogSource({
@@ -45,21 +54,21 @@ export function createLogSource({
   hasDetails: boolean;
   signal: AbortSignal;
 }): LogSource {
-  /** So many pieces from the end are known to be readable, where some before them are not. */
-  let sound = Number.POSITIVE_INFINITY;
+  /** The number of fragments from the end that are known to be readable, if the log has a corrupt line. */
+  let readableTail = Number.POSITIVE_INFINITY;
 
-  async function* read({ tail, since, follow }: Parameters<LogSource['read']>[0]): AsyncGenerator<Read> {
-    const most = Math.min(tail, sound);
+  async function* read({ tail, since, follow }: Parameters<LogSource['read']>[0]): AsyncGenerator<LogBatch> {
+    const tailLimit = Math.min(tail, readableTail);
     const query = {
-      tail: Number.isFinite(most) ? String(most) : 'all',
-      ...(since === null ? {} : { since: unixOf(since) }),
+      tail: Number.isFinite(tailLimit) ? String(tailLimit) : 'all',
+      ...(since === null ? {} : { since: toUnixTimestamp(since) }),
       ...(follow ? { follow: '1' } : {}),
       ...(hasDetails ? { details: '1' } : {}),
     };
     const response = await engine.logs(container, query, signal);
     const parser = createLogParser({ isTerminal, hasDetails });
     try {
-      for await (const chunk of gathered(response, follow)) {
+      for await (const chunk of batchChunks(response, follow)) {
         const lines = parser.take(chunk);
         if (lines.length > 0) yield { lines, pieces: parser.pieces() };
       }
@@ -72,38 +81,42 @@ export function createLogSource({
 
   async function* readOn(
     position: LogPosition | null,
-    { tail, follow }: Parameters<LogSource['readOn']>[1],
-  ): AsyncGenerator<ReadOn> {
+    { tail, follow }: Parameters<LogSource['readAfter']>[1],
+  ): AsyncGenerator<ResumedBatch> {
     if (position === null || position.count === 0) {
-      const asked = position === null ? Number.POSITIVE_INFINITY : Math.max(2 * tail, leastTail);
-      for await (const { lines } of read({ tail: asked, since: position?.at ?? null, follow }))
+      const tailSize = position === null ? Number.POSITIVE_INFINITY : Math.max(2 * tail, minTail);
+      for await (const { lines } of read({ tail: tailSize, since: position?.at ?? null, follow }))
         yield { lines, hasGap: false };
       return;
     }
-    const from = laterBy(position.at, -disorderMs);
+    const from = addMs(position.at, -maxReorderMs);
     const all = Number.POSITIVE_INFINITY;
     let isSearched = false;
-    /** @returns whether more can be read than this */
-    const isMore = async (most: number): Promise<boolean> => {
-      if (most < sound) return true;
-      if (sound === all || isSearched) return false;
-      // Since it was looked for, more was written than is read.
+    /** @returns whether more than this many fragments can be read */
+    const canReadMore = async (tailLimit: number): Promise<boolean> => {
+      if (tailLimit < readableTail) return true;
+      if (readableTail === all || isSearched) return false;
+      // The log has grown beyond the readable tail since the last search for the corrupt line.
       isSearched = true;
       await passDamage();
       return true;
     };
-    for (let most = tail || leastTail; ; most = most > 50_000 ? all : Math.max(leastTail, most * 64)) {
+    for (
+      let tailLimit = tail || minTail;
+      ;
+      tailLimit = tailLimit > 50_000 ? all : Math.max(minTail, tailLimit * 64)
+    ) {
       const skip = createSkip(position);
       let isTooShort = false;
-      for await (const { lines } of read({ tail: most, since: from, follow })) {
+      for await (const { lines } of read({ tail: tailLimit, since: from, follow })) {
         const found = skip.take(lines);
-        isTooShort = found.isLost && (await isMore(most));
+        isTooShort = found.isLost && (await canReadMore(tailLimit));
         if (isTooShort) break;
         if (found.lines.length > 0 || found.isLost) yield { lines: found.lines, hasGap: found.isLost };
       }
       if (isTooShort) continue;
       const { lines, isLost } = skip.rest();
-      if (isLost && (await isMore(most))) continue;
+      if (isLost && (await canReadMore(tailLimit))) continue;
       if (lines.length > 0) yield { lines, hasGap: isLost };
       return;
     }
@@ -116,68 +129,71 @@ export function createLogSource({
     return last;
   };
   const passDamage = async (): Promise<void> => {
-    const wanted = await newest();
-    if (wanted === null) return;
-    sound = Number.POSITIVE_INFINITY;
-    let [good, bad] = [1, sound];
-    // Not to the last piece, since each try reads them all again.
+    const newestAt = await newest();
+    if (newestAt === null) return;
+    readableTail = Number.POSITIVE_INFINITY;
+    let [good, bad] = [1, readableTail];
+    // The search is approximate, because each attempt reads the whole tail again.
     while (bad - good > 1 + good / 16) {
       const tail = Math.min(good * 8, Math.floor((good + bad) / 2));
-      let isThere = false;
+      let reachesEnd = false;
       let count = 0;
       for await (const { lines, pieces } of read({ tail, since: null, follow: false })) {
-        isThere ||= lines.some(([at]) => at >= wanted);
+        reachesEnd ||= lines.some(([at]) => at >= newestAt);
         count = pieces;
       }
-      if (isThere && count < tail) return;
-      if (isThere) good = tail;
+      if (reachesEnd && count < tail) return;
+      if (reachesEnd) good = tail;
       else bad = tail;
     }
-    sound = good;
+    readableTail = good;
   };
 
-  return { read, readOn, newest, passDamage };
+  return { read, readAfter: readOn, newest, skipCorruption: passDamage };
 }
 
-/** The engine sends each line by itself: they are taken together. New ones wait for others for a moment only. */
-async function* gathered(response: AsyncIterable<Buffer>, isLive: boolean): AsyncGenerator<Buffer> {
+/**
+ * Batches the chunks, because the engine sends each line separately. When following, new lines are delayed
+ * only briefly.
+ */
+async function* batchChunks(response: AsyncIterable<Buffer>, isLive: boolean): AsyncGenerator<Buffer> {
   let chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response) {
     chunks.push(chunk);
     size += chunk.length;
-    if (!isLive && size < gatheredSize) continue;
+    if (!isLive && size < batchSize) continue;
     yield Buffer.concat(chunks);
     chunks = [];
-    if (isLive && size < gatheredSize) await delay(gatherMs);
+    if (isLive && size < batchSize) await delay(batchMs);
     size = 0;
   }
   if (size > 0) yield Buffer.concat(chunks);
 }
 
-/** Leaves out all lines up to the position, and says so where its line is not there. */
+/** Skips all lines up to the position, and reports if the position's line is missing. */
 function createSkip(position: LogPosition): {
   take(lines: LogLine[]): { lines: LogLine[]; isLost: boolean };
   rest(): { lines: LogLine[]; isLost: boolean };
 } {
-  const given = (lines: LogLine[]) => ({ lines, isLost: false });
-  const latest = laterBy(position.at, disorderMs);
+  const toResult = (lines: LogLine[]) => ({ lines, isLost: false });
+  const latest = addMs(position.at, maxReorderMs);
   let isFound = false;
-  let seen = 0;
+  let matchCount = 0;
   let newer: LogLine[] = [];
   const giveUp = () => {
     isFound = true;
-    return { lines: newer, isLost: seen === 0 };
+    return { lines: newer, isLost: matchCount === 0 };
   };
   return {
     take: (lines) => {
-      if (isFound) return given(lines);
+      if (isFound) return toResult(lines);
       for (const [index, line] of lines.entries()) {
         if (line[0] === position.at) {
-          seen += 1;
-          if (seen < position.count) continue;
+          matchCount += 1;
+          if (matchCount < position.count) continue;
           isFound = true;
-          return given(lines.slice(index + 1));
+          return toResult(lines.slice(index + 1));
         }
         if (line[0] > position.at) newer.push(line);
         if (line[0] <= latest) continue;
@@ -185,22 +201,22 @@ function createSkip(position: LogPosition): {
         newer = [];
         return { ...found, lines: [...found.lines, ...lines.slice(index + 1)] };
       }
-      return given([]);
+      return toResult([]);
     },
-    rest: () => (isFound || newer.length === 0 ? given([]) : giveUp()),
+    rest: () => (isFound || newer.length === 0 ? toResult([]) : giveUp()),
   };
 }
 
-/** A time of the log, in milliseconds since 1970; what is less is cut off. */
-export function msOf(at: string): number {
+/** Converts a log timestamp to milliseconds since the Unix epoch, truncating the rest. */
+export function toEpochMs(at: string): number {
   return Date.parse(`${at.slice(0, 23)}Z`);
 }
 
-function laterBy(at: string, ms: number): string {
-  return `${new Date(msOf(at) + ms).toISOString().slice(0, 23)}${at.slice(23)}`;
+function addMs(at: string, ms: number): string {
+  return `${new Date(toEpochMs(at) + ms).toISOString().slice(0, 23)}${at.slice(23)}`;
 }
 
-/** As the engine takes `since`. */
-function unixOf(at: string): string {
-  return `${Math.floor(msOf(at) / 1000)}.${at.slice(20, 29)}`;
+/** Formats a timestamp for the engine's `since` parameter. */
+function toUnixTimestamp(at: string): string {
+  return `${Math.floor(toEpochMs(at) / 1000)}.${at.slice(20, 29)}`;
 }

@@ -1,47 +1,49 @@
-// Where reading a log begins: looked for from its end, since a log can be long and the engine reads all that it is asked for.
+// Finds where to start reading a log. It searches from the end, because a log can be long and the engine
+// reads everything that is requested.
 import { advanceLogPosition, type LogLine, type LogPosition } from '../../protocol/streams.ts';
 import type { LogSource } from './log-source.ts';
 
-/** `pieces`: from the position to the end there are no more. */
-export type Start = { position: LogPosition | null; pieces: number };
+/** `pieces` is an upper bound for the number of line fragments from the position to the end. */
+export type LogStart = { position: LogPosition | null; pieces: number };
 
-const atOnce = 1_000;
-const most = 1_000_000;
+const initialTail = 1_000;
+const maxTail = 1_000_000;
 
-/** The last lines, so many of those that are asked for. @param fits - whether a line is */
-export async function findLast(
+/** Finds the position before the last `count` matching lines. */
+export async function findTailStart(
   source: LogSource,
   count: number,
   since: string | null,
-  fits: (line: LogLine) => boolean,
-): Promise<Start> {
-  // One more for the place behind it, and one since the first can be a fragment.
+  matches: (line: LogLine) => boolean,
+): Promise<LogStart> {
+  // One extra line provides the position before the first match, and another covers a first line that is
+  // incomplete.
   for (let tail = count + 2; ; tail *= 8) {
-    const places: LogPosition[] = [];
+    const positions: LogPosition[] = [];
     let first: LogPosition | null = null;
     let position: LogPosition | null = null;
     let pieces = 0;
     for await (const read of source.read({ tail, since, follow: false })) {
       pieces = read.pieces;
       for (const line of read.lines) {
-        if (position !== null && fits(line)) places.push(position);
+        if (position !== null && matches(line)) positions.push(position);
         first ??= { at: line[0], count: 0 };
         position = advanceLogPosition(position, [line]);
       }
-      if (places.length > 2 * count + atOnce) places.splice(0, places.length - count);
+      if (positions.length > 2 * count + initialTail) positions.splice(0, positions.length - count);
     }
     if (count === 0) return { position, pieces: 0 };
-    const place = places.at(-count);
-    if (place !== undefined) return { position: place, pieces: tail };
-    // All there are.
+    const start = positions.at(-count);
+    if (start !== undefined) return { position: start, pieces: tail };
+    // The whole log has been read.
     if (pieces < tail) return { position: first, pieces: tail };
   }
 }
 
-/** The first line of this time or later. */
-export async function findTime(source: LogSource, since: string): Promise<Start> {
+/** Finds the position of the first line at or after `since`. */
+export async function findStartAtTime(source: LogSource, since: string): Promise<LogStart> {
   const position = { at: since, count: 0 };
-  for (let tail = atOnce; tail < most; tail *= 8)
+  for (let tail = initialTail; tail < maxTail; tail *= 8)
     for await (const { lines } of source.read({ tail, since: null, follow: false })) {
       if (lines[0] !== undefined && lines[0][0] < since) return { position, pieces: 2 * tail };
       break;

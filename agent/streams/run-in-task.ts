@@ -14,7 +14,7 @@ import { CommandFailure } from '../commands/failure.ts';
 import type { ServiceRules } from '../commands/service-rules.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../log.ts';
-import { endProgram, markOf } from './end-program.ts';
+import { formatExecMarker, terminateProgram } from './end-program.ts';
 import { splitFrames } from './frames.ts';
 import { readOutput } from './read-output.ts';
 
@@ -43,7 +43,7 @@ export async function runInTask(
   const user = asked.user ?? undefined;
   const { Id: exec } = await engine.createExec(found.Id, {
     Cmd: asked.command,
-    Env: [...asked.env, markOf(id)],
+    Env: [...asked.env, formatExecMarker(id)],
     User: user,
     WorkingDir: asked.folder ?? undefined,
     Tty: asked.terminal,
@@ -64,7 +64,7 @@ export async function runInTask(
   } finally {
     channel.ended.removeEventListener('abort', leave);
     program.destroy();
-    if (channel.ended.aborted && !(await endProgram(engine, found.Id, { id, user })))
+    if (channel.ended.aborted && !(await terminateProgram(engine, found.Id, { id, user })))
       log.warn({ task: asked.task }, 'a program whose user went away may still run in this task');
   }
   await channel.write({ exitCode: await exitCodeOf(engine, exec) });
