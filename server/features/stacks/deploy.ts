@@ -10,7 +10,7 @@ import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/fi
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
-import { lockOf } from '../../swarm/services/parts.ts';
+import { getServiceLock } from '../../swarm/services/parts.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
@@ -86,7 +86,7 @@ const stepsToTargets = (steps: readonly StackStep[]): Targets => {
 };
 
 const getServiceLockKeys = (targets: Targets): string[] =>
-  targets.flatMap(({ kind, id }) => (kind === 'SERVICE' && id ? [lockOf(id)] : []));
+  targets.flatMap(({ kind, id }) => (kind === 'SERVICE' && id ? [getServiceLock(id)] : []));
 /**
  * How long to wait for the lock of a service that another deployment has created since and that is being
  * changed.

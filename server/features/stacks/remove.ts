@@ -5,7 +5,7 @@ import type { Action } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
-import { lockOf } from '../../swarm/services/parts.ts';
+import { getServiceLock } from '../../swarm/services/parts.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
@@ -52,7 +52,7 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
       clusterId,
       plan: { clusterId },
       targets: steps.map(({ kind, id, name }) => ({ kind, id, name })),
-      locks: [stackLockKey(clusterId, stack), ...services.map(({ id }) => lockOf(id))],
+      locks: [stackLockKey(clusterId, stack), ...services.map(({ id }) => getServiceLock(id))],
     };
   },
   interrupts: isStuck(deps),

@@ -9,7 +9,7 @@ import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/fi
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { assertMayRollBack } from '../../swarm/services/authorize-rollback.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
-import { lockOf } from '../../swarm/services/parts.ts';
+import { getServiceLock } from '../../swarm/services/parts.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { createProgressAggregator } from '../../swarm/services/sum.ts';
@@ -58,7 +58,10 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
       clusterId,
       plan: { clusterId, stack, of: deploymentId, done, deadlineSeconds, ...permissions },
       targets: targets.map(({ kind, id, name }) => ({ kind, id, name })),
-      locks: [stackLockKey(clusterId, stack), ...targets.filter(isService).map(({ id }) => lockOf(id))],
+      locks: [
+        stackLockKey(clusterId, stack),
+        ...targets.filter(isService).map(({ id }) => getServiceLock(id)),
+      ],
     };
   },
   interrupts: isStuck(deps),

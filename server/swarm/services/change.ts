@@ -14,7 +14,7 @@ import { getCredentialCommands, resolveRegistryAuth } from '../registries/creden
 import { authorizeRollback } from './authorize-rollback.ts';
 import { converge } from './converge.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
-import { presentService, type ServicesDeps } from './parts.ts';
+import { requireService, type ServicesDeps } from './parts.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';
@@ -69,7 +69,7 @@ export const changeService = async (
 ): Promise<void> => {
   const { clusterId, deadlineSeconds, step, rollingBack = false } = wanted;
   const serviceId = wanted.body.service;
-  const before = await presentService(deps, clusterId, serviceId, [target]);
+  const before = await requireService(deps, clusterId, serviceId, [target]);
   const body = withAuth(deps, wanted, before.service);
   // A restore after a failed deployment has no earlier check. After a restart the rollback may have been done already.
   const isBegun =
@@ -147,7 +147,7 @@ const assertWritten = async (
   version: number,
   result: CommandResult,
 ): Promise<false> => {
-  const { service } = await presentService(deps, clusterId, target.id ?? '', [target]);
+  const { service } = await requireService(deps, clusterId, target.id ?? '', [target]);
   if (service.version > version) return false;
   throw new Failure('OUTCOME_UNKNOWN', toCommandFailure(result).message, 'check the service, then decide');
 };

@@ -14,7 +14,7 @@ import { type KeptKind, readKept, usersOf } from '../secrets/secret-or-config.ts
 import { changeService } from './change.ts';
 import { replaceFileReference, usesSecretOrConfig } from './new-version.ts';
 import { toSpecChange } from './options.ts';
-import { presentService, type ServicesDeps } from './parts.ts';
+import { requireService, type ServicesDeps } from './parts.ts';
 import { type HostAccessGrants, pickHostAccessGrants } from './privileged.ts';
 import { createProgressAggregator } from './sum.ts';
 
@@ -74,7 +74,7 @@ export const executeRotation = async (
   const switchService = async (target: Target): Promise<void> => {
     const serviceId = target.id ?? '';
     const newId = newVersion.id ?? '';
-    const { service } = await presentService(deps, clusterId, serviceId, [target]);
+    const { service } = await requireService(deps, clusterId, serviceId, [target]);
     if (!usesSecretOrConfig(service, kind, old.id) && !usesSecretOrConfig(service, kind, newId)) {
       run.skip('update', serviceId, `it no longer uses ${old.name}`);
       return;

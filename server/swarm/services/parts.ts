@@ -1,4 +1,4 @@
-// What the actions of services have in common: their parts of the server, their cluster, and finding what they name.
+// What the service actions share: their dependencies, and how they find their cluster and service.
 
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -20,8 +20,11 @@ export type ServicesDeps = ObjectDeps & {
   authorize: Authorize;
 };
 
-/** By id or exact name. @throws Failure NOT_FOUND, and what a read throws */
-export const namedService = async (
+/**
+ * Finds a service by id or exact name.
+ * @throws Failure NOT_FOUND, or the failure of the read.
+ */
+export const findServiceByRef = async (
   { services }: ServicesDeps,
   { id, name }: Cluster,
   ref: string,
@@ -31,7 +34,10 @@ export const namedService = async (
   return found;
 };
 
-/** Where an action on one service points. @throws Failure of `changeableCluster` and `namedService` */
+/**
+ * Resolves the target of an action on one service.
+ * @throws Failure from `findWritableCluster` and `findServiceByRef`
+ */
 export const resolveService = async <Extra extends object>(
   deps: ServicesDeps,
   { cluster: id, service: ref }: { cluster: string; service: string },
@@ -39,17 +45,20 @@ export const resolveService = async <Extra extends object>(
   extra: Extra,
 ): Promise<ResolvedAction<{ clusterId: string; serviceId: string } & Extra>> => {
   const cluster = findWritableCluster(deps, id, requester);
-  const { service } = await namedService(deps, cluster, ref);
+  const { service } = await findServiceByRef(deps, cluster, ref);
   return {
     clusterId: cluster.id,
     plan: { clusterId: cluster.id, serviceId: service.id, ...extra },
     targets: [{ kind: 'SERVICE', id: service.id, name: service.name }],
-    locks: [lockOf(service.id)],
+    locks: [getServiceLock(service.id)],
   };
 };
 
-/** @throws Failure SERVICE_NOT_FOUND when the cluster has lost it since, with its name among the operation's targets. */
-export const presentService = async (
+/**
+ * @throws Failure SERVICE_NOT_FOUND if the service was removed meanwhile. The message uses its name from the
+ * operation's targets.
+ */
+export const requireService = async (
   { services }: ServicesDeps,
   clusterId: string,
   serviceId: string,
@@ -65,5 +74,4 @@ export const presentService = async (
   );
 };
 
-/** The lock of one service. */
-export const lockOf = (serviceId: string): string => `service:${serviceId}`;
+export const getServiceLock = (serviceId: string): string => `service:${serviceId}`;

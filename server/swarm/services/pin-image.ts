@@ -65,7 +65,7 @@ export const pinImage = async (
     : { image, platforms: null, warnings: warn(unresolvedWarning(image, found)) };
 };
 
-/** With the platforms of its image, for the scheduler. */
+/** Adds the image's platforms to the change, for the scheduler. */
 export const withPlatforms = (change: Json, platforms: PinnedImage['platforms']): Json => {
   if (platforms === undefined) return change;
   const task = (change.TaskTemplate ?? {}) as Json;

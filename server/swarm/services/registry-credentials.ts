@@ -12,7 +12,7 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { usesSavedCredentials } from '../registries/credentials.ts';
 import { explainRegistryError } from '../registries/read-image.ts';
-import { lockOf, presentService, type ServicesDeps } from './parts.ts';
+import { getServiceLock, requireService, type ServicesDeps } from './parts.ts';
 import { getPullContext } from './pin-image.ts';
 import type { Service } from './swarm-service.ts';
 
@@ -116,9 +116,9 @@ const updateServiceCredentials = async (
   target: Target,
 ): Promise<void> => {
   const serviceId = target.id ?? '';
-  const release = await run.acquireLocks([lockOf(serviceId)], lockTimeoutMs);
+  const release = await run.acquireLocks([getServiceLock(serviceId)], lockTimeoutMs);
   try {
-    const { service } = await presentService(deps, clusterId, serviceId, [target]);
+    const { service } = await requireService(deps, clusterId, serviceId, [target]);
     if (service.updateStatus?.state === 'updating')
       throw new Failure('BUSY', `${service.name} is being updated`, 'save the credentials again afterwards');
     const registryAuth = deps.registries.authFor(clusterId, service.image ?? '');

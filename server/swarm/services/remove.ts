@@ -12,7 +12,7 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
-import { presentService, resolveService, type ServicesDeps } from './parts.ts';
+import { requireService, resolveService, type ServicesDeps } from './parts.ts';
 import { isStuck } from './stuck.ts';
 import { getUserSetFields } from './swarm-service.ts';
 import { warnOfMixedEngines } from './warnings.ts';
@@ -42,7 +42,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { targets }) => {
       const cluster = getWritableCluster(deps, plan.clusterId);
-      const { tasks } = await presentService(deps, plan.clusterId, plan.serviceId, targets);
+      const { tasks } = await requireService(deps, plan.clusterId, plan.serviceId, targets);
       // Once the service is removed, its tasks can be found only through their nodes.
       plan.nodeIds = [...new Set(tasks.filter(hasNotEnded).flatMap(({ nodeId }) => nodeId ?? []))];
       findSuitableManagers(deps.managers, cluster, ['RemoveService']);

@@ -9,7 +9,7 @@ import { assertMayRollBack } from './authorize-rollback.ts';
 import { changeService } from './change.ts';
 import { changedByRollback } from './differences.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
-import { presentService, resolveService, type ServicesDeps } from './parts.ts';
+import { requireService, resolveService, type ServicesDeps } from './parts.ts';
 import { getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
 import { warnIfAllAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
@@ -46,7 +46,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async ({ clusterId, serviceId, ...permissions }, { targets }) => {
       const cluster = getWritableCluster(deps, clusterId);
-      const current = await presentService(deps, clusterId, serviceId, targets);
+      const current = await requireService(deps, clusterId, serviceId, targets);
       const { service } = current;
       if (!service.canRollBack)
         throw new Failure(

@@ -27,7 +27,7 @@ import { withValue } from '../secrets/value.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
 import { executeRotation, type RotationPlan } from './move-over.ts';
 import { chooseNextVersionName, hasNonFileReference } from './new-version.ts';
-import { lockOf, presentService, type ServicesDeps } from './parts.ts';
+import { getServiceLock, requireService, type ServicesDeps } from './parts.ts';
 import { getHostAccessGrants } from './privileged.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 
@@ -100,7 +100,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) =
     const privilegedServices = services.filter(({ privileged }) => privileged.length > 0);
     const findings = await Promise.all(
       privilegedServices.map(async ({ id, name: service }) => {
-        const { spec, hostNetworks } = (await presentService(deps, clusterId, id, privilegedServices)).stored;
+        const { spec, hostNetworks } = (await requireService(deps, clusterId, id, privilegedServices)).stored;
         return classifyService(spec, { hostNetworks: new Set(hostNetworks) }).map(
           ({ level, description }) => ({
             level,
@@ -165,7 +165,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) =
         ],
         locks: [
           ...new Set([old.name, newName].map((item) => `${singular}:${clusterId}:${item}`)),
-          ...moved.map(({ id }) => lockOf(id)),
+          ...moved.map(({ id }) => getServiceLock(id)),
         ],
       };
     },

@@ -9,7 +9,7 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { changeService } from './change.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
-import { lockOf, namedService, presentService, type ServicesDeps } from './parts.ts';
+import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './parts.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
 import { isStuck } from './stuck.ts';
 import { createProgressAggregator } from './sum.ts';
@@ -36,7 +36,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
       const found = await Promise.all(
         services.map(async ({ service, replicas }) => ({
           replicas,
-          service: (await namedService(deps, cluster, service)).service,
+          service: (await findServiceByRef(deps, cluster, service)).service,
         })),
       );
       const ids = new Set(found.map(({ service }) => service.id));
@@ -51,7 +51,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
           detach,
         },
         targets: found.map(({ service: { id, name } }) => ({ kind: 'SERVICE', id, name })),
-        locks: [...ids].map(lockOf),
+        locks: [...ids].map(getServiceLock),
       };
     },
     interrupts: isStuck(deps),
@@ -60,7 +60,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
       const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
       for (const [id, desiredReplicas] of Object.entries(replicas)) {
-        const read = await presentService(deps, clusterId, id, targets);
+        const read = await requireService(deps, clusterId, id, targets);
         const { service } = read;
         if (service.mode !== 'REPLICATED')
           throw new Failure(

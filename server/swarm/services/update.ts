@@ -26,7 +26,7 @@ import {
   type ServiceOptionsInput,
   toSpecChange,
 } from './options.ts';
-import { presentService, resolveService, type ServicesDeps } from './parts.ts';
+import { requireService, resolveService, type ServicesDeps } from './parts.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
 import { changesWorkload, findHostAccess, getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
@@ -130,7 +130,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
       });
       const { plan } = resolved;
       if (image !== null) {
-        const { service: before } = await presentService(deps, cluster, plan.serviceId, resolved.targets);
+        const { service: before } = await requireService(deps, cluster, plan.serviceId, resolved.targets);
         const labels = edit ? applyLabelEdit(before.labels, edit.from, edit.spec) : options.labels;
         plan.pinned = await pinImage(deps, cluster, {
           wanted: { image, labels },
@@ -148,7 +148,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
       const desired = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
-      const read = await presentService(deps, clusterId, serviceId, targets);
+      const read = await requireService(deps, clusterId, serviceId, targets);
       const { service } = read;
       if (desired.replicas !== null && service.mode !== 'REPLICATED')
         throw new Failure(
