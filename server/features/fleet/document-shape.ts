@@ -6,7 +6,7 @@ import { optional } from '../../operations/input.ts';
 import { clusterNameSchema, joinAddressFields, swarmInitFields } from '../../swarm/clusters/actions/init.ts';
 import { networkOptionsSchema } from '../../swarm/networks/create.ts';
 import { labelKeySchema } from '../../swarm/nodes/labels.ts';
-import { createServiceParts, replicasFitMode, replicasMisfit } from '../../swarm/services/create.ts';
+import { createServiceFields, replicasFitMode, replicasModeIssue } from '../../swarm/services/create.ts';
 import { stackNameSchema } from '../stacks/source.ts';
 
 /** The only supported version of the format. */
@@ -40,7 +40,7 @@ const nodeSchema = z
     message: 'must have either host or match',
   });
 
-const serviceSchema = z.object(createServiceParts).refine(replicasFitMode, replicasMisfit);
+const serviceSchema = z.object(createServiceFields).refine(replicasFitMode, replicasModeIssue);
 
 const stackSchema = z.object({
   name: stackNameSchema,

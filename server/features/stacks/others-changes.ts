@@ -7,7 +7,7 @@ import type { DesiredObject } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { shown } from '../../swarm/services/differences.ts';
+import { formatChangedValue } from '../../swarm/services/differences.ts';
 import { indexByName } from './by-name.ts';
 import { diffServiceSpec, withDeployedImage } from './compare.ts';
 import type { DeployContext } from './deployment.ts';
@@ -53,7 +53,9 @@ export const detectConcurrentChanges = async ({
     isObject(from) && isObject(to)
       ? diffServiceSpec({ spec: from }, to, (id) => targetNames.get(id) ?? networkName(id)).changes.map(
           ({ path, old, new: next }) =>
-            old === hiddenValue || next === hiddenValue ? path : `${path} ${shown(old)} → ${shown(next)}`,
+            old === hiddenValue || next === hiddenValue
+              ? path
+              : `${path} ${formatChangedValue(old)} → ${formatChangedValue(next)}`,
         )
       : [];
   const byId = (all: readonly DeployedService[]) => new Map(all.map((service) => [service.id, service]));

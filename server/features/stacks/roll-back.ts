@@ -7,7 +7,7 @@ import type { Database } from '../../platform/database/database.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
-import { assertMayRollBack } from '../../swarm/services/authorize-rollback.ts';
+import { assertCanRollBack } from '../../swarm/services/authorize-rollback.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
 import { getServiceLock } from '../../swarm/services/parts.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
@@ -78,7 +78,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
     const updated = done.filter((change) => isService(change) && change.did === 'UPDATE');
     const { services } = withConcurrencyLimits(deps);
     for (const read of await Promise.all(updated.map(({ id }) => services.one(clusterId, id))))
-      if (read) assertMayRollBack(deps, clusterId, read, permissions);
+      if (read) assertCanRollBack(deps, clusterId, read, permissions);
     const irreversible = done.filter((change) => !isRevertible(change));
     return {
       guards: (await findServicesChangedSince(deps.db, last)).map((name) => ({

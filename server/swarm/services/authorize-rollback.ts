@@ -10,18 +10,18 @@ import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
 
 /**
- * @returns the entries that the agent must allow besides the command.
+ * @returns the entries that the agent must allow in addition to the command.
  * @throws Failure FORBIDDEN, NOT_ALLOWED
  */
 export const authorizeRollback = (
   { service, stored }: ServiceRead,
-  rights: HostAccessPermissions,
+  permissions: HostAccessPermissions,
 ): string[] => {
   const { spec, previous, hostNetworks, isFromOlderAgent } = stored;
   if (previous === null) return [];
-  const needs = authorizeHostAccess(
+  const allowances = authorizeHostAccess(
     classifyService(previous, { hostNetworks: new Set(hostNetworks) }),
-    rights,
+    permissions,
   );
   if (
     isFromOlderAgent &&
@@ -34,16 +34,19 @@ export const authorizeRollback = (
       `the previous spec of ${service.name} has no Placement, and Docker's rollback to it can crash the managers`,
       'update the agents, which then roll back another way: skep host update',
     );
-  return needs;
+  return allowances;
 };
 
-/** Also checks that a manager's agent allows it. @throws Failure as `authorizeRollback` and `suitableManagers` */
-export const assertMayRollBack = (
+/**
+ * Authorizes the rollback and checks that a manager's agent allows it.
+ * @throws Failure from `authorizeRollback` or `findSuitableManagers`.
+ */
+export const assertCanRollBack = (
   { managers, clusters }: Pick<ServicesDeps, 'managers' | 'clusters'>,
   clusterId: string,
   read: ServiceRead,
-  rights: HostAccessPermissions,
+  permissions: HostAccessPermissions,
 ): void => {
-  const needs = authorizeRollback(read, rights);
-  findSuitableManagers(managers, requireCluster(clusters, clusterId), ['RollBackService', ...needs]);
+  const allowances = authorizeRollback(read, permissions);
+  findSuitableManagers(managers, requireCluster(clusters, clusterId), ['RollBackService', ...allowances]);
 };

@@ -1,4 +1,5 @@
-// One change of a service that is there: the command, what came of it, and the reads until it has converged.
+// Applies one change to an existing service: sends the command, handles its result, and polls until the
+// service has converged.
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { type CommandResult, toCommandFailure } from '../../hosts/agents/commands.ts';
@@ -19,70 +20,79 @@ import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';
 
-export type Change = {
+export type ServiceChange = {
   clusterId: string;
   deadlineSeconds: number;
-  /** Names the command's step: the same in the next run. */
+  /** The name of the command's step. It must be the same when the operation resumes. */
   step: string;
   body: CommandBodyOf<'UpdateService'> | CommandBodyOf<'RollBackService'>;
-  /** What the agent must allow for an update, as checked. Undefined in plans of earlier versions. */
+  /**
+   * What the agent must allow for an update, as determined by validation. Undefined in plans of earlier
+   * versions.
+   */
   allowances?: readonly string[] | undefined;
   rollingBack?: boolean;
-  /** Does not wait for its tasks. Undefined in plans of earlier versions. */
+  /** Skips waiting for the tasks. Undefined in plans of earlier versions. */
   detach?: boolean | undefined;
-  /** For registries, of the caller. */
+  /** The registry credentials that the caller supplied. */
   credentials?: string | null;
-  /** They are sent even if nothing else changes. */
+  /** Sends the credentials even if nothing else changes. */
   renewAuth?: boolean;
 };
 
-/** With the credentials for its image: others that it has stay, unless it gets its image elsewhere now. */
-const withAuth = (
+/**
+ * Adds the registry credentials for the service's image. Existing credentials are retained, unless the image
+ * now comes from another registry.
+ */
+const withRegistryAuth = (
   { registries }: ServicesDeps,
-  { clusterId, body, credentials = null, renewAuth = false }: Change,
+  { clusterId, body, credentials = null, renewAuth = false }: ServiceChange,
   before: Service,
-): Change['body'] => {
+): ServiceChange['body'] => {
   if (body.kind !== 'UpdateService') return body;
-  const { image, labels: given } = readServiceOptions(body.change, 'image', 'labels');
+  const { image, labels: changedLabels } = readServiceOptions(body.change, 'image', 'labels');
   const labels = body.before
     ? applyLabelEdit(before.labels, body.before, body.change)
     : body.change.Labels
-      ? given
+      ? changedLabels
       : null;
   const after = getPullContext({ image, labels }, before);
-  const how = { after, before: getPullContext({}, before), given: credentials };
-  const registryAuth = resolveRegistryAuth(registries, clusterId, how);
+  const pullRequest = { after, before: getPullContext({}, before), given: credentials };
+  const registryAuth = resolveRegistryAuth(registries, clusterId, pullRequest);
   return registryAuth === null ? body : { ...body, registryAuth, ...(renewAuth && { renewAuth }) };
 };
 
 /**
- * Sends it, and waits until the service has converged.
- * @throws Failure of the engine, OUTCOME_UNKNOWN, ROLLED_BACK, UPDATE_PAUSED, NOT_CONVERGED
+ * Sends the change and waits until the service has converged.
+ * @throws Failure an engine error, OUTCOME_UNKNOWN, ROLLED_BACK, UPDATE_PAUSED, NOT_CONVERGED
  */
 export const changeService = async (
   deps: ServicesDeps,
   run: Run,
   target: Target,
-  wanted: Change,
+  request: ServiceChange,
   progress: (done: number, total: number) => void = (done, total) =>
     run.progress({ done, total, unit: 'tasks' }),
 ): Promise<void> => {
-  const { clusterId, deadlineSeconds, step, rollingBack = false } = wanted;
-  const serviceId = wanted.body.service;
+  const { clusterId, deadlineSeconds, step, rollingBack = false } = request;
+  const serviceId = request.body.service;
   const before = await requireService(deps, clusterId, serviceId, [target]);
-  const body = withAuth(deps, wanted, before.service);
-  // A restore after a failed deployment has no earlier check. After a restart the rollback may have been done already.
-  const isBegun =
+  const body = withRegistryAuth(deps, request, before.service);
+  // Rollbacks are authorized here because a restore after a failed deployment has no earlier check. After a
+  // restart, the rollback may already have been executed.
+  const hasStarted =
     run.resumed && run.operation.steps.some(({ name, target: id }) => name === 'update' && id === serviceId);
   const allowances =
-    body.kind === 'RollBackService' && !isBegun ? authorizeRollback(before, body) : (wanted.allowances ?? []);
+    body.kind === 'RollBackService' && !hasStarted
+      ? authorizeRollback(before, body)
+      : (request.allowances ?? []);
   // The agent restores a spec without a Placement by an update. If Docker then rolls back, that update has failed.
   const { previous, isFromOlderAgent } = before.stored;
-  const isSentAsUpdate = !isBegun && !isFromOlderAgent && previous !== null && !hasPlacement(previous);
+  const isSentAsUpdate = !hasStarted && !isFromOlderAgent && previous !== null && !hasPlacement(previous);
   const wasRunning = before.tasks.filter(
     ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
   );
-  const unchanged = await run.step('update', serviceId, async (tell) => {
+  const unchanged = await run.step('update', serviceId, async (updateStep) => {
     const options = body.kind === 'UpdateService' ? listChangedOptions(body.change) : [];
     const change = {
       step: `${step}:1`,
@@ -90,19 +100,19 @@ export const changeService = async (
       expectations: expectObjects(clusterId, body, options),
       needs: [
         ...allowances,
-        ...getCredentialCommands(wanted.credentials ?? null),
-        // Earlier agents would write all of the change.
+        ...getCredentialCommands(request.credentials ?? null),
+        // Requiring this command excludes older agents, which would write the entire change.
         ...(body.kind === 'UpdateService' && body.before ? (['CheckRegistryLogin'] as const) : []),
       ],
     };
-    const result = await changeThroughManager(deps, run, clusterId, change, tell);
+    const result = await changeThroughManager(deps, run, clusterId, change, updateStep);
     if (result.outcome !== 'DONE')
       return assertWritten(deps, clusterId, target, before.service.version, result);
     const { changed, warnings } = result.result;
     for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: serviceId });
     return !changed;
   });
-  const seen = await run.step('converge', serviceId, (tell) =>
+  const observed = await run.step('converge', serviceId, (updateStep) =>
     converge(
       deps.services,
       run,
@@ -111,35 +121,42 @@ export const changeService = async (
         clusterId,
         serviceId,
         deadline: computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds),
-        // After a restart nobody knows which of them are new.
-        known: new Set(run.resumed ? [] : wasRunning.map(({ id }) => id)),
-        earlier: new Set(run.resumed ? [] : before.tasks.map(({ id }) => id)),
+        // After a restart, it is unknown which tasks are new.
+        previouslyRunningIds: new Set(run.resumed ? [] : wasRunning.map(({ id }) => id)),
+        previousTaskIds: new Set(run.resumed ? [] : before.tasks.map(({ id }) => id)),
         rollingBack: rollingBack && !isSentAsUpdate,
         unchanged,
-        detach: wanted.detach ?? false,
+        detach: request.detach ?? false,
       },
-      tell,
+      updateStep,
       progress,
     ),
   );
-  if (seen)
+  if (observed)
     run.changed(serviceId, [
       ...(run.resumed && !unchanged
-        ? changesBefore(seen.service, body)
-        : diffValues(getUserSetFields(before.service), getUserSetFields(seen.service))),
+        ? diffFromPreviousSpec(observed.service, body)
+        : diffValues(getUserSetFields(before.service), getUserSetFields(observed.service))),
       ...(body.kind === 'UpdateService' && body.before ? diffUnmappedFields(body.before, body.change) : []),
     ]);
 };
 
-/** After a restart `before` may have been read too late; Docker keeps what it was. Others may have changed it meanwhile. */
-const changesBefore = (service: Service, body: Change['body']): SeenChange[] => {
-  const own = body.kind === 'UpdateService' ? new Set<string>(listChangedOptions(body.change)) : null;
+/**
+ * After a restart, `before` may have been read after the change, so this diffs against Docker's previous
+ * spec. For an update, only the requested options count, because others may have changed the service since.
+ */
+const diffFromPreviousSpec = (service: Service, body: ServiceChange['body']): SeenChange[] => {
+  const changedOptions =
+    body.kind === 'UpdateService' ? new Set<string>(listChangedOptions(body.change)) : null;
   if (service.previous === null) return [];
   const changes = diffValues(getUserSetFields(service.previous), getUserSetFields(service));
-  return changes.filter(({ path }) => own?.has(path.split('.')[0] ?? path) ?? true);
+  return changes.filter(({ path }) => changedOptions?.has(path.split('.')[0] ?? path) ?? true);
 };
 
-/** Without an answer only a newer version of the service says that it was written. @returns false: it was changed. */
+/**
+ * If the command has no result, only a newer service version proves that it was written.
+ * @returns false, meaning that the service is not unchanged.
+ */
 const assertWritten = async (
   deps: ServicesDeps,
   clusterId: string,

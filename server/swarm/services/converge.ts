@@ -1,5 +1,6 @@
-// When a service is as it was asked for: enough tasks of its present spec run, and its update has ended.
-// As Docker's CLI does it: https://github.com/docker/cli/blob/master/cli/command/service/progress/progress.go
+// Waits until a service has converged: enough tasks of its current spec are running, and its update has
+// ended. This follows Docker's CLI:
+// https://github.com/docker/cli/blob/master/cli/command/service/progress/progress.go
 
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -17,49 +18,55 @@ import {
 } from './standing.ts';
 import type { Service } from './swarm-service.ts';
 
-const everyMs = 250;
-/** `Monitor` of an update that says nothing else (swarmkit api/defaults/service.go). */
-const monitorMs = 5_000;
-/** How long it must look as if nothing more came: a successor may be a moment late. */
-const overMs = 2_000;
+const pollIntervalMs = 250;
+/** Docker's default for the `Monitor` period of an update (swarmkit api/defaults/service.go). */
+const defaultMonitorMs = 5_000;
+/**
+ * How long the tasks must stay ended before that counts as final, because a replacement may appear slightly
+ * later.
+ */
+const endedGraceMs = 2_000;
 
-const saying = (service: Service, tasks: readonly Task[]): string => {
+const formatTaskErrors = (service: Service, tasks: readonly Task[]): string => {
   const reasons = summarizeTaskErrors(service, tasks);
   return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
 };
 
-/** What ended before the change says nothing of it. */
-const ofNow = ({ tasks }: ServiceRead, earlier: ReadonlySet<string>): Task[] =>
-  tasks.filter((task) => !earlier.has(task.id) || hasNotEnded(task));
+/** Excludes tasks from before the change that have ended, because they indicate nothing about it. */
+const getRelevantTasks = ({ tasks }: ServiceRead, previousTaskIds: ReadonlySet<string>): Task[] =>
+  tasks.filter((task) => !previousTaskIds.has(task.id) || hasNotEnded(task));
 
-/** What the engine did with an update that failed. Null: nothing, or it still goes on. */
-const endOf = (
+/**
+ * Returns the failure if the engine paused or rolled back the update. Returns null otherwise, including while
+ * it is in progress.
+ */
+const findUpdateFailure = (
   { service }: ServiceRead,
   tasks: readonly Task[],
   rollingBack: boolean,
-  why: string | null,
+  rollbackReason: string | null,
 ): Failure | null => {
   const status = service.updateStatus;
-  const told = `${why ?? status?.message ?? ''}${saying(service, tasks)}`;
+  const detail = `${rollbackReason ?? status?.message ?? ''}${formatTaskErrors(service, tasks)}`;
   switch (status?.state) {
     case 'rollback_completed':
       return rollingBack
         ? null
         : new Failure(
             'ROLLED_BACK',
-            `${service.name} was rolled back: ${told}`,
+            `${service.name} was rolled back: ${detail}`,
             `see its tasks: skep service ps ${service.name}`,
           );
     case 'paused':
       return new Failure(
         'UPDATE_PAUSED',
-        `the update of ${service.name} is paused: ${told}`,
+        `the update of ${service.name} is paused: ${detail}`,
         `roll it back: skep service rollback ${service.name}; or update it again`,
       );
     case 'rollback_paused':
       return new Failure(
         'UPDATE_PAUSED',
-        `the rollback of ${service.name} is paused: ${told}`,
+        `the rollback of ${service.name} is paused: ${detail}`,
         'update it again',
       );
     default:
@@ -67,92 +74,107 @@ const endOf = (
   }
 };
 
-/** What is expected of the service, and since when. */
-export type Expected = {
+/** The service to wait for, and its state before the change. */
+export type ConvergeOptions = {
   clusterId: string;
   serviceId: string;
   deadline: Date;
-  /** Ids of tasks that ran before: only those that are new have to show that they stay. */
-  known: ReadonlySet<string>;
-  /** Ids of all tasks that there were before. */
-  earlier: ReadonlySet<string>;
-  /** It is a rollback that was asked for. */
+  /** The ids of the tasks that were running before the change. Only new tasks are monitored for stability. */
+  previouslyRunningIds: ReadonlySet<string>;
+  /** The ids of all tasks that existed before the change. */
+  previousTaskIds: ReadonlySet<string>;
+  /** The change is a requested rollback. */
   rollingBack?: boolean;
-  /** Nothing was written: what the status tells is of an earlier change. */
+  /** Nothing was written, so the update status belongs to an earlier change. */
   unchanged?: boolean;
-  /** The first look is enough: Docker has it. */
+  /** Returns after the first successful read, without waiting for tasks. */
   detach?: boolean;
 };
 
 /**
  * Waits until the service has converged, with live progress.
- * @param progress told of each read.
- * @returns what was read in the end; null: cancelled, and the target says so.
+ * @param progress called after each read.
+ * @returns the final read, or null if the operation was cancelled, in which case the target is marked as
+ * skipped.
  * @throws Failure ROLLED_BACK, UPDATE_PAUSED, NOT_CONVERGED, SERVICE_NOT_FOUND
  */
 export const converge = async (
   read: ReadServices,
   run: Run,
   target: Target,
-  expected: Expected,
-  tell: UpdateStep,
+  options: ConvergeOptions,
+  updateStep: UpdateStep,
   progress: (done: number, total: number) => void,
 ): Promise<ServiceRead | null> => {
-  const { clusterId, serviceId, deadline, known, earlier, rollingBack = false, unchanged = false } = expected;
+  const {
+    clusterId,
+    serviceId,
+    deadline,
+    previouslyRunningIds,
+    previousTaskIds,
+    rollingBack = false,
+    unchanged = false,
+  } = options;
   let last: ServiceRead | null = null;
-  let why: string | null = null;
+  let rollbackReason: string | null = null;
   let stableSince: { tasks: string; at: number } | null = null;
-  let overSince: number | null = null;
-  let nowhereSince: Date | null = null;
-  /** How many tasks have run at most, and when another one began to. */
-  let most = { running: 0, at: run.clock.now() };
-  const look = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
+  let endedSince: number | null = null;
+  let unschedulableSince: Date | null = null;
+  /** The highest number of running tasks so far, and when it was reached. */
+  let peak = { running: 0, at: run.clock.now() };
+  const poll = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
     if (run.cancel.aborted) return 'cancelled';
-    const seen = await read.one(clusterId, serviceId).catch(catchFailure);
-    if (seen instanceof Failure) return null;
-    if (seen === null) return 'gone';
-    last = seen;
+    const observed = await read.one(clusterId, serviceId).catch(catchFailure);
+    if (observed instanceof Failure) return null;
+    if (observed === null) return 'gone';
+    last = observed;
     run.setUnknown(false);
-    if (expected.detach) return seen;
-    const status = unchanged ? null : seen.service.updateStatus;
-    if (status?.state === 'rollback_started' && !rollingBack) why = status.message;
-    const tasks = ofNow(seen, earlier);
-    const { running, desired, isReached, isOver } = getRolloutStatus(seen);
+    if (options.detach) return observed;
+    const status = unchanged ? null : observed.service.updateStatus;
+    if (status?.state === 'rollback_started' && !rollingBack) rollbackReason = status.message;
+    const tasks = getRelevantTasks(observed, previousTaskIds);
+    const { running, desired, isReached, isOver } = getRolloutStatus(observed);
     progress(running.length, desired);
-    if (running.length > most.running) most = { running: running.length, at: run.clock.now() };
-    nowhereSince = hasUnschedulableTask(seen.service, tasks) ? (nowhereSince ?? run.clock.now()) : null;
+    if (running.length > peak.running) peak = { running: running.length, at: run.clock.now() };
+    unschedulableSince = hasUnschedulableTask(observed.service, tasks)
+      ? (unschedulableSince ?? run.clock.now())
+      : null;
     const waitReason = isReached
       ? undefined
-      : summarizeTaskErrors(seen.service, tasks).join('; ') || undefined;
-    tell(
+      : summarizeTaskErrors(observed.service, tasks).join('; ') || undefined;
+    updateStep(
       `${running.length} of ${desired} tasks run${status ? `, ${status.state}` : ''}${waitReason ? `: ${waitReason}` : ''}`,
       {
         waitReason,
         stalledSince: isReached
           ? null
-          : (nowhereSince ?? (keepsFailing(seen.service, tasks) ? most.at : null)),
+          : (unschedulableSince ?? (keepsFailing(observed.service, tasks) ? peak.at : null)),
       },
     );
-    const end = unchanged ? null : endOf(seen, tasks, rollingBack, why);
-    if (end) throw end;
+    const updateFailure = unchanged ? null : findUpdateFailure(observed, tasks, rollingBack, rollbackReason);
+    if (updateFailure) throw updateFailure;
     const now = run.clock.monotonicMs();
-    overSince = isOver ? (overSince ?? now) : null;
-    if (overSince !== null && now - overSince >= overMs)
-      throw failed(target, seen, tasks, 'its tasks have ended and are not restarted');
-    if (lacksImage({ ...seen, tasks })) throw failed(target, seen, tasks, 'its image could not be pulled');
+    endedSince = isOver ? (endedSince ?? now) : null;
+    if (endedSince !== null && now - endedSince >= endedGraceMs)
+      throw createNotConvergedFailure(target, observed, tasks, 'its tasks have ended and are not restarted');
+    if (lacksImage({ ...observed, tasks }))
+      throw createNotConvergedFailure(target, observed, tasks, 'its image could not be pulled');
     if (!isReached) {
       stableSince = null;
       return null;
     }
-    // The managers have watched the new tasks for as long as the service says.
-    if (status?.state === 'completed' || status?.state === 'rollback_completed') return seen;
-    if (seen.service.mode.endsWith('_JOB') || running.every((id) => known.has(id))) return seen;
+    // The managers have already monitored the new tasks for the service's configured period.
+    if (status?.state === 'completed' || status?.state === 'rollback_completed') return observed;
+    if (observed.service.mode.endsWith('_JOB') || running.every((id) => previouslyRunningIds.has(id)))
+      return observed;
     const ids = running.toSorted().join();
     if (stableSince?.tasks !== ids) stableSince = { tasks: ids, at: now };
-    const monitored = seen.service.updateConfig?.monitorSeconds;
-    return now - stableSince.at >= (monitored ? monitored * 1_000 : monitorMs) ? seen : null;
+    const monitorSeconds = observed.service.updateConfig?.monitorSeconds;
+    return now - stableSince.at >= (monitorSeconds ? monitorSeconds * 1_000 : defaultMonitorMs)
+      ? observed
+      : null;
   };
-  const found = await waitFor(run, look, { deadline, intervalMs: everyMs });
+  const found = await waitFor(run, poll, { deadline, intervalMs: pollIntervalMs });
   if (found === 'cancelled') {
     skipTarget(target, `${run.cancel.reason}; Docker continues with ${target.name}`);
     return null;
@@ -173,15 +195,25 @@ export const converge = async (
       `${target.name} could not be read before the deadline`,
       `check it: skep service ps ${target.name}`,
     );
-  throw failed(target, last, ofNow(last, earlier), 'the deadline has passed');
+  throw createNotConvergedFailure(
+    target,
+    last,
+    getRelevantTasks(last, previousTaskIds),
+    'the deadline has passed',
+  );
 };
 
-const failed = ({ name }: Target, read: ServiceRead, tasks: readonly Task[], why: string): Failure => {
+const createNotConvergedFailure = (
+  { name }: Target,
+  read: ServiceRead,
+  tasks: readonly Task[],
+  reason: string,
+): Failure => {
   const { running, desired } = getRolloutStatus(read);
   const state = read.service.updateStatus?.state;
   return new Failure(
     'NOT_CONVERGED',
-    `${running.length} of ${desired} tasks of ${name} run, but ${why}${state ? ` (${state})` : ''}${saying(read.service, tasks)}`,
+    `${running.length} of ${desired} tasks of ${name} run, but ${reason}${state ? ` (${state})` : ''}${formatTaskErrors(read.service, tasks)}`,
     `see its tasks: skep service ps ${name}`,
   );
 };

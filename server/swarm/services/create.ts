@@ -1,5 +1,5 @@
-// createService: docker service create. Done when its tasks run, and have run for as long as its updates are watched.
-// https://docs.docker.com/engine/swarm/services/#create-a-service
+// createService, the equivalent of `docker service create`. It completes when the tasks have been running for
+// the service's update monitor period. https://docs.docker.com/engine/swarm/services/#create-a-service
 
 import * as z from 'zod';
 import type { Json } from '../../../shared/json.ts';
@@ -42,8 +42,8 @@ import { findServiceValidationFailure } from './unacceptable.ts';
 import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const { image: _, ...otherInputs } = optionInputs;
-/** All that a service is made of, but its environment. */
-export const createServiceParts = {
+/** The input fields that define a service, except for its environment. */
+export const createServiceFields = {
   name: serviceNameSchema,
   image: imageSchema,
   mode: optional(z.enum(['REPLICATED', 'GLOBAL'], 'must be REPLICATED or GLOBAL'), 'REPLICATED'),
@@ -53,98 +53,118 @@ export const createServiceParts = {
 
 export const replicasFitMode = ({ mode, replicas }: { mode: string; replicas: number | null }): boolean =>
   mode === 'REPLICATED' || replicas === null;
-export const replicasMisfit = {
+export const replicasModeIssue = {
   message: 'does not apply to a global service, which runs one task per node',
   path: ['replicas'],
 };
 
-const input = z
+const inputSchema = z
   .object({
     cluster: z.string(),
-    ...createServiceParts,
+    ...createServiceFields,
     env: envInputSchema,
     ...imageInputFields,
     spec: specInputSchema,
     detach: detachSchema,
   })
-  .refine(replicasFitMode, replicasMisfit);
-type Plan = {
+  .refine(replicasFitMode, replicasModeIssue);
+type CreateServicePlan = {
   clusterId: string;
   name: string;
   everyNode: boolean;
   /** Absent in plans of earlier versions. */
   given?: ServiceOptionsInput;
-  /** Docker's own, in the place of most of what is given. */
+  /** A Docker service spec, which replaces most of the options in `given`. */
   spec?: Json | null;
-  /** Whether an environment was given: never what. */
+  /** Whether the input had environment variables. Their values are never stored. */
   envGiven: boolean;
-  /** The same of credentials. */
+  /** Whether the input had registry credentials. They are never stored. */
   credentialsGiven?: boolean;
   pinned?: PinnedImage;
   deadlineSeconds: number;
   /** Absent in plans of earlier versions. */
   detach?: boolean;
-  /** What the agent must allow, as checked. Absent in plans of earlier versions. */
+  /** What the agent must allow. Validation fills this in. Absent in plans of earlier versions. */
   allowances?: string[];
 } & HostAccessGrants;
 
-/** The spec that is both checked and sent. */
-const buildSpec = ({ spec, name, everyNode, pinned }: Plan, given: ServiceOptionsInput): Json =>
+/** Builds the spec. The same value is validated and sent. */
+const buildSpec = (
+  { spec, name, everyNode, pinned }: CreateServicePlan,
+  options: ServiceOptionsInput,
+): Json =>
   withPlacement({
     Labels: {},
     TaskTemplate: { ContainerSpec: {} },
     ...withPlatforms(
-      spec ? changedBy(spec, toSpecChange({ image: given.image })) : toSpecChange(given),
+      spec ? changedBy(spec, toSpecChange({ image: options.image })) : toSpecChange(options),
       pinned?.platforms,
     ),
     Name: name,
-    Mode: spec?.Mode ?? (everyNode ? { Global: {} } : { Replicated: { Replicas: given.replicas ?? 1 } }),
+    Mode: spec?.Mode ?? (everyNode ? { Global: {} } : { Replicated: { Replicas: options.replicas ?? 1 } }),
   });
 
-/** A command that is under way takes no longer than this to be carried out, or expires. */
-const underWayMs = 35_000;
+/** A command in flight is executed or expires within this time. */
+const inFlightTimeoutMs = 35_000;
 
 export const createServiceAction = (deps: ServicesDeps) => {
   const { services, managers } = deps;
 
-  /** The id of the service of that name, once a manager lists it. */
-  const idByName = (run: Run, { clusterId, name }: Plan, timeoutMs: number): Promise<string | null> =>
+  /** Waits until a manager lists the service, and returns its id, or null on timeout. */
+  const waitForServiceId = (
+    run: Run,
+    { clusterId, name }: CreateServicePlan,
+    timeoutMs: number,
+  ): Promise<string | null> =>
     waitFor(run, async () => (await services.one(clusterId, name).catch(() => null))?.service.id ?? null, {
       timeoutMs: run.clock.workTimeoutMs(timeoutMs, timeoutMs),
       intervalMs: 500,
     });
 
-  /** The environment was given to an earlier process, which kept nothing of it: only what that one sent can be there. */
-  const findEarlier = async (run: Run, plan: Plan): Promise<string> => {
-    const found = await idByName(run, plan, run.resumed ? underWayMs : 1);
+  /**
+   * The environment and credentials were lost with the previous server process, so the service can exist only
+   * if that process sent the command.
+   */
+  const findPreviouslyCreated = async (run: Run, plan: CreateServicePlan): Promise<string> => {
+    const found = await waitForServiceId(run, plan, run.resumed ? inFlightTimeoutMs : 1);
     if (found !== null) return found;
     throw interrupted('the server restarted and does not store environment variables or credentials');
   };
 
-  const create = async (run: Run, plan: Plan, tell: (detail: string) => void): Promise<string> => {
+  const create = async (
+    run: Run,
+    plan: CreateServicePlan,
+    updateStep: (detail: string) => void,
+  ): Promise<string> => {
     const { clusterId } = plan;
-    const given = getPlannedOptions(plan, run.resumed);
+    const options = getPlannedOptions(plan, run.resumed);
     const env = readEnvInput(run.secrets);
     const credentials = run.secrets.credentials ?? null;
     if ((plan.envGiven && env === null) || (plan.credentialsGiven && credentials === null))
-      return findEarlier(run, plan);
-    const pulled = { after: getPullContext(given, null), before: null, given: credentials };
-    const registryAuth = resolveRegistryAuth(deps.registries, clusterId, pulled);
+      return findPreviouslyCreated(run, plan);
+    const pullRequest = { after: getPullContext(options, null), before: null, given: credentials };
+    const registryAuth = resolveRegistryAuth(deps.registries, clusterId, pullRequest);
     const body = {
       kind: 'CreateService' as const,
-      spec: buildSpec(plan, given),
+      spec: buildSpec(plan, options),
       env,
       ...(registryAuth !== null && { registryAuth }),
       ...pickHostAccessGrants(plan),
     };
     const needs = [...(plan.allowances ?? []), ...getCredentialCommands(credentials)];
-    const result = await changeThroughManager(deps, run, clusterId, { step: 'create:1', body, needs }, tell);
+    const result = await changeThroughManager(
+      deps,
+      run,
+      clusterId,
+      { step: 'create:1', body, needs },
+      updateStep,
+    );
     if (result.outcome === 'DONE') {
       const { id, warnings } = result.result;
       for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: id });
       return id;
     }
-    const found = await idByName(run, plan, underWayMs);
+    const found = await waitForServiceId(run, plan, inFlightTimeoutMs);
     if (found === null) throw toCommandFailure(result);
     return found;
   };
@@ -152,18 +172,29 @@ export const createServiceAction = (deps: ServicesDeps) => {
   return defineAction({
     name: 'createService',
     permission: 'service:write',
-    input,
+    input: inputSchema,
     secrets: ['env', 'credentials'],
     namedTargets: ({ name }) => [{ kind: 'SERVICE', name }],
     resolve: async (
-      { cluster: id, name, mode, env, spec, deadlineSeconds, detach, credentials, resolveImage, ...own },
+      {
+        cluster: id,
+        name,
+        mode,
+        env,
+        spec,
+        deadlineSeconds,
+        detach,
+        credentials,
+        resolveImage,
+        ...optionFields
+      },
       requester,
     ) => {
       findWritableCluster(deps, id, requester);
-      const { image, ...others } = own;
-      if (spec) assertSpecOnly(others);
-      const given = spec ? { ...specToOptions(spec), image } : own;
-      const pinned = await pinImage(deps, id, { wanted: given, before: null, credentials, resolveImage });
+      const { image, ...otherFields } = optionFields;
+      if (spec) assertSpecOnly(otherFields);
+      const options = spec ? { ...specToOptions(spec), image } : optionFields;
+      const pinned = await pinImage(deps, id, { wanted: options, before: null, credentials, resolveImage });
       return {
         clusterId: id,
         plan: {
@@ -171,7 +202,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
           name,
           everyNode: mode === 'GLOBAL' || Object.keys(Object(spec?.Mode)).some((key) => /^Global/.test(key)),
           spec,
-          given: { ...given, image: pinned.image },
+          given: { ...options, image: pinned.image },
           envGiven: env !== null,
           credentialsGiven: credentials !== null,
           pinned,
@@ -187,24 +218,24 @@ export const createServiceAction = (deps: ServicesDeps) => {
     isReachable: ({ clusterId }) => services.reachable(clusterId),
     validate: async (plan, { dryRun, actor }) => {
       const { clusterId, name } = plan;
-      const wanted = getPlannedOptions(plan, false);
+      const desired = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
       plan.allowances = authorizeHostAccess(
-        await findHostAccess(deps, clusterId, buildSpec(plan, wanted)),
+        await findHostAccess(deps, clusterId, buildSpec(plan, desired)),
         plan,
       );
       findSuitableManagers(managers, cluster, ['CreateService', ...plan.allowances]);
-      const unacceptable = await findServiceValidationFailure(deps, {
+      const validationFailure = await findServiceValidationFailure(deps, {
         clusterId,
         name,
-        given: wanted,
+        given: desired,
         before: null,
       });
-      if (unacceptable) throw unacceptable;
-      const reached = {
-        networks: wanted.networks ?? [],
-        endpointMode: wanted.endpointMode,
-        ports: wanted.ports ?? [],
+      if (validationFailure) throw validationFailure;
+      const networking = {
+        networks: desired.networks ?? [],
+        endpointMode: desired.endpointMode,
+        ports: desired.ports ?? [],
       };
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
@@ -213,28 +244,28 @@ export const createServiceAction = (deps: ServicesDeps) => {
           plan.clusterId,
           { dryRun, actor },
           {
-            wanted,
-            replicas: plan.everyNode ? null : (wanted.replicas ?? 1),
+            wanted: desired,
+            replicas: plan.everyNode ? null : (desired.replicas ?? 1),
             before: null,
           },
         ),
-        ...warnOfIgnoredPreferences(wanted.preferences),
-        ...warnOfManyTasks(cluster, name, wanted.replicas),
+        ...warnOfIgnoredPreferences(desired.preferences),
+        ...warnOfManyTasks(cluster, name, desired.replicas),
         ...warnOfMixedEngines(cluster),
         ...checkSwapSupport(cluster, plan.spec),
-        ...findIpvsWarnings(deps, clusterId, reached),
+        ...findIpvsWarnings(deps, clusterId, networking),
       ];
       return { warnings };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {
-        target.id ??= await run.step('create', null, (tell) => create(run, plan, tell));
+        target.id ??= await run.step('create', null, (updateStep) => create(run, plan, updateStep));
         const serviceId = target.id;
         if (setsSwap(plan.spec)) {
           const created = await services.docker(plan.clusterId, serviceId, false);
           if (created && setsSwap(plan.spec, Object(created.Spec))) throw swapDroppedFailure(plan.name);
         }
-        const seen = await run.step('converge', serviceId, (tell) =>
+        const observed = await run.step('converge', serviceId, (updateStep) =>
           converge(
             services,
             run,
@@ -243,15 +274,15 @@ export const createServiceAction = (deps: ServicesDeps) => {
               clusterId: plan.clusterId,
               serviceId,
               deadline: computeDeadline(run.clock, run.operation.startedAt, plan.deadlineSeconds),
-              known: new Set(),
-              earlier: new Set(),
+              previouslyRunningIds: new Set(),
+              previousTaskIds: new Set(),
               detach: plan.detach ?? false,
             },
-            tell,
+            updateStep,
             (done, total) => run.progress({ done, total, unit: 'tasks' }),
           ),
         );
-        if (seen) run.changed(serviceId, diffValues(null, getUserSetFields(seen.service)));
+        if (observed) run.changed(serviceId, diffValues(null, getUserSetFields(observed.service)));
       }),
   });
 };

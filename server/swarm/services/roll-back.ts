@@ -5,9 +5,9 @@ import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
-import { assertMayRollBack } from './authorize-rollback.ts';
+import { assertCanRollBack } from './authorize-rollback.ts';
 import { changeService } from './change.ts';
-import { changedByRollback } from './differences.ts';
+import { warnOfRollbackChanges } from './differences.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { requireService, resolveService, type ServicesDeps } from './parts.ts';
 import { getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
@@ -60,10 +60,10 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
           `${service.name} cannot roll back, because its previous spec needs objects that no longer exist: ${service.missingToRollBack.join(', ')}`,
           `update it instead: skep service update ${service.name}`,
         );
-      assertMayRollBack(deps, clusterId, current, permissions);
+      assertCanRollBack(deps, clusterId, current, permissions);
       const { networks } = await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure);
       const warnings = [
-        ...changedByRollback(service, networks),
+        ...warnOfRollbackChanges(service, networks),
         ...warnIfAllAtOnce(service, 'rollbackConfig'),
         ...warnOfMixedEngines(cluster),
       ];

@@ -16,7 +16,7 @@ import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { changeService } from './change.ts';
-import { removedBy } from './differences.ts';
+import { warnOfRemovedEntries } from './differences.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
 import { findIpvsWarnings } from './kernels.ts';
 import {
@@ -198,7 +198,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         : [];
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
-        ...(edit ? [] : removedBy(service, desired, plan.envNames ?? null, networks)),
+        ...(edit ? [] : warnOfRemovedEntries(service, desired, plan.envNames ?? null, networks)),
         ...getPlacementWarnings(
           deps,
           clusterId,

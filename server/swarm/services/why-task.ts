@@ -83,9 +83,9 @@ export const createTaskExplainer = ({
   state: SwarmState;
   findLabelLoss: FindLabelLoss;
 }): TaskExplainer => {
-  const known = new Map<string, ClusterCache>();
-  state.onChange((clusterId) => void known.delete(clusterId));
-  clusters.onForgotten((clusterId) => void known.delete(clusterId));
+  const cacheByCluster = new Map<string, ClusterCache>();
+  state.onChange((clusterId) => void cacheByCluster.delete(clusterId));
+  clusters.onForgotten((clusterId) => void cacheByCluster.delete(clusterId));
 
   /** @param excludedServiceId the service whose tasks are not counted. */
   const getCurrentCapacities = (clusterId: string, excludedServiceId: string | null): NodeCapacity[] =>
@@ -113,10 +113,10 @@ export const createTaskExplainer = ({
 
   const getClusterCache = (clusterId: string): ClusterCache => {
     const nodes = clusters.find(clusterId)?.nodes ?? new Map();
-    const cached = known.get(clusterId);
+    const cached = cacheByCluster.get(clusterId);
     if (cached?.nodes === nodes) return cached;
     const entry = { nodes, capacities: getCurrentCapacities(clusterId, null), placements: new Map() };
-    known.set(clusterId, entry);
+    cacheByCluster.set(clusterId, entry);
     return entry;
   };
 

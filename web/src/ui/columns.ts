@@ -23,11 +23,11 @@ export const compareNames = collator.compare;
 export const sortItems = <Item>(
   items: readonly Item[],
   columns: readonly Column<Item>[],
-  order: { title: string; isDown: boolean } | null,
+  order: { title: string; isDescending: boolean } | null,
 ): readonly Item[] => {
   const getSortValue = columns.find(({ title }) => title === order?.title)?.sortValue;
   if (!order || !getSortValue) return items;
-  const sign = order.isDown ? -1 : 1;
+  const sign = order.isDescending ? -1 : 1;
   return items
     .map((item) => [getSortValue(item), item] as const)
     .sort(([a], [b]) =>

@@ -1,12 +1,12 @@
 // Toast messages at the bottom of the window, which report a result or why an action is not possible.
 import { type ReactNode, useEffect, useSyncExternalStore } from 'react';
 
-let currentMessage: { text: ReactNode; lastsMs: number | null } | null = null;
+let currentMessage: { text: ReactNode; durationMs: number | null } | null = null;
 const listeners = new Set<() => void>();
 
 /** @param durationMs null shows the message until it is closed or replaced. */
 export const showMessage = (text: ReactNode | null, durationMs: number | null = 6_000): void => {
-  currentMessage = text === null ? null : { text, lastsMs: durationMs };
+  currentMessage = text === null ? null : { text, durationMs };
   for (const listener of listeners) listener();
 };
 
@@ -18,8 +18,8 @@ const subscribe = (listener: () => void): (() => void) => {
 export const MessageToast = () => {
   const message = useSyncExternalStore(subscribe, () => currentMessage);
   useEffect(() => {
-    if (!message?.lastsMs) return;
-    const timer = setTimeout(() => showMessage(null), message.lastsMs);
+    if (!message?.durationMs) return;
+    const timer = setTimeout(() => showMessage(null), message.durationMs);
     return () => clearTimeout(timer);
   }, [message]);
   return (

@@ -127,7 +127,7 @@ export const Table = <Item extends { id: string }>({
   /** Returns the name used in the label of a row’s checkbox. */
   getRowLabel?: (item: Item) => string;
 }) => {
-  const [order, setOrder] = useState<{ title: string; isDown: boolean } | null>(null);
+  const [order, setOrder] = useState<{ title: string; isDescending: boolean } | null>(null);
   const rows = useMemo(() => sortItems(items, columns, order), [items, columns, order]);
   const body = useRef<HTMLTableSectionElement>(null);
   const isLong = rows.length > virtualizeThreshold;
@@ -213,13 +213,17 @@ export const Table = <Item extends { id: string }>({
               <th
                 key={title}
                 className={getColumnClass(column)}
-                aria-sort={isSorted ? (order.isDown ? 'descending' : 'ascending') : undefined}
+                aria-sort={isSorted ? (order.isDescending ? 'descending' : 'ascending') : undefined}
               >
                 {sortValue ? (
                   <button
                     type="button"
                     onClick={() =>
-                      setOrder(isSorted && order.isDown ? null : { title, isDown: isSorted && !order.isDown })
+                      setOrder(
+                        isSorted && order.isDescending
+                          ? null
+                          : { title, isDescending: isSorted && !order.isDescending },
+                      )
                     }
                   >
                     {title}

@@ -7,12 +7,12 @@ import { sortedBy } from '../../../platform/order.ts';
 import { filterByStackScope } from '../../clusters/object-rules/stack-scope.ts';
 import { listQueriedClusters } from '../../clusters/query-scope.ts';
 import { type KeptKind, readKept } from '../secret-or-config.ts';
-import { ConfigConnection, type KeptView, SecretConnection } from './secret-or-config.ts';
+import { ConfigConnection, SecretConnection, type SecretOrConfigView } from './secret-or-config.ts';
 
 type Args = PageArgs & { cluster?: string | null | undefined; text?: string | null | undefined };
 
 const pageOfKept = async (context: Context, kind: KeptKind, { cluster, text, ...page }: Args) => {
-  const order = { getKey: ({ kept }: KeptView) => kept.name, descending: false };
+  const order = { getKey: ({ object }: SecretOrConfigView) => object.name, descending: false };
   const all = await Promise.all(
     listQueriedClusters(context, cluster).map(async ({ id: clusterId }) => {
       const { kept, services } = await readKept(context, kind, clusterId);

@@ -1,4 +1,4 @@
-// A secret and a config: all that is told of them.
+// The GraphQL types for secrets and configs.
 
 import type { UsingService } from '../../../../protocol/results/secrets.ts';
 import { builder } from '../../../graphql/builder.ts';
@@ -8,61 +8,69 @@ import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
 import { type Kept, rotationLabel, usersOf } from '../secret-or-config.ts';
 
-/** With what was read beside it, so that who uses it is told of the same moment. */
-export type KeptView = { id: string; clusterId: string; kept: Kept; services: readonly UsingService[] };
+/** Includes the services that were read together with the object, so that both describe the same moment. */
+export type SecretOrConfigView = {
+  id: string;
+  clusterId: string;
+  object: Kept;
+  services: readonly UsingService[];
+};
 
-const UserRef = builder.objectRef<{ service: UsingService; keptId: string }>('KeptUser').implement({
+const UsingServiceRef = builder.objectRef<{ service: UsingService; objectId: string }>('KeptUser').implement({
   description: 'A service that uses a secret or config.',
   fields: (t) => ({
     id: t.id({ resolve: ({ service }) => service.id }),
     name: t.string({ resolve: ({ service }) => service.name }),
     files: t.stringList({
       description: 'Where containers find it: a path, or for a secret a name under /run/secrets.',
-      resolve: ({ service, keptId }) =>
-        service.uses.flatMap(({ id, file }) => (id === keptId && file !== null ? [file] : [])),
+      resolve: ({ service, objectId }) =>
+        service.uses.flatMap(({ id, file }) => (id === objectId && file !== null ? [file] : [])),
     }),
   }),
 });
 
-const typeOf = (name: 'Secret' | 'Config', description: string) =>
-  builder.objectRef<KeptView>(name).implement({
+const defineSecretOrConfigType = (name: 'Secret' | 'Config', description: string) =>
+  builder.objectRef<SecretOrConfigView>(name).implement({
     description,
     fields: (t) => ({
       id: t.exposeID('id'),
-      name: t.string({ resolve: ({ kept }) => kept.name }),
+      name: t.string({ resolve: ({ object }) => object.name }),
       cluster: t.field({
         type: ClusterRef,
         resolve: ({ clusterId }, _, { clusters }) => requireCluster(clusters, clusterId),
       }),
-      labels: t.field({ type: [LabelRef], resolve: ({ kept }) => toLabelList(kept.labels) }),
+      labels: t.field({ type: [LabelRef], resolve: ({ object }) => toLabelList(object.labels) }),
       rotationOf: t.string({
         nullable: true,
         description:
           'Name of the version before this one, if Skep rotated it. From the label skep.rotation-of.',
-        resolve: ({ kept }) => kept.labels[rotationLabel] ?? null,
+        resolve: ({ object }) => object.labels[rotationLabel] ?? null,
       }),
-      createdAt: t.field({ type: 'DateTime', resolve: ({ kept }) => new Date(kept.createdAt) }),
+      createdAt: t.field({ type: 'DateTime', resolve: ({ object }) => new Date(object.createdAt) }),
       updatedAt: t.field({
         type: 'DateTime',
         description: 'When its labels last changed. The value never changes.',
-        resolve: ({ kept }) => new Date(kept.updatedAt),
+        resolve: ({ object }) => new Date(object.updatedAt),
       }),
-      version: t.int({ description: 'Docker’s Version.Index.', resolve: ({ kept }) => kept.version }),
+      version: t.int({ description: 'Docker’s Version.Index.', resolve: ({ object }) => object.version }),
       services: t.field({
-        type: [UserRef],
+        type: [UsingServiceRef],
         description: 'Services that use it, sorted by name.',
-        resolve: ({ id, services }) => usersOf(services, id).map((service) => ({ service, keptId: id })),
+        resolve: ({ id, services }) => usersOf(services, id).map((service) => ({ service, objectId: id })),
       }),
     }),
   });
 
-export const SecretRef = typeOf('Secret', 'A swarm secret. The API never returns its value.');
+export const SecretRef = defineSecretOrConfigType(
+  'Secret',
+  'A swarm secret. The API never returns its value.',
+);
 export const SecretConnection = builder.connectionObject({
   type: SecretRef,
   name: 'SecretConnection',
   fields: (t) => ({ totalCount: t.int(counted) }),
 });
-export const ConfigRef = typeOf(
+export const ConfigRef = defineSecretOrConfigType(
   'Config',
   'A swarm config. Skep never returns its value, because configs often contain passwords. Docker does.',
 );
