@@ -11,7 +11,7 @@ const about = {
   node: 'w-1',
   service: 'web',
   memoryLimitBytes: null,
-  reached: { networks: [], ports: [] },
+  endpoints: { networks: [], ports: [] },
 };
 const rejectedTask = (error: string, id = 'a'): Task =>
   ({ id, slot: 1, image, state: 'REJECTED', desiredState: 'SHUTDOWN', error, createdAt: id }) as Task;
