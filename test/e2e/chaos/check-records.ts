@@ -2,7 +2,7 @@
 // returns its faults.
 import type { GraphQLRequester } from '../../../lab/client.ts';
 import type { Call } from './clients.ts';
-import type { Stored } from './database.ts';
+import type { StoredState } from './database.ts';
 
 const finalStates = new Set(['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED']);
 
@@ -12,7 +12,7 @@ const finalStates = new Set(['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNR
  */
 export const checkAudit = async (
   graphql: GraphQLRequester,
-  { records, operations }: Stored,
+  { records, operations }: StoredState,
 ): Promise<string[]> => {
   const faults: string[] = [];
   const { verifyAudit } = await graphql('{ verifyAudit { ok fault { seq message } } }');
@@ -45,7 +45,7 @@ export const checkAudit = async (
  * Every response that a client received matches the stored records, and each intent was one operation
  * (promises 1 and 2).
  */
-export const checkResponses = (calls: readonly Call[], { operations, records }: Stored): string[] => {
+export const checkResponses = (calls: readonly Call[], { operations, records }: StoredState): string[] => {
   const faults: string[] = [];
   const byId = new Map(operations.map((operation) => [operation.id, operation]));
   const recorded = new Set(records.map(({ operationId, phase }) => `${phase} ${operationId}`));
@@ -74,7 +74,7 @@ export const checkResponses = (calls: readonly Call[], { operations, records }: 
  * All operations have ended, a refused one has sent nothing, and one with an unknown effect reports that
  * (promises 2 and 4).
  */
-export const checkOutcomes = ({ operations, commands }: Stored): string[] => {
+export const checkOutcomes = ({ operations, commands }: StoredState): string[] => {
   const faults: string[] = [];
   const sent = new Set(commands.map(({ operationId }) => operationId));
   for (const { id, action, state, failure, targets } of operations) {

@@ -10,7 +10,7 @@ import { checkAudit, checkOutcomes, checkResponses } from './check-records.ts';
 import { checkSecrets } from './check-secrets.ts';
 import { checkEffects, checkSuccess } from './check-truth.ts';
 import type { Call } from './clients.ts';
-import type { Stored } from './database.ts';
+import type { StoredState } from './database.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-checks-'));
 const stateDir = join(dir, 'agent-h1');
@@ -38,7 +38,7 @@ const effect: Effect = {
   new: 'v',
 };
 
-const rightOperation: Stored['operations'][number] = {
+const rightOperation: StoredState['operations'][number] = {
   id: 'o1',
   action: 'updateNodeLabels',
   state: 'SUCCEEDED',
@@ -61,7 +61,7 @@ const intent = {
   operationId: 'o1',
 };
 const outcome = { ...intent, seq: 2, at: 1_500, phase: 'OUTCOME', outcome: 'SUCCEEDED' };
-const stored = (change: Partial<Stored> = {}): Stored => ({
+const stored = (change: Partial<StoredState> = {}): StoredState => ({
   operations: [rightOperation],
   records: [intent, outcome],
   commands: [{ id: 'c1', operationId: 'o1', hostId: 'host1', kind: 'UpdateNode', step: 's', state: 'DONE' }],
@@ -69,7 +69,7 @@ const stored = (change: Partial<Stored> = {}): Stored => ({
   faults: [],
   ...change,
 });
-const operation = (change: Partial<typeof rightOperation>): Partial<Stored> => ({
+const operation = (change: Partial<typeof rightOperation>): Partial<StoredState> => ({
   operations: [{ ...rightOperation, ...change }],
 });
 const call: Call = {
@@ -104,7 +104,7 @@ const all = async ({
 }: {
   lines?: readonly Line[];
   effects?: readonly Effect[];
-  given?: Stored;
+  given?: StoredState;
   calls?: readonly Call[];
   isChained?: boolean;
 }): Promise<string> => {

@@ -1,4 +1,4 @@
-// Clients that change clusters all the time, and write down what they asked and what they were told.
+// Clients that continuously change clusters, and log their requests and responses.
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type GraphQLResponse, postGraphQL } from '../../../lab/client.ts';
@@ -6,46 +6,49 @@ import { at } from '../../support/at.ts';
 import { buildMutationDocument } from '../../support/perform.ts';
 import type { Arena } from './arena.ts';
 
-/** One call, from its first attempt to its answer. */
+/** One call, from its first attempt to its response. */
 export type Call = {
   client: number;
   mutation: string;
   input: Record<string, any>;
-  /** When it was first sent and when it was answered, in milliseconds since 1970. */
+  /** `from` is when it was first sent and `until` when its response arrived, in milliseconds since 1970. */
   from: number;
   until: number;
   attempts: number;
-  /** The operation as it was answered; null: an error, or never answered. */
+  /** The operation in the response, or null after an error or without a response. */
   operation: Record<string, any> | null;
   error: { code: string; message: string } | null;
 };
 
 export type Clients = {
   calls: readonly Call[];
-  /** How many calls have been answered. */
-  answered(): number;
-  /** How many calls wait for their answer now. */
+  /** Returns the number of completed calls. */
+  completed(): number;
+  /** Returns the number of calls that are waiting for a response. */
   inFlight(): number;
-  /** Begins to ask; the clients that are running go on. */
+  /** Starts the clients, unless they are already running. */
   start(): void;
-  /** Begins nothing any more, and settles when all calls are answered. */
+  /** Starts no more calls, and resolves when all pending ones have completed. */
   stop(): Promise<void>;
 };
 
-type Seen = {
+type Snapshot = {
   nodes: { id: string; cluster: string; role: string; state: string; hostId: string | null }[];
   hosts: { id: string; localState: string | null }[];
 };
 
 const clientCount = 4;
-/** A server that is killed all the time is still there in between. */
-const patienceMs = 900_000;
+/** Even a server that is killed constantly is available in between. */
+const callTimeoutMs = 900_000;
 const retryMs = 150;
-/** Beyond `waitSeconds`; then it asks again, by the same idempotency key, as any client should. */
-const answerMs = 30_000;
-/** What the server offers now. */
-const contract = readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8');
-const every = {
+/**
+ * This is added to `waitSeconds`. After it the client retries with the same idempotency key, as any client
+ * should.
+ */
+const responseTimeoutMs = 30_000;
+/** The server's current schema. */
+const schemaText = readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8');
+const weights = {
   labels: 8,
   availability: 4,
   promote: 3,
@@ -63,17 +66,17 @@ const every = {
   rename: 1,
   key: 1,
 };
-type Kind = keyof typeof every;
-const kinds = (Object.keys(every) as Kind[]).flatMap((kind) =>
-  Array<Kind>(Math.round(2 * every[kind])).fill(kind),
+type ChangeKind = keyof typeof weights;
+const weightedKinds = (Object.keys(weights) as ChangeKind[]).flatMap((kind) =>
+  Array<ChangeKind>(Math.round(2 * weights[kind])).fill(kind),
 );
 
-const look = async ({ system, clusters }: Arena): Promise<Seen> => {
-  const answer = await system.graphql(
+const readSnapshot = async ({ system, clusters }: Arena): Promise<Snapshot> => {
+  const response = await system.graphql(
     '{ nodes(first: 1000) { edges { node { id role cluster { id } status { state } host { id } } } } hosts(first: 1000) { edges { node { id swarm { localState } } } } }',
   );
   return {
-    nodes: answer.nodes.edges
+    nodes: response.nodes.edges
       .map(({ node }: Record<string, any>) => ({
         id: node.id,
         cluster: node.cluster.id,
@@ -82,7 +85,7 @@ const look = async ({ system, clusters }: Arena): Promise<Seen> => {
         hostId: node.host?.id ?? null,
       }))
       .filter(({ cluster }: { cluster: string }) => clusters.includes(cluster)),
-    hosts: answer.hosts.edges.map(({ node }: Record<string, any>) => ({
+    hosts: response.hosts.edges.map(({ node }: Record<string, any>) => ({
       id: node.id,
       localState: node.swarm?.localState ?? null,
     })),
@@ -92,58 +95,72 @@ const look = async ({ system, clusters }: Arena): Promise<Seen> => {
 export const createClients = (arena: Arena): Clients => {
   const { random, system } = arena;
   const calls: Call[] = [];
-  let numbered = 0;
-  let waiting = 0;
+  let callCount = 0;
+  let pendingCount = 0;
   let running = false;
   let workers: Promise<void>[] = [];
 
-  /** A change that makes sense as things were seen; null: none of this kind does. */
-  const choose = (kind: Kind, seen: Seen): [mutation: string, input: Record<string, any>] | null => {
+  /** Chooses a change that makes sense for the snapshot, or returns null if none of this kind does. */
+  const chooseChange = (
+    kind: ChangeKind,
+    snapshot: Snapshot,
+  ): [mutation: string, input: Record<string, any>] | null => {
     const cluster = random.pick(arena.clusters);
-    const own = seen.nodes.filter((node) => node.cluster === cluster);
-    if (own.length === 0) return null;
-    const some = (of: typeof own, most: number): string[] => {
-      const wanted = Math.min(of.length, 1 + random.below(most));
-      const left = [...of];
-      return Array.from({ length: wanted }, () => at(left.splice(random.below(left.length), 1), 0).id);
+    const clusterNodes = snapshot.nodes.filter((node) => node.cluster === cluster);
+    if (clusterNodes.length === 0) return null;
+    const pickNodeIds = (candidates: typeof clusterNodes, max: number): string[] => {
+      const count = Math.min(candidates.length, 1 + random.below(max));
+      const remaining = [...candidates];
+      return Array.from(
+        { length: count },
+        () => at(remaining.splice(random.below(remaining.length), 1), 0).id,
+      );
     };
     const override = random.below(3) === 0 ? ['NO_FAULT_TOLERANCE', 'LAST_ACTIVE_NODE'] : [];
-    const managers = own.filter(({ role }) => role === 'MANAGER');
-    const workersNow = own.filter(({ role }) => role === 'WORKER');
+    const managers = clusterNodes.filter(({ role }) => role === 'MANAGER');
+    const workerNodes = clusterNodes.filter(({ role }) => role === 'WORKER');
     switch (kind) {
       case 'labels':
         return [
           'updateNodeLabels',
           random.below(5) === 0
-            ? { cluster, nodes: some(own, 2), remove: [`k${random.below(4)}`] }
-            : { cluster, nodes: some(own, 3), set: [{ key: `k${random.below(4)}`, value: `v${numbered}` }] },
+            ? { cluster, nodes: pickNodeIds(clusterNodes, 2), remove: [`k${random.below(4)}`] }
+            : {
+                cluster,
+                nodes: pickNodeIds(clusterNodes, 3),
+                set: [{ key: `k${random.below(4)}`, value: `v${callCount}` }],
+              },
         ];
       case 'availability':
         return [
           'setNodeAvailability',
           {
             cluster,
-            nodes: some(own, 2),
+            nodes: pickNodeIds(clusterNodes, 2),
             availability: random.pick(['DRAIN', 'ACTIVE', 'ACTIVE', 'PAUSE']),
             override,
           },
         ];
       case 'promote':
-        return workersNow.length === 0 ? null : ['promoteNodes', { cluster, nodes: some(workersNow, 2) }];
+        return workerNodes.length === 0
+          ? null
+          : ['promoteNodes', { cluster, nodes: pickNodeIds(workerNodes, 2) }];
       case 'demote':
         return managers.length === 0
           ? null
-          : ['demoteNodes', { cluster, nodes: some(managers, 2), override }];
+          : ['demoteNodes', { cluster, nodes: pickNodeIds(managers, 2), override }];
       case 'rotate':
         return ['rotateJoinToken', { cluster, role: random.pick(['WORKER', 'MANAGER']) }];
       case 'reveal':
         return ['revealJoinToken', { cluster, role: random.pick(['WORKER', 'MANAGER']) }];
       case 'leave': {
-        const hosts = own.flatMap(({ hostId, state }) => (hostId && state === 'READY' ? [hostId] : []));
+        const hosts = clusterNodes.flatMap(({ hostId, state }) =>
+          hostId && state === 'READY' ? [hostId] : [],
+        );
         return hosts.length === 0 ? null : ['leaveSwarm', { hosts: [random.pick(hosts)], override }];
       }
       case 'join': {
-        const free = seen.hosts.filter(({ localState }) => localState === 'INACTIVE');
+        const free = snapshot.hosts.filter(({ localState }) => localState === 'INACTIVE');
         const host = free.length === 0 ? null : random.pick(free).id;
         return host === null
           ? null
@@ -151,16 +168,16 @@ export const createClients = (arena: Arena): Clients => {
               'joinHosts',
               {
                 cluster,
-                hosts: [{ host, labels: [{ key: 'k0', value: `v${numbered}` }] }],
+                hosts: [{ host, labels: [{ key: 'k0', value: `v${callCount}` }] }],
                 role: random.pick(['WORKER', 'MANAGER']),
               },
             ];
       }
       case 'remove': {
-        const gone = own.filter(({ state }) => state === 'DOWN');
-        if (gone.length > 0) return ['removeNodes', { cluster, nodes: some(gone, 1) }];
-        return workersNow.length > 1 && random.below(3) === 0
-          ? ['removeNodes', { cluster, nodes: some(workersNow, 1), force: true, override }]
+        const gone = clusterNodes.filter(({ state }) => state === 'DOWN');
+        if (gone.length > 0) return ['removeNodes', { cluster, nodes: pickNodeIds(gone, 1) }];
+        return workerNodes.length > 1 && random.below(3) === 0
+          ? ['removeNodes', { cluster, nodes: pickNodeIds(workerNodes, 1), force: true, override }]
           : null;
       }
       case 'cancel': {
@@ -170,20 +187,23 @@ export const createClients = (arena: Arena): Clients => {
       case 'drain':
         return [
           'drainNodes',
-          { cluster, nodes: some(own, 2), deadlineSeconds: 5 + random.below(20), override },
+          { cluster, nodes: pickNodeIds(clusterNodes, 2), deadlineSeconds: 5 + random.below(20), override },
         ];
       case 'decommission':
-        return contract.includes(' decommissionNodes(') && workersNow.length > 1
-          ? ['decommissionNodes', { cluster, nodes: some(workersNow, 1), override, deadlineSeconds: 20 }]
+        return schemaText.includes(' decommissionNodes(') && workerNodes.length > 1
+          ? [
+              'decommissionNodes',
+              { cluster, nodes: pickNodeIds(workerNodes, 1), override, deadlineSeconds: 20 },
+            ]
           : null;
       case 'settings':
         return ['updateCluster', { cluster, taskHistoryLimit: 1 + random.below(20) }];
       case 'rotateCa':
         return ['rotateCA', { cluster, deadlineSeconds: 20 }];
       case 'rename':
-        return ['renameHost', { id: random.pick(seen.hosts).id, name: `host-${numbered}` }];
+        return ['renameHost', { id: random.pick(snapshot.hosts).id, name: `host-${callCount}` }];
       case 'key':
-        return ['createApiKey', { name: `key ${numbered}`, role: 'VIEWER' }];
+        return ['createApiKey', { name: `key ${callCount}`, role: 'VIEWER' }];
       default:
         return kind satisfies never;
     }
@@ -196,7 +216,7 @@ export const createClients = (arena: Arena): Clients => {
         system.server.adminKey,
         buildMutationDocument(call.mutation),
         { input: call.input },
-        call.input.waitSeconds * 1_000 + answerMs,
+        call.input.waitSeconds * 1_000 + responseTimeoutMs,
       );
       return body;
     } catch (error) {
@@ -206,27 +226,27 @@ export const createClients = (arena: Arena): Clients => {
     }
   };
 
-  /** Asks until there is an answer; always with the same key, so that it is one intent. */
-  const ask = async (call: Call): Promise<void> => {
+  /** Retries until there is a response, always with the same idempotency key, so that it is one intent. */
+  const sendWithRetries = async (call: Call): Promise<void> => {
     arena.appendHistory('clients', {
       invoke: call.input.idempotencyKey,
       mutation: call.mutation,
       input: call.input,
     });
-    for (; Date.now() - call.from < patienceMs; call.attempts += 1) {
-      const answer = await send(call);
+    for (; Date.now() - call.from < callTimeoutMs; call.attempts += 1) {
+      const response = await send(call);
       call.error = null;
-      if (answer === null) {
+      if (response === null) {
         await delay(retryMs);
         continue;
       }
-      const [error] = answer.errors ?? [];
+      const [error] = response.errors ?? [];
       if (error) call.error = { code: String(error.extensions?.code), message: error.message };
-      const data = answer.data?.[call.mutation] as Record<string, any> | undefined;
+      const data = response.data?.[call.mutation] as Record<string, any> | undefined;
       call.operation = data ? (data.operation ?? data) : null;
       for (const secret of [data?.token, data?.key, data?.secret])
         if (typeof secret === 'string') arena.secrets.add(secret);
-      // Said to be temporary: the intent could not be recorded, so nothing was done.
+      // This error is temporary: the intent could not be recorded, so nothing was done.
       if (call.error?.code !== 'AUDIT_UNAVAILABLE') break;
       await delay(retryMs);
     }
@@ -241,23 +261,23 @@ export const createClients = (arena: Arena): Clients => {
     });
   };
 
-  const work = async (client: number): Promise<void> => {
+  const runClient = async (client: number): Promise<void> => {
     while (running) {
-      const seen = await look(arena).catch(() => null);
-      const chosen = seen && choose(random.pick(kinds), seen);
+      const snapshot = await readSnapshot(arena).catch(() => null);
+      const chosen = snapshot && chooseChange(random.pick(weightedKinds), snapshot);
       if (!chosen) {
         await delay(retryMs);
         continue;
       }
-      const [mutation, own] = chosen;
-      numbered += 1;
+      const [mutation, input] = chosen;
+      callCount += 1;
       const call: Call = {
         client,
         mutation,
         input: {
-          ...own,
-          idempotencyKey: `call ${numbered}`,
-          reason: `chaos ${numbered}`,
+          ...input,
+          idempotencyKey: `call ${callCount}`,
+          reason: `chaos ${callCount}`,
           waitSeconds: random.pick([0, 2, 10, 20]),
         },
         from: Date.now(),
@@ -267,21 +287,21 @@ export const createClients = (arena: Arena): Clients => {
         error: null,
       };
       calls.push(call);
-      waiting += 1;
-      await ask(call).finally(() => {
-        waiting -= 1;
+      pendingCount += 1;
+      await sendWithRetries(call).finally(() => {
+        pendingCount -= 1;
       });
     }
   };
 
   return {
     calls,
-    answered: () => calls.length - waiting,
-    inFlight: () => waiting,
+    completed: () => calls.length - pendingCount,
+    inFlight: () => pendingCount,
     start: () => {
       if (running) return;
       running = true;
-      workers = Array.from({ length: clientCount }, (_, client) => work(client));
+      workers = Array.from({ length: clientCount }, (_, client) => runClient(client));
     },
     stop: async () => {
       running = false;

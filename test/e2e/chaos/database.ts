@@ -1,4 +1,4 @@
-// What the server has stored, read past the server: beside it, on a connection that cannot write.
+// Reads the server's database directly, while it runs, over a read-only connection.
 
 import { join } from 'node:path';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
@@ -34,26 +34,26 @@ export type StoredRecord = {
   operationId: string | null;
 };
 
-export type Stored = {
+export type StoredState = {
   operations: StoredOperation[];
   records: StoredRecord[];
   commands: { id: string; operationId: string; hostId: string; kind: string; step: string; state: string }[];
-  /** Sequence numbers of a topic, in order. */
+  /** Returns the sequence numbers of a topic, in order. */
   events(topic: string): number[];
-  /** What SQLite itself finds wrong with the file. */
+  /** The results of SQLite's own integrity and foreign key checks. */
   faults: string[];
 };
 
-const timeOf = (value: unknown): number =>
+const toEpochMs = (value: unknown): number =>
   typeof value === 'number' ? value : typeof value === 'bigint' ? Number(value) : Date.parse(String(value));
 
-/** One consistent view. */
-export const readStored = ({ system }: Arena): Stored => {
+/** Reads one consistent snapshot. */
+export const readStoredState = ({ system }: Arena): StoredState => {
   const db = openSqlite(join(system.dir, 'data', 'skep.db'), { readonly: true });
   try {
     db.exec('BEGIN');
-    const all = (sql: string): Record<string, any>[] => db.prepare(sql).all() as Record<string, any>[];
-    const operations = all('SELECT * FROM Operation ORDER BY id').map((row) => ({
+    const queryAll = (sql: string): Record<string, any>[] => db.prepare(sql).all() as Record<string, any>[];
+    const operations = queryAll('SELECT * FROM Operation ORDER BY id').map((row) => ({
       id: row.id,
       action: row.action,
       state: row.state,
@@ -62,27 +62,29 @@ export const readStored = ({ system }: Arena): Stored => {
       targets: JSON.parse(row.targetsJson),
       warnings: JSON.parse(row.warningsJson),
       failure: row.failureJson === null ? null : JSON.parse(row.failureJson),
-      startedAt: timeOf(row.startedAt),
-      endedAt: row.endedAt === null ? null : timeOf(row.endedAt),
-      observedAt: row.observedAt === null ? null : timeOf(row.observedAt),
+      startedAt: toEpochMs(row.startedAt),
+      endedAt: row.endedAt === null ? null : toEpochMs(row.endedAt),
+      observedAt: row.observedAt === null ? null : toEpochMs(row.observedAt),
     }));
-    const records = all(
+    const records = queryAll(
       'SELECT seq, at, phase, action, outcome, actorKind, operationId FROM AuditRecord ORDER BY seq',
-    ).map((row) => ({ ...row, at: timeOf(row.at) })) as StoredRecord[];
-    const commands = all(
+    ).map((row) => ({ ...row, at: toEpochMs(row.at) })) as StoredRecord[];
+    const commands = queryAll(
       'SELECT id, operationId, hostId, kind, step, state FROM Command ORDER BY id',
-    ) as Stored['commands'];
+    ) as StoredState['commands'];
     const events = new Map<string, number[]>();
-    for (const { topic, seq } of all('SELECT topic, seq FROM Event ORDER BY seq'))
+    for (const { topic, seq } of queryAll('SELECT topic, seq FROM Event ORDER BY seq'))
       events.set(topic, [...(events.get(topic) ?? []), seq]);
-    const integrity = all('PRAGMA integrity_check').map((row) => String(row.integrity_check));
-    const foreign = all('PRAGMA foreign_key_check').map((row) => `foreign key: ${JSON.stringify(row)}`);
+    const integrity = queryAll('PRAGMA integrity_check').map((row) => String(row.integrity_check));
+    const foreignKeyFaults = queryAll('PRAGMA foreign_key_check').map(
+      (row) => `foreign key: ${JSON.stringify(row)}`,
+    );
     return {
       operations,
       records,
       commands,
       events: (topic) => events.get(topic) ?? [],
-      faults: [...integrity.filter((line) => line !== 'ok'), ...foreign],
+      faults: [...integrity.filter((line) => line !== 'ok'), ...foreignKeyFaults],
     };
   } finally {
     db.close();

@@ -17,8 +17,8 @@ export type Kill = { who: 'server' | 'agent'; where: string; inFlight: number };
 
 /** Waits until a call has been answered since, and another waits: then mutations are under way again. */
 export const untilUnderWay = async (clients: Clients): Promise<void> => {
-  const answered = clients.answered();
-  const isUnderWay = (): boolean => clients.answered() > answered && clients.inFlight() > 0;
+  const answered = clients.completed();
+  const isUnderWay = (): boolean => clients.completed() > answered && clients.inFlight() > 0;
   for (let turn = 0; turn < passMs / 20 && !isUnderWay(); turn += 1) await delay(20);
 };
 

@@ -5,7 +5,7 @@ import type { Random } from '../../support/random.ts';
 import { type Arena, createArena } from './arena.ts';
 import { readServerUsage } from './check-processes.ts';
 import { type Call, type Clients, createClients } from './clients.ts';
-import type { Stored } from './database.ts';
+import type { StoredState } from './database.ts';
 import { type Fault, faultsOf } from './faults.ts';
 import type { Kill } from './kills.ts';
 import { killAgents, killServers } from './many-kills.ts';
@@ -82,7 +82,7 @@ const game = async ({
     const clients = createClients(arena);
     const subscribers = await createSubscribers(arena);
     const base = readServerUsage(arena);
-    let stored: Stored | null = null;
+    let stored: StoredState | null = null;
     const told = new Set<string>();
     for (let goesOn = true, round = 1; goesOn; round += 1) {
       clients.start();

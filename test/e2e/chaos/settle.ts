@@ -8,7 +8,7 @@ import { checkAudit, checkOutcomes, checkResponses } from './check-records.ts';
 import { checkSecrets } from './check-secrets.ts';
 import { checkEffects, checkSuccess } from './check-truth.ts';
 import type { Clients } from './clients.ts';
-import { readStored, type Stored } from './database.ts';
+import { readStoredState, type StoredState } from './database.ts';
 import type { Subscribers } from './subscribers.ts';
 
 /** From the healing on (research: I4, I8). */
@@ -64,11 +64,11 @@ export const checkAll = async ({
   subscribers: Subscribers;
   base: ResourceUsage;
   isLast: boolean;
-}): Promise<{ faults: string[]; stored: Stored }> => {
+}): Promise<{ faults: string[]; stored: StoredState }> => {
   // The last answers of the watchers and of the subscribers' tables.
   await delay(500);
-  const streams = await subscribers.check(() => readStored(arena));
-  const stored = readStored(arena);
+  const streams = await subscribers.check(() => readStoredState(arena));
+  const stored = readStoredState(arena);
   const effects: readonly Effect[] = arena.system.machines.world?.effects() ?? [];
   const isTrue =
     arena.system.machines.world === null

@@ -4,11 +4,11 @@ import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
 import { subscribe } from '../../support/live.ts';
 import type { Arena } from './arena.ts';
-import type { Stored } from './database.ts';
+import type { StoredState } from './database.ts';
 
 export type Subscribers = {
   /** What they missed, heard twice or out of order, against the table (promise 6). Waits until they have caught up. */
-  check(read: () => Stored): Promise<string[]>;
+  check(read: () => StoredState): Promise<string[]>;
   stop(): Promise<void>;
 };
 
