@@ -17,7 +17,7 @@ export type ReadObjects = (
   clusterId: string,
   /** The ids of the services to read, or null for all. */
   ids: readonly string[] | null,
-) => Promise<{ seen: ObjectSnapshot[]; gone: readonly string[] | null; taken(): void }>;
+) => Promise<{ seen: ObjectSnapshot[]; gone: readonly string[] | null; acknowledge(): void }>;
 
 /**
  * Each digest is prefixed with an id of the key, so that digests from different keys are never compared.
@@ -49,7 +49,7 @@ export const createReadObjects = ({
   const toFullRead = (snapshots: ObjectSnapshot[]) => ({
     seen: snapshots,
     gone: null,
-    taken: () => undefined,
+    acknowledge: () => undefined,
   });
   return async (kind, clusterId, ids) => {
     if (kind === 'SERVICE') {

@@ -86,11 +86,11 @@ export const createObjectWatcher = ({
   ): Promise<boolean> => {
     const began = clock.now();
     try {
-      const { taken, ...result } = await read(kind, clusterId, ids);
+      const { acknowledge, ...result } = await read(kind, clusterId, ids);
       // No event named these services, so none reported their tasks either.
       if (kind === 'SERVICE' && ids === null) for (const { id } of result.seen) taskServices.add(id);
       const isPublished = await publish({ clusterId, kind, ...result, ids, began, ended: clock.now() });
-      taken();
+      acknowledge();
       if (isPublished) for (const listener of listeners) listener(clusterId);
       return isPublished;
     } catch (error) {
