@@ -9,8 +9,8 @@ import { getEnvName, type Service } from '../services/swarm-service.ts';
 import type { ObjectKind, ObjectSnapshot } from './object.ts';
 
 /**
- * `gone` lists the removed ids, or is null for all that are not in `seen`. Call `taken` once the result is
- * published.
+ * `gone` lists the removed ids, or is null for all that are not in `seen`. Call `acknowledge` once
+ * the result is published.
  */
 export type ReadObjects = (
   kind: ObjectKind,
@@ -53,8 +53,11 @@ export const createReadObjects = ({
   });
   return async (kind, clusterId, ids) => {
     if (kind === 'SERVICE') {
-      const { found, ...rest } = await changes.services(clusterId, ids);
-      return { seen: await mapInSlices(found, (service) => toServiceSnapshot(clusterId, service)), ...rest };
+      const { found, ...changeInfo } = await changes.services(clusterId, ids);
+      return {
+        seen: await mapInSlices(found, (service) => toServiceSnapshot(clusterId, service)),
+        ...changeInfo,
+      };
     }
     if (kind === 'NETWORK') {
       const { networks } = await readNetworks(deps, clusterId, true);
