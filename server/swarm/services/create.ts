@@ -19,9 +19,9 @@ import { converge } from './converge.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceNameSchema } from './input.ts';
 import { findIpvsWarnings } from './kernels.ts';
 import {
-  changedBy,
   getPlannedOptions,
   imageSchema,
+  mergeSpecChange,
   optionInputs,
   type ServiceOptionsInput,
   toSpecChange,
@@ -97,7 +97,7 @@ const buildSpec = (
     Labels: {},
     TaskTemplate: { ContainerSpec: {} },
     ...withPlatforms(
-      spec ? changedBy(spec, toSpecChange({ image: options.image })) : toSpecChange(options),
+      spec ? mergeSpecChange(spec, toSpecChange({ image: options.image })) : toSpecChange(options),
       pinned?.platforms,
     ),
     Name: name,

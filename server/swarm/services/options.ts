@@ -390,7 +390,7 @@ export const toSpecChange = (input: Partial<ServiceOptionsInput>): Json => {
 };
 
 /** Returns a copy of a full or partial ServiceSpec with the change applied. */
-export const changedBy = (before: Json, change: Json): Json => {
+export const mergeSpecChange = (before: Json, change: Json): Json => {
   const after = structuredClone(before);
   mergeInto(after, change);
   return after;

@@ -3,7 +3,7 @@ import type { Json } from '../../../shared/json.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { formatExclusionReasons } from '../nodes/explain-placement.ts';
 import { getTaskRequirements, type TaskRequirements } from '../nodes/needs.ts';
-import { changedBy, type ServiceOptionsInput, toSpecChange } from './options.ts';
+import { mergeSpecChange, type ServiceOptionsInput, toSpecChange } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
 
@@ -21,7 +21,7 @@ const getRequirementsAfter = ({ wanted, before }: PlacementChange): TaskRequirem
   const template = (wanted ? (toSpecChange(wanted).TaskTemplate ?? {}) : {}) as Json;
   const newest = before?.tasks.toSorted((a, b) => (a.createdAt < b.createdAt ? 1 : -1))[0];
   const requirements = getTaskRequirements(
-    changedBy(newest?.spec ?? {}, template),
+    mergeSpecChange(newest?.spec ?? {}, template),
     wanted?.ports ?? before?.service.ports ?? [],
   );
   // A different image may support different platforms.

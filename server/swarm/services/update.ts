@@ -20,8 +20,8 @@ import { warnOfRemovedEntries } from './differences.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
 import { findIpvsWarnings } from './kernels.ts';
 import {
-  changedBy,
   getPlannedOptions,
+  mergeSpecChange,
   optionInputs,
   type ServiceOptionsInput,
   toSpecChange,
@@ -72,7 +72,9 @@ const buildChange = (
   options: ServiceOptionsInput,
 ): Json =>
   withPlatforms(
-    edit ? changedBy(keepPlacement(edit), toSpecChange({ image: options.image })) : toSpecChange(options),
+    edit
+      ? mergeSpecChange(keepPlacement(edit), toSpecChange({ image: options.image }))
+      : toSpecChange(options),
     pinned?.platforms,
   );
 
