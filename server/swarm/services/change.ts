@@ -57,8 +57,8 @@ const withRegistryAuth = (
       ? changedLabels
       : null;
   const after = getPullContext({ image, labels }, before);
-  const pullRequest = { after, before: getPullContext({}, before), given: credentials };
-  const registryAuth = resolveRegistryAuth(registries, clusterId, pullRequest);
+  const authContext = { after, before: getPullContext({}, before), given: credentials };
+  const registryAuth = resolveRegistryAuth(registries, clusterId, authContext);
   return registryAuth === null ? body : { ...body, registryAuth, ...(renewAuth && { renewAuth }) };
 };
 

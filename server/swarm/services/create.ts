@@ -142,8 +142,8 @@ export const createServiceAction = (deps: ServicesDeps) => {
     const credentials = run.secrets.credentials ?? null;
     if ((plan.envGiven && env === null) || (plan.credentialsGiven && credentials === null))
       return findPreviouslyCreated(run, plan);
-    const pullRequest = { after: getPullContext(options, null), before: null, given: credentials };
-    const registryAuth = resolveRegistryAuth(deps.registries, clusterId, pullRequest);
+    const authContext = { after: getPullContext(options, null), before: null, given: credentials };
+    const registryAuth = resolveRegistryAuth(deps.registries, clusterId, authContext);
     const body = {
       kind: 'CreateService' as const,
       spec: buildSpec(plan, options),
