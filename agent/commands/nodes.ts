@@ -32,7 +32,7 @@ export async function updateNode(
       await engine.updateNode(node.ID, version, spec);
       // The write succeeded even if this read fails. The server then reads the node itself.
       const observed = await readNodeById(engine, body.node).catch(() => undefined);
-      if (observed) lastRead.one(observed, true);
+      if (observed) lastRead.cacheNode(observed, true);
       return { result: { changed: true, version, attempts }, seen: observed };
     } catch (error) {
       lastRead.consumeOwnEvent(node.ID);

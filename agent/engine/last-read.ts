@@ -30,7 +30,7 @@ export function createNodeCache({ keptMs = defaultTtlMs }: { keptMs?: number } =
       scheduleExpiry();
     },
     /** Caches one node. @param isReported - the server receives it in a command result */
-    one: (node: EngineNode, isReported = false): void => {
+    cacheNode: (node: EngineNode, isReported = false): void => {
       // Adding a node must not extend the life of the other entries.
       if (cache.size + reported.size === 0) scheduleExpiry();
       cache.set(node.ID, node);

@@ -87,7 +87,7 @@ export async function watchEvents({
     if (node?.ID === id) {
       const isReported = lastRead.isReported(node);
       // The next update of the node can use this version.
-      lastRead.one(node, isReported);
+      lastRead.cacheNode(node, isReported);
       if (!isReported) await onNotice({ nodes: [id], gap: false, seen: [node] });
     } else if (!isHinted) hint(id);
     const hasNewEvent = activeReads.get(id) === true;

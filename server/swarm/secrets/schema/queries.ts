@@ -16,12 +16,12 @@ const pageOfKept = async (context: Context, kind: KeptKind, { cluster, text, ...
   const all = await Promise.all(
     listQueriedClusters(context, cluster).map(async ({ id: clusterId }) => {
       const { kept, services } = await readKept(context, kind, clusterId);
-      return kept.map((each) => ({ id: each.id, clusterId, kept: each, services }));
+      return kept.map((each) => ({ id: each.id, clusterId, object: each, services }));
     }),
   );
   const wanted = (text ?? '').toLowerCase();
-  const seen = filterByStackScope(context, all.flat(), ({ kept }) => kept.labels);
-  const found = seen.filter(({ kept }) => kept.name.toLowerCase().includes(wanted));
+  const seen = filterByStackScope(context, all.flat(), ({ object }) => object.labels);
+  const found = seen.filter(({ object }) => object.name.toLowerCase().includes(wanted));
   return pageOfSorted(sortedBy(found, order), order, page);
 };
 
