@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { postgresLacks } from '../../support/database.ts';
 import { createRandom } from '../../support/random.ts';
-import { playFaults } from './run.ts';
+import { runFaults } from './run.ts';
 import { engines, say, sum } from './short.ts';
 
 describe.skipIf(postgresLacks('a file to read all rows of'))(
@@ -13,10 +13,10 @@ describe.skipIf(postgresLacks('a file to read all rows of'))(
     }, async () => {
       const random = createRandom();
       console.log(`SKEP_TEST_SEED=${random.seed}`);
-      const result = await playFaults({ engines, random, forMs: 30_000, withLong: false, say });
+      const result = await runFaults({ engines, random, durationMs: 30_000, withLong: false, print: say });
       expect(result.violations).toEqual([]);
       expect(sum(result.faults)).toBeGreaterThan(3);
-      expect(result.ends.get('SUCCEEDED')).toBeGreaterThan(5);
+      expect(result.outcomes.get('SUCCEEDED')).toBeGreaterThan(5);
     });
   },
 );

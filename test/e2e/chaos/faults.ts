@@ -1,4 +1,5 @@
-// The faults that chaos picks from. Each holds for a moment and is healed by itself; nothing is broken twice at once.
+// The faults that chaos picks from. Each lasts a moment and then heals itself, so nothing is broken twice at
+// once.
 
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,38 +15,43 @@ import { agentKillpoints, killOnce, serverKillpoints } from './kills.ts';
 export type Fault = {
   name: string;
   weight: number;
-  /** Takes half a minute. */
+  /** Whether the fault takes half a minute. */
   isLong: boolean;
   play(arena: Arena, clients: Clients): Promise<void>;
 };
 
-const memberOf = ({ random, system }: Arena): Member => random.pick(system.members);
-const someMs = ({ random }: Arena, least: number, most: number): number => least + random.below(most - least);
+const pickMember = ({ random, system }: Arena): Member => random.pick(system.members);
+const randomMs = ({ random }: Arena, minMs: number, maxMs: number): number =>
+  minMs + random.below(maxMs - minMs);
 
-const onWay =
-  (breakIt: (proxy: FaultProxy, arena: Arena) => void, least = 300, most = 4_000) =>
+const createProxyFault =
+  (inject: (proxy: FaultProxy, arena: Arena) => void, minMs = 300, maxMs = 4_000) =>
   async (arena: Arena): Promise<void> => {
-    // One agent, or all of them at once: as a switch that fails.
-    const all = [...arena.proxies.values()];
-    const broken = arena.random.below(4) === 0 ? all : [arena.random.pick(all)];
-    for (const proxy of broken) breakIt(proxy, arena);
-    await delay(someMs(arena, least, most));
-    for (const proxy of broken) proxy.heal();
+    // The fault affects one agent, or all at once like a failing switch.
+    const candidates = [...arena.proxies.values()];
+    const affected = arena.random.below(4) === 0 ? candidates : [arena.random.pick(candidates)];
+    for (const proxy of affected) inject(proxy, arena);
+    await delay(randomMs(arena, minMs, maxMs));
+    for (const proxy of affected) proxy.heal();
   };
 
-const onMessages = (fault: MessageFault): Fault['play'] =>
-  onWay((proxy, { random }) => proxy.disturb(fault, random.pick([0.05, 0.2, 0.5])), 1_000, 4_000);
+const createMessageFault = (defineFault: MessageFault): Fault['play'] =>
+  createProxyFault(
+    (proxy, { random }) => proxy.disturb(defineFault, random.pick([0.05, 0.2, 0.5])),
+    1_000,
+    4_000,
+  );
 
-const onMachine =
-  (breakIt: (host: LabHost) => Promise<void>, mendIt: (host: LabHost) => Promise<void>, most = 5_000) =>
+const createMachineFault =
+  (inject: (host: LabHost) => Promise<void>, heal: (host: LabHost) => Promise<void>, maxMs = 5_000) =>
   async (arena: Arena): Promise<void> => {
-    const { host } = memberOf(arena);
-    await breakIt(host);
-    await delay(someMs(arena, 200, most));
-    await mendIt(host);
+    const { host } = pickMember(arena);
+    await inject(host);
+    await delay(randomMs(arena, 200, maxMs));
+    await heal(host);
   };
 
-const calls = [
+const engineCallPatterns = [
   'POST /nodes/*/update',
   'POST /nodes/*/update',
   'POST /swarm/*',
@@ -56,49 +62,56 @@ const calls = [
   'GET /nodes/*',
 ];
 
-/** On an engine of the simulation: the next calls of a kind. */
-const onCalls =
+/** Creates a fault that affects the next matching calls to simulated engines. */
+const createEngineCallFault =
   (rule: (arena: Arena) => Omit<FaultRule, 'match'>) =>
   async (arena: Arena): Promise<void> => {
     for (const { host } of arena.system.members)
       arena
         .simulated(host)
-        ?.fault({ match: arena.random.pick(calls), times: 1 + arena.random.below(3), ...rule(arena) });
-    await delay(someMs(arena, 1_000, 4_000));
+        ?.fault({
+          match: arena.random.pick(engineCallPatterns),
+          times: 1 + arena.random.below(3),
+          ...rule(arena),
+        });
+    await delay(randomMs(arena, 1_000, 4_000));
     for (const { host } of arena.system.members) arena.simulated(host)?.clearFaults();
   };
 
-const beforeOrAfter = ({ random }: Arena): 'before' | 'after' => random.pick(['before', 'after']);
+const pickTiming = ({ random }: Arena): 'before' | 'after' => random.pick(['before', 'after']);
 
-/** SIGSTOP: neither dead nor answering. */
-const freeze =
-  (pidOf: (arena: Arena) => number): Fault['play'] =>
+/** SIGSTOP leaves a process alive but unresponsive. */
+const createFreezeFault =
+  (getPid: (arena: Arena) => number): Fault['play'] =>
   async (arena) => {
-    const pid = pidOf(arena);
+    const pid = getPid(arena);
     process.kill(pid, 'SIGSTOP');
-    await delay(someMs(arena, 200, 4_000));
+    await delay(randomMs(arena, 200, 4_000));
     process.kill(pid, 'SIGCONT');
   };
 
-/** Started with a failpoint armed that kills nobody, and after a while without. */
+/** Restarts a process with a non-fatal failpoint armed, and after a while without it. */
 const withFailpoint =
-  (who: 'server' | 'agent', action: (arena: Arena) => string): Fault['play'] =>
+  (target: 'server' | 'agent', action: (arena: Arena) => string): Fault['play'] =>
   async (arena) => {
-    const member = memberOf(arena);
-    const subject = who === 'server' ? who : member;
-    const env = who === 'server' ? arena.serverEnv : arena.agentEnv(member.host);
-    const variable = who === 'server' ? 'SKEP_FAILPOINTS' : 'SKEP_AGENT_FAILPOINTS';
+    const member = pickMember(arena);
+    const subject = target === 'server' ? target : member;
+    const env = target === 'server' ? arena.serverEnv : arena.agentEnv(member.host);
+    const variable = target === 'server' ? 'SKEP_FAILPOINTS' : 'SKEP_AGENT_FAILPOINTS';
     env[variable] = action(arena);
     await arena.kill(subject, 'kill9');
     await arena.start(subject);
-    await delay(someMs(arena, 1_000, 5_000));
+    await delay(randomMs(arena, 1_000, 5_000));
     delete env[variable];
     await arena.kill(subject, 'kill9');
     await arena.start(subject);
   };
 
-/** What may fail without a crash: before something is durable, or beside it. After a commit nothing throws. */
-const thrown = [
+/**
+ * The failpoints that may throw without a crash: before a write is durable, or outside of it. Nothing throws
+ * after a commit.
+ */
+const throwingFailpoints = [
   'audit.beforeIntent',
   'audit.intentWritten',
   'operation.beforeSave',
@@ -108,12 +121,12 @@ const thrown = [
   'audit.outcomeWritten',
 ];
 
-/** Another program holds the database's lock. */
+/** Simulates another program that holds the database lock. */
 const lockDatabase: Fault['play'] = async (arena) => {
   const db = openSqlite(join(arena.system.dir, 'data', 'skep.db'), { timeoutMs: 5_000 });
   try {
     db.exec('BEGIN IMMEDIATE');
-    await delay(someMs(arena, 100, 4_000));
+    await delay(randomMs(arena, 100, 4_000));
     db.exec('ROLLBACK');
   } finally {
     db.close();
@@ -121,39 +134,43 @@ const lockDatabase: Fault['play'] = async (arena) => {
 };
 
 const stopServer: Fault['play'] = async (arena) => {
-  const ending = arena.system.server.whenEnded();
-  const began = performance.now();
+  const exited = arena.system.server.whenEnded();
+  const startedAt = performance.now();
   await arena.kill('server', 'stop');
-  const { code, signal } = await ending;
-  const tookMs = Math.round(performance.now() - began);
+  const { code, signal } = await exited;
+  const tookMs = Math.round(performance.now() - startedAt);
   if (code !== 0)
     arena.violations.push(`the server was asked to stop and ended with code ${code}, signal ${signal}`);
   if (tookMs > 10_000) arena.violations.push(`the server took ${tookMs} ms to stop`);
   await arena.start('server');
 };
 
-const fault = (name: string, weight: number, play: Fault['play']): Fault => ({
+const defineFault = (name: string, weight: number, play: Fault['play']): Fault => ({
   name,
   weight,
   isLong: name.includes('until it is noticed'),
   play,
 });
 
-const onProcesses: readonly Fault[] = [
-  fault('server kill -9', 4, async (arena, clients) => void (await killOnce(arena, clients, 'server', null))),
-  fault(
+const processFaults: readonly Fault[] = [
+  defineFault(
+    'server kill -9',
+    4,
+    async (arena, clients) => void (await killOnce(arena, clients, 'server', null)),
+  ),
+  defineFault(
     'server kill -9 at a failpoint',
     4,
     async (arena, clients) =>
       void (await killOnce(arena, clients, 'server', arena.random.pick(serverKillpoints))),
   ),
-  fault('server asked to stop', 2, stopServer),
-  fault(
+  defineFault('server asked to stop', 2, stopServer),
+  defineFault(
     'server frozen',
     2,
-    freeze(({ system }) => system.server.pid()),
+    createFreezeFault(({ system }) => system.server.pid()),
   ),
-  fault(
+  defineFault(
     'server slow at a failpoint',
     2,
     withFailpoint(
@@ -161,33 +178,33 @@ const onProcesses: readonly Fault[] = [
       ({ random }) => `${random.pick(serverKillpoints)}=sleep(${100 + random.below(900)})@0.3`,
     ),
   ),
-  fault(
+  defineFault(
     'server failing at a failpoint',
     2,
-    withFailpoint('server', ({ random }) => `${random.pick(thrown)}=throw@0.2`),
+    withFailpoint('server', ({ random }) => `${random.pick(throwingFailpoints)}=throw@0.2`),
   ),
-  fault(
+  defineFault(
     'agent kill -9',
     4,
-    async (arena, clients) => void (await killOnce(arena, clients, memberOf(arena), null)),
+    async (arena, clients) => void (await killOnce(arena, clients, pickMember(arena), null)),
   ),
-  fault(
+  defineFault(
     'agent kill -9 at a failpoint',
     4,
     async (arena, clients) =>
-      void (await killOnce(arena, clients, memberOf(arena), arena.random.pick(agentKillpoints))),
+      void (await killOnce(arena, clients, pickMember(arena), arena.random.pick(agentKillpoints))),
   ),
-  fault('agent asked to stop', 1, async (arena) => {
-    const member = memberOf(arena);
+  defineFault('agent asked to stop', 1, async (arena) => {
+    const member = pickMember(arena);
     await arena.kill(member, 'stop');
     await arena.start(member);
   }),
-  fault(
+  defineFault(
     'agent frozen',
     2,
-    freeze((arena) => memberOf(arena).agent.pid()),
+    createFreezeFault((arena) => pickMember(arena).agent.pid()),
   ),
-  fault(
+  defineFault(
     'agent slow at a failpoint',
     2,
     withFailpoint(
@@ -195,95 +212,95 @@ const onProcesses: readonly Fault[] = [
       ({ random }) => `${random.pick(agentKillpoints)}=sleep(${100 + random.below(900)})@0.5`,
     ),
   ),
-  fault('server and all agents kill -9', 1, async (arena) => {
-    const all = ['server' as const, ...arena.system.members];
-    await Promise.all(all.map((who) => arena.kill(who, 'kill9')));
-    await Promise.all(all.map((who) => arena.start(who)));
+  defineFault('server and all agents kill -9', 1, async (arena) => {
+    const candidates = ['server' as const, ...arena.system.members];
+    await Promise.all(candidates.map((target) => arena.kill(target, 'kill9')));
+    await Promise.all(candidates.map((target) => arena.start(target)));
   }),
-  fault('database locked by another program', 2, lockDatabase),
+  defineFault('database locked by another program', 2, lockDatabase),
 ];
 
-const onConnections: readonly Fault[] = [
-  fault(
+const connectionFaults: readonly Fault[] = [
+  defineFault(
     'way cut',
     2,
-    onWay((proxy) => proxy.cut()),
+    createProxyFault((proxy) => proxy.cut()),
   ),
-  fault(
+  defineFault(
     'way reset',
     2,
-    onWay((proxy) => proxy.reset()),
+    createProxyFault((proxy) => proxy.reset()),
   ),
-  fault(
+  defineFault(
     'way half-open',
     2,
-    onWay((proxy) => proxy.freeze(true), 1_000, 8_000),
+    createProxyFault((proxy) => proxy.freeze(true), 1_000, 8_000),
   ),
-  fault(
+  defineFault(
     'way half-open until it is noticed',
     1,
-    onWay((proxy) => proxy.freeze(true), 22_000, 32_000),
+    createProxyFault((proxy) => proxy.freeze(true), 22_000, 32_000),
   ),
-  fault(
+  defineFault(
     'way closed',
     2,
-    onWay((proxy) => {
+    createProxyFault((proxy) => {
       proxy.refuse(true);
       proxy.reset();
     }),
   ),
-  fault('way flapping', 1, async (arena) => {
+  defineFault('way flapping', 1, async (arena) => {
     const proxy = arena.random.pick([...arena.proxies.values()]);
-    for (let turn = 0; turn < 8; turn += 1) {
+    for (let i = 0; i < 8; i += 1) {
       proxy.reset();
-      await delay(someMs(arena, 50, 400));
+      await delay(randomMs(arena, 50, 400));
     }
   }),
-  fault(
+  defineFault(
     'way late',
     2,
-    onWay((proxy, { random }) => proxy.delayBy(20 + random.below(500))),
+    createProxyFault((proxy, { random }) => proxy.delayBy(20 + random.below(500))),
   ),
-  fault(
+  defineFault(
     'way slow',
     1,
-    onWay((proxy, { random }) => proxy.slowTo(2_000 + random.below(20_000))),
+    createProxyFault((proxy, { random }) => proxy.slowTo(2_000 + random.below(20_000))),
   ),
-  fault('messages twice', 2, onMessages('duplicate')),
-  fault('messages out of order', 2, onMessages('reorder')),
-  fault('messages of before again', 2, onMessages('replay')),
-  fault('messages broken', 1, onMessages('corrupt')),
+  defineFault('messages twice', 2, createMessageFault('duplicate')),
+  defineFault('messages out of order', 2, createMessageFault('reorder')),
+  defineFault('messages of before again', 2, createMessageFault('replay')),
+  defineFault('messages broken', 1, createMessageFault('corrupt')),
 ];
 
-const onEngines: readonly Fault[] = [
-  fault(
+const engineFaults: readonly Fault[] = [
+  defineFault(
     'engine kill -9',
     3,
-    onMachine(
+    createMachineFault(
       (host) => host.kill9(),
       (host) => host.start(),
     ),
   ),
-  fault(
+  defineFault(
     'engine frozen',
     2,
-    onMachine(
+    createMachineFault(
       (host) => host.pause(),
       (host) => host.resume(),
     ),
   ),
-  fault(
+  defineFault(
     'engine cut off from the others',
     2,
-    onMachine(
+    createMachineFault(
       (host) => host.cut(),
       (host) => host.heal(),
     ),
   ),
-  fault(
+  defineFault(
     'machine off',
     1,
-    onMachine(
+    createMachineFault(
       (host) => host.powerOff(),
       (host) => host.start(),
       8_000,
@@ -291,63 +308,63 @@ const onEngines: readonly Fault[] = [
   ),
 ];
 
-const onSimulated: readonly Fault[] = [
-  fault(
+const simulatedFaults: readonly Fault[] = [
+  defineFault(
     'engine calls late',
     2,
-    onCalls((arena) => ({
+    createEngineCallFault((arena) => ({
       kind: 'delay',
-      when: beforeOrAfter(arena),
+      when: pickTiming(arena),
       delayMs: 200 + arena.random.below(3_000),
     })),
   ),
-  fault(
+  defineFault(
     'engine calls that hang',
     1,
-    onCalls((arena) => ({ kind: 'hang', when: beforeOrAfter(arena) })),
+    createEngineCallFault((arena) => ({ kind: 'hang', when: pickTiming(arena) })),
   ),
-  fault(
+  defineFault(
     'engine calls that die',
     3,
-    onCalls((arena) => ({ kind: 'die', when: beforeOrAfter(arena) })),
+    createEngineCallFault((arena) => ({ kind: 'die', when: pickTiming(arena) })),
   ),
-  fault(
+  defineFault(
     'engine answers that are no JSON',
     2,
-    onCalls((arena) => ({ kind: 'bad-json', when: beforeOrAfter(arena) })),
+    createEngineCallFault((arena) => ({ kind: 'bad-json', when: pickTiming(arena) })),
   ),
-  fault(
+  defineFault(
     'engine answers 500',
     2,
-    onCalls(() => ({ kind: 'status', status: 500 })),
+    createEngineCallFault(() => ({ kind: 'status', status: 500 })),
   ),
-  fault(
+  defineFault(
     'engine out of sequence',
     1,
-    onCalls(() => ({
+    createEngineCallFault(() => ({
       kind: 'status',
       status: 500,
       message: 'rpc error: code = Unknown desc = update out of sequence',
     })),
   ),
-  fault('events lost', 2, async (arena) => {
+  defineFault('events lost', 2, async (arena) => {
     for (const { host } of arena.system.members) arena.simulated(host)?.dropEvents(true);
-    await delay(someMs(arena, 1_000, 5_000));
+    await delay(randomMs(arena, 1_000, 5_000));
     for (const { host } of arena.system.members) arena.simulated(host)?.dropEvents(false);
   }),
-  fault('event storm', 1, async (arena) => {
-    const engine = arena.simulated(memberOf(arena).host);
-    for (let turn = 0; turn < 10; turn += 1) {
+  defineFault('event storm', 1, async (arena) => {
+    const engine = arena.simulated(pickMember(arena).host);
+    for (let i = 0; i < 10; i += 1) {
       engine?.emitEventStorm(2_000);
       await delay(100);
     }
   }),
 ];
 
-/** @param simulated whether the engines are: the others take fewer faults. */
-export const faultsOf = (simulated: boolean): readonly Fault[] => [
-  ...onProcesses,
-  ...onConnections,
-  ...onEngines,
-  ...(simulated ? onSimulated : []),
+/** @param isSimulated real engines support fewer faults. */
+export const listFaults = (isSimulated: boolean): readonly Fault[] => [
+  ...processFaults,
+  ...connectionFaults,
+  ...engineFaults,
+  ...(isSimulated ? simulatedFaults : []),
 ];

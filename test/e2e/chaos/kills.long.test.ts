@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { postgresLacks } from '../../support/database.ts';
 import { createRandom } from '../../support/random.ts';
-import { playKills } from './run.ts';
+import { runKills } from './run.ts';
 import { engines, say, sum } from './short.ts';
 
 describe.skipIf(postgresLacks('a file to read all rows of'))(
@@ -11,11 +11,11 @@ describe.skipIf(postgresLacks('a file to read all rows of'))(
     it('kills the server and agents in the middle of mutations: nothing lost, nothing twice, no phantom success', {
       timeout: 600_000,
     }, async () => {
-      const result = await playKills({ engines, random: createRandom(3), server: 10, agent: 10, say });
+      const result = await runKills({ engines, random: createRandom(3), server: 10, agent: 10, print: say });
       expect(result.violations).toEqual([]);
       expect(sum(result.faults)).toBe(20);
       expect(result.killsInFlight).toBeGreaterThan(10);
-      expect(result.ends.get('SUCCEEDED')).toBeGreaterThan(5);
+      expect(result.outcomes.get('SUCCEEDED')).toBeGreaterThan(5);
     });
   },
 );

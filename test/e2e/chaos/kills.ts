@@ -1,4 +1,4 @@
-// kill -9 of the server and of agents in the middle of mutations: half at random moments, half at a failpoint.
+// Kills the server and agents with SIGKILL during mutations: half at random moments, half at a failpoint.
 import { setTimeout as delay } from 'node:timers/promises';
 import { failpointNames as agentFailpoints } from '../../../agent/failpoints.ts';
 import { failpointNames as serverFailpoints } from '../../../server/platform/failpoints.ts';
@@ -6,47 +6,56 @@ import type { Member } from '../../support/system.ts';
 import type { Arena } from './arena.ts';
 import type { Clients } from './clients.ts';
 
-/** Not passed by a mutation: the database is migrated, hosts are enrolled (test/e2e/restart/enrolment-killed.slow.test.ts), alarms are delivered (test/server/features/webhooks/killed.slow.test.ts). */
-const elsewhere = /^(migration|enrolment|webhook)\.|^link\.(beforeEnrol|enrolled|identityKept)/;
-export const serverKillpoints = serverFailpoints.filter((name) => !elsewhere.test(name));
-export const agentKillpoints = agentFailpoints.filter((name) => !elsewhere.test(name));
-/** How long it is waited for somebody to pass the failpoint; then it is killed all the same. */
-export const passMs = 5_000;
+/**
+ * Mutations do not reach these failpoints, which belong to migration, enrolment
+ * (test/e2e/restart/enrolment-killed.slow.test.ts) and alarm delivery
+ * (test/server/features/webhooks/killed.slow.test.ts).
+ */
+const excludedFailpoints = /^(migration|enrolment|webhook)\.|^link\.(beforeEnrol|enrolled|identityKept)/;
+export const serverKillpoints = serverFailpoints.filter((name) => !excludedFailpoints.test(name));
+export const agentKillpoints = agentFailpoints.filter((name) => !excludedFailpoints.test(name));
+/** How long to wait for a process to hit its failpoint before it is killed anyway. */
+export const failpointTimeoutMs = 5_000;
 
 export type Kill = { who: 'server' | 'agent'; where: string; inFlight: number };
 
-/** Waits until a call has been answered since, and another waits: then mutations are under way again. */
-export const untilUnderWay = async (clients: Clients): Promise<void> => {
-  const answered = clients.completed();
-  const isUnderWay = (): boolean => clients.completed() > answered && clients.inFlight() > 0;
-  for (let turn = 0; turn < passMs / 20 && !isUnderWay(); turn += 1) await delay(20);
+/**
+ * Waits until another call has completed and one is pending, which shows that mutations are running again.
+ */
+export const waitForTraffic = async (clients: Clients): Promise<void> => {
+  const completedBefore = clients.completed();
+  const hasTraffic = (): boolean => clients.completed() > completedBefore && clients.inFlight() > 0;
+  for (let attempt = 0; attempt < failpointTimeoutMs / 20 && !hasTraffic(); attempt += 1) await delay(20);
 };
 
-export const endOf = (arena: Arena, who: 'server' | Member): Promise<'died'> =>
+export const waitForProcessExit = (arena: Arena, who: 'server' | Member): Promise<'died'> =>
   (who === 'server' ? arena.system.server : who.agent).whenEnded().then(() => 'died' as const);
 
-/** Kills once and starts again. `at`: a failpoint; null: now. */
+/**
+ * Kills a process once and restarts it.
+ * @param failpoint where to kill it, or null for a random moment.
+ */
 export const killOnce = async (
   arena: Arena,
   clients: Clients,
   who: 'server' | Member,
-  at: string | null,
+  failpoint: string | null,
 ): Promise<Kill> => {
   const { random, serverEnv, agentEnv } = arena;
   const env = who === 'server' ? serverEnv : agentEnv(who.host);
   const variable = who === 'server' ? 'SKEP_FAILPOINTS' : 'SKEP_AGENT_FAILPOINTS';
   let where = 'random';
-  if (at === null) {
-    await untilUnderWay(clients);
-    // The moment is what is varied.
+  if (failpoint === null) {
+    await waitForTraffic(clients);
+    // The delay varies the moment of the kill.
     await delay(random.below(300));
   } else {
-    // Armed from its start on: the kill before this one is where it begins.
-    env[variable] = `${at}=kill@${1 + random.below(3)}`;
+    // A failpoint is armed at startup, so the process is killed and restarted first.
+    env[variable] = `${failpoint}=kill@${1 + random.below(3)}`;
     await arena.kill(who, 'kill9');
     await arena.start(who, true).catch(() => undefined);
-    const passed = await Promise.race([endOf(arena, who), delay(passMs)]);
-    where = passed === 'died' ? at : `${at} (not passed)`;
+    const outcome = await Promise.race([waitForProcessExit(arena, who), delay(failpointTimeoutMs)]);
+    where = outcome === 'died' ? failpoint : `${failpoint} (not passed)`;
   }
   const inFlight = clients.inFlight();
   await arena.kill(who, 'kill9');

@@ -1,8 +1,9 @@
-// `npm run chaos -- --minutes 20 [--seed 7] [--engines simulated]`, or `-- --kills server=200,agent=200`: exit code 1 on a violation.
+// Runs chaos: `npm run chaos -- --minutes 20 [--seed 7] [--engines simulated]`, or `-- --kills
+// server=200,agent=200`. Exits with 1 on a violation.
 import { parseArgs } from 'node:util';
 import { printTable } from '../../../lab/print-table.ts';
 import { createRandom } from '../../support/random.ts';
-import { playFaults, playKills, type Result } from './run.ts';
+import { type ChaosResult, runFaults, runKills } from './run.ts';
 
 const { values } = parseArgs({
   options: {
@@ -16,14 +17,14 @@ const { values } = parseArgs({
 const usage =
   'npm run chaos -- --minutes N | --kills server=N,agent=N, and perhaps --seed S and --engines real or simulated';
 
-const print = (result: Result, say: (line: string) => void): void => {
-  const rows = (counts: Map<string, number>): [string, string][] =>
+const printResult = (result: ChaosResult, print: (line: string) => void): void => {
+  const toRows = (counts: Map<string, number>): [string, string][] =>
     [...counts].sort().map(([name, count]) => [name, String(count)]);
-  say('');
-  printTable(['fault', 'times'], rows(result.faults), say);
-  say('');
-  printTable(['operations that ended', 'count'], rows(result.ends), say);
-  say('');
+  print('');
+  printTable(['fault', 'times'], toRows(result.faults), print);
+  print('');
+  printTable(['operations that ended', 'count'], toRows(result.outcomes), print);
+  print('');
   const total = [...result.faults.values()].reduce((sum, count) => sum + count, 0);
   printTable(
     ['in all', 'count'],
@@ -36,13 +37,13 @@ const print = (result: Result, say: (line: string) => void): void => {
       ['effects in the world', String(result.effects)],
       ['violations', String(result.violations.length)],
     ],
-    say,
+    print,
   );
 };
 
 const main = async (): Promise<void> => {
   const random = createRandom(Number(values.seed ?? process.env.SKEP_TEST_SEED ?? Date.now() % 2 ** 31));
-  const say = (line: string): void => console.log(line);
+  const print = (line: string): void => console.log(line);
   if (values.engines !== 'simulated' && values.engines !== 'real') throw new Error(usage);
   const engines =
     values.engines === 'real'
@@ -51,15 +52,15 @@ const main = async (): Promise<void> => {
   const minutes = Number(values.minutes ?? 0);
   const kills = /^server=(\d+),agent=(\d+)$/.exec(values.kills ?? '');
   if (!kills && !(minutes > 0)) throw new Error(usage);
-  say(
+  print(
     `chaos on ${values.engines.toUpperCase()} engines ${engines.version}; again with --seed ${random.seed}`,
   );
   const result = kills
-    ? await playKills({ engines, random, server: Number(kills[1]), agent: Number(kills[2]), say })
-    : await playFaults({ engines, random, forMs: minutes * 60_000, say });
-  print(result, say);
-  for (const violation of result.violations) say(`VIOLATION: ${violation}`);
-  if (result.violations.length > 0) say(`seed ${result.seed}; the histories are kept in ${result.folder}`);
+    ? await runKills({ engines, random, server: Number(kills[1]), agent: Number(kills[2]), print })
+    : await runFaults({ engines, random, durationMs: minutes * 60_000, print });
+  printResult(result, print);
+  for (const violation of result.violations) print(`VIOLATION: ${violation}`);
+  if (result.violations.length > 0) print(`seed ${result.seed}; the histories are kept in ${result.folder}`);
   process.exitCode = result.violations.length > 0 ? 1 : 0;
 };
 

@@ -1,54 +1,72 @@
-// Many kills, one after the other: each start arms the failpoint of the next kill, so that none is spent on arming.
+// Runs many kills in sequence. Each restart arms the failpoint of the next kill, so that no restart is spent
+// only on arming.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Member } from '../../support/system.ts';
 import type { Arena } from './arena.ts';
 import type { Clients } from './clients.ts';
-import { agentKillpoints, endOf, type Kill, passMs, serverKillpoints, untilUnderWay } from './kills.ts';
+import {
+  agentKillpoints,
+  failpointTimeoutMs,
+  type Kill,
+  serverKillpoints,
+  waitForProcessExit,
+  waitForTraffic,
+} from './kills.ts';
 
-type Told = (kill: Kill) => void;
+type KillListener = (kill: Kill) => void;
 
-/** Half of them at a failpoint, at its first, second or third time. */
-const nextPoint = ({ random }: Arena, points: readonly string[]): string | null =>
-  random.below(2) === 0 ? random.pick(points) : null;
+/** Half of the kills happen at a failpoint, on its first, second or third hit. */
+const pickFailpoint = ({ random }: Arena, failpoints: readonly string[]): string | null =>
+  random.below(2) === 0 ? random.pick(failpoints) : null;
 
-const arm = (env: NodeJS.ProcessEnv, variable: string, point: string | null, nth: number): void => {
-  if (point === null) delete env[variable];
-  else env[variable] = `${point}=kill@${nth}`;
+const armFailpoint = (
+  env: NodeJS.ProcessEnv,
+  variable: string,
+  failpoint: string | null,
+  nth: number,
+): void => {
+  if (failpoint === null) delete env[variable];
+  else env[variable] = `${failpoint}=kill@${nth}`;
 };
 
-/** Kills the server so often: at the failpoint that it was started with, or when mutations are under way again. */
+/**
+ * Kills the server `count` times: at the failpoint that it was started with, or once mutations are running
+ * again.
+ */
 export const killServers = async (
   arena: Arena,
   clients: Clients,
   count: number,
-  told: Told,
+  onKill: KillListener,
 ): Promise<void> => {
   const { random, serverEnv } = arena;
-  let point: string | null = null;
-  for (let turn = 0; turn < count; turn += 1) {
-    const died = endOf(arena, 'server');
-    const patience =
-      point === null ? untilUnderWay(clients).then(() => delay(random.below(300))) : delay(passMs);
-    const atPoint = (await Promise.race([died, patience])) === 'died';
+  let failpoint: string | null = null;
+  for (let i = 0; i < count; i += 1) {
+    const died = waitForProcessExit(arena, 'server');
+    const killMoment =
+      failpoint === null
+        ? waitForTraffic(clients).then(() => delay(random.below(300)))
+        : delay(failpointTimeoutMs);
+    const diedAtFailpoint = (await Promise.race([died, killMoment])) === 'died';
     const kill: Kill = {
       who: 'server',
-      where: atPoint && point !== null ? point : 'random',
+      where: diedAtFailpoint && failpoint !== null ? failpoint : 'random',
       inFlight: clients.inFlight(),
     };
     await arena.kill('server', 'kill9');
-    point = turn === count - 1 ? null : nextPoint(arena, serverKillpoints);
-    arm(serverEnv, 'SKEP_FAILPOINTS', point, 1 + random.below(3));
-    // A failpoint of the start itself kills before it listens.
-    await arena.start('server', point !== null).catch(() => undefined);
+    failpoint = i === count - 1 ? null : pickFailpoint(arena, serverKillpoints);
+    armFailpoint(serverEnv, 'SKEP_FAILPOINTS', failpoint, 1 + random.below(3));
+    // A failpoint during startup kills the server before it listens.
+    await arena.start('server', failpoint !== null).catch(() => undefined);
     arena.appendHistory('faults', kill);
-    told(kill);
+    onKill(kill);
   }
-  // The last may have been killed by its own start.
-  arm(serverEnv, 'SKEP_FAILPOINTS', null, 1);
+  // The last server may have been killed during its own startup.
+  armFailpoint(serverEnv, 'SKEP_FAILPOINTS', null, 1);
 };
 
-/** The agents that carry commands out: leaders', and sometimes another's. */
-const likely = ({ system, random }: Arena): Member => {
+/** Mostly picks a leader's agent, because those execute the commands, and sometimes another one. */
+const pickLikelyAgent = ({ system, random }: Arena): Member => {
   const leaders = (system.machines.world?.clusters() ?? []).map(
     ({ leader, nodes }) => nodes.find(({ id }) => id === leader)?.hostname,
   );
@@ -56,35 +74,39 @@ const likely = ({ system, random }: Arena): Member => {
   return random.pick(busy.length > 0 && random.below(4) > 0 ? busy : system.members);
 };
 
-/** Kills agents so often: whoever passes the failpoint that he was started with, or a likely one after a moment. */
+/**
+ * Kills agents `count` times: whichever hits the failpoint that it was started with, or a likely one after a
+ * moment.
+ */
 export const killAgents = async (
   arena: Arena,
   clients: Clients,
   count: number,
-  told: Told,
+  onKill: KillListener,
 ): Promise<void> => {
   const { random, agentEnv } = arena;
   const armed = new Map<Member, { point: string; died: Promise<Member> }>();
-  const startAgain = async (member: Member, point: string | null): Promise<void> => {
+  const restart = async (member: Member, failpoint: string | null): Promise<void> => {
     await arena.kill(member, 'kill9');
     armed.delete(member);
-    arm(agentEnv(member.host), 'SKEP_AGENT_FAILPOINTS', point, 1 + random.below(2));
-    await arena.start(member, point !== null);
-    if (point !== null) armed.set(member, { point, died: endOf(arena, member).then(() => member) });
+    armFailpoint(agentEnv(member.host), 'SKEP_AGENT_FAILPOINTS', failpoint, 1 + random.below(2));
+    await arena.start(member, failpoint !== null);
+    if (failpoint !== null)
+      armed.set(member, { point: failpoint, died: waitForProcessExit(arena, member).then(() => member) });
   };
-  for (let turn = 0; turn < count; turn += 1) {
-    const moment = untilUnderWay(clients).then(() => delay(random.below(1_000)));
+  for (let i = 0; i < count; i += 1) {
+    const moment = waitForTraffic(clients).then(() => delay(random.below(1_000)));
     const died = await Promise.race([...[...armed.values()].map(({ died: end }) => end), moment]);
-    const member = died ?? likely(arena);
+    const member = died ?? pickLikelyAgent(arena);
     const kill: Kill = {
       who: 'agent',
       where: (died && armed.get(died)?.point) ?? 'random',
       inFlight: clients.inFlight(),
     };
-    await startAgain(member, nextPoint(arena, agentKillpoints));
+    await restart(member, pickFailpoint(arena, agentKillpoints));
     arena.appendHistory('faults', kill);
-    told(kill);
+    onKill(kill);
   }
-  // At rest nobody may die any more.
-  for (const member of [...armed.keys()]) await startAgain(member, null);
+  // No agent may die while the system settles, so all failpoints are disarmed.
+  for (const member of [...armed.keys()]) await restart(member, null);
 };

@@ -1,4 +1,5 @@
-// The game: clients ask all the time, faults come one after the other; at the end of each round all heals and is checked.
+// The chaos loop: clients send requests continuously while faults are injected one after the other. After
+// each round everything heals and is checked.
 import { performance } from 'node:perf_hooks';
 import type { EngineKind } from '../../../lab/machines.ts';
 import type { Random } from '../../support/random.ts';
@@ -6,71 +7,77 @@ import { type Arena, createArena } from './arena.ts';
 import { readServerUsage } from './check-processes.ts';
 import { type Call, type Clients, createClients } from './clients.ts';
 import type { StoredState } from './database.ts';
-import { type Fault, faultsOf } from './faults.ts';
+import { type Fault, listFaults } from './faults.ts';
 import type { Kill } from './kills.ts';
 import { killAgents, killServers } from './many-kills.ts';
-import { mend } from './repair.ts';
+import { repairClusters } from './repair.ts';
 import { checkAll, comeToRest } from './settle.ts';
 import { createSubscribers } from './subscribers.ts';
 
-export type Result = {
+export type ChaosResult = {
   seed: number;
-  /** Where the histories are; null when they were taken away. */
+  /** The directory of the history files, or null if they were deleted. */
   folder: string | null;
-  /** How often each fault was played. */
+  /** How often each fault was injected. */
   faults: Map<string, number>;
-  /** Kills that met at least one call in flight. */
+  /** The number of kills with at least one call in flight. */
   killsInFlight: number;
   calls: number;
-  /** Operations by how they ended, and by the code of their failure. */
-  ends: Map<string, number>;
+  /** Operation counts by final state and failure code. */
+  outcomes: Map<string, number>;
   records: number;
   commands: number;
   effects: number;
   violations: string[];
 };
 
-/** A part of a game: until it says that the round is over. */
-type Play = (
+/**
+ * Runs one round.
+ * @returns whether another round follows.
+ */
+type RunRound = (
   arena: Arena,
   clients: Clients,
   count: (fault: string, inFlight: number) => void,
 ) => Promise<boolean>;
 
-/** The longest that a mutation can be asked to wait. */
-const answeredWithinMs = 120_000;
+/** The maximum wait time that a mutation accepts. */
+const maxResponseMs = 120_000;
 
-/** Calls whose answer came, or was given up, long after everything had healed: somebody waited for nothing. */
-const lateAnswers = (calls: readonly Call[], healedAt: number): string[] =>
+/**
+ * Finds calls that completed or were abandoned long after everything had healed, which indicates a needless
+ * wait.
+ */
+const findLateResponses = (calls: readonly Call[], healedAt: number): string[] =>
   calls
-    .filter(({ until }) => until - healedAt > answeredWithinMs)
+    .filter(({ until }) => until - healedAt > maxResponseMs)
     .map(
       ({ mutation, input, operation, attempts, until }) =>
         `${mutation} ${input.idempotencyKey} was answered ${Math.round((until - healedAt) / 1_000)} s after all had healed, at attempt ${attempts}: operation ${operation?.id ?? 'none'}`,
     );
 
-const countUp = (map: Map<string, number>, key: string): void => void map.set(key, (map.get(key) ?? 0) + 1);
+const increment = (map: Map<string, number>, key: string): void => void map.set(key, (map.get(key) ?? 0) + 1);
 
-/** @param play plays one round; false: it was the last. */
-const game = async ({
+/** @param play runs one round, and returns false after the last. */
+const runChaos = async ({
   engines,
   random,
-  say,
+  print,
   play,
 }: {
   engines: EngineKind;
   random: Random;
-  say: (line: string) => void;
-  play: Play;
-}): Promise<Result> => {
+  print: (line: string) => void;
+  play: RunRound;
+}): Promise<ChaosResult> => {
   const arena = await createArena({ engines, random });
-  const result: Result = {
+  const result: ChaosResult = {
     seed: random.seed,
     folder: arena.folder,
     faults: new Map(),
     killsInFlight: 0,
     calls: 0,
-    ends: new Map(),
+    outcomes: new Map(),
     records: 0,
     commands: 0,
     effects: 0,
@@ -78,43 +85,43 @@ const game = async ({
   };
   let keep = true;
   try {
-    say(`seed ${random.seed}, histories in ${arena.folder}, the server's folder is ${arena.system.dir}`);
+    print(`seed ${random.seed}, histories in ${arena.folder}, the server's folder is ${arena.system.dir}`);
     const clients = createClients(arena);
     const subscribers = await createSubscribers(arena);
-    const base = readServerUsage(arena);
+    const baseline = readServerUsage(arena);
     let stored: StoredState | null = null;
-    const told = new Set<string>();
-    for (let goesOn = true, round = 1; goesOn; round += 1) {
+    const reported = new Set<string>();
+    for (let hasMoreRounds = true, round = 1; hasMoreRounds; round += 1) {
       clients.start();
-      goesOn = await play(arena, clients, (fault, inFlight) => {
-        countUp(result.faults, fault);
+      hasMoreRounds = await play(arena, clients, (fault, inFlight) => {
+        increment(result.faults, fault);
         if (inFlight > 0 && fault.includes('kill -9')) result.killsInFlight += 1;
       });
-      const played = [...result.faults.values()].reduce((sum, count) => sum + count, 0);
-      const since = performance.now();
+      const faultCount = [...result.faults.values()].reduce((sum, count) => sum + count, 0);
+      const settleStartedAt = performance.now();
       const healedAt = Date.now();
       for (const proxy of arena.proxies.values()) proxy.heal();
       const [, faults] = await Promise.all([clients.stop(), comeToRest(arena)]);
       const late = await comeToRest(arena);
-      const checked = await checkAll({ arena, clients, subscribers, base, isLast: !goesOn });
+      const checked = await checkAll({ arena, clients, subscribers, base: baseline, isLast: !hasMoreRounds });
       stored = checked.stored;
-      const waited = lateAnswers(clients.calls, healedAt);
-      for (const fault of [...faults, ...late, ...waited, ...checked.faults]) {
-        if (told.has(fault)) continue;
-        told.add(fault);
+      const lateResponses = findLateResponses(clients.calls, healedAt);
+      for (const fault of [...faults, ...late, ...lateResponses, ...checked.faults]) {
+        if (reported.has(fault)) continue;
+        reported.add(fault);
         arena.violations.push(fault);
       }
       for (const fault of arena.violations) arena.appendHistory('violations', { fault });
-      const restMs = Math.round(performance.now() - since);
-      say(
-        `round ${round}: ${played} faults, ${clients.calls.length} calls, ${stored.operations.length} operations, ${arena.violations.length} violations; at rest and checked in ${restMs} ms`,
+      const restMs = Math.round(performance.now() - settleStartedAt);
+      print(
+        `round ${round}: ${faultCount} faults, ${clients.calls.length} calls, ${stored.operations.length} operations, ${arena.violations.length} violations; at rest and checked in ${restMs} ms`,
       );
-      if (goesOn) await mend(arena);
+      if (hasMoreRounds) await repairClusters(arena);
     }
     await subscribers.stop();
     result.calls = clients.calls.length;
     for (const { state, failure } of stored?.operations ?? [])
-      countUp(result.ends, failure === null ? state : `${state} ${failure.code}`);
+      increment(result.outcomes, failure === null ? state : `${state} ${failure.code}`);
     result.records = stored?.records.length ?? 0;
     result.commands = stored?.commands.length ?? 0;
     result.effects = arena.system.machines.world?.effects().length ?? 0;
@@ -125,73 +132,75 @@ const game = async ({
   }
 };
 
-/** One random fault after the other, for so long; each round as many as `perRound`. */
-export const playFaults = ({
+/** Injects random faults one after the other for `durationMs`, `perRound` in each round. */
+export const runFaults = ({
   engines,
   random,
-  forMs,
+  durationMs,
   perRound = 20,
   withLong = true,
-  say,
+  print,
 }: {
   engines: EngineKind;
   random: Random;
-  forMs: number;
+  durationMs: number;
   perRound?: number;
   withLong?: boolean;
-  say: (line: string) => void;
-}): Promise<Result> => {
-  const until = performance.now() + forMs;
-  const bag = faultsOf(engines.kind === 'simulated')
+  print: (line: string) => void;
+}): Promise<ChaosResult> => {
+  const deadline = performance.now() + durationMs;
+  const weightedFaults = listFaults(engines.kind === 'simulated')
     .filter(({ isLong }) => withLong || !isLong)
     .flatMap((fault) => Array<Fault>(fault.weight).fill(fault));
-  return game({
+  return runChaos({
     engines,
     random,
-    say,
+    print,
     play: async (arena, clients, count) => {
-      for (let played = 0; played < perRound && performance.now() < until; played += 1) {
-        const { name, play } = random.pick(bag);
+      for (let faultCount = 0; faultCount < perRound && performance.now() < deadline; faultCount += 1) {
+        const { name, play } = random.pick(weightedFaults);
         arena.appendHistory('faults', { fault: name });
         await play(arena, clients);
         count(name, clients.inFlight());
       }
-      return performance.now() < until;
+      return performance.now() < deadline;
     },
   });
 };
 
-/** So many kills of each, the server's and the agents' beside one another, half of them at a failpoint. */
-export const playKills = ({
+/**
+ * Kills the server and the agents the requested number of times, in parallel, half of them at a failpoint.
+ */
+export const runKills = ({
   engines,
   random,
   server,
   agent,
   perRound = 50,
-  say,
+  print,
 }: {
   engines: EngineKind;
   random: Random;
   server: number;
   agent: number;
   perRound?: number;
-  say: (line: string) => void;
-}): Promise<Result> => {
-  const left = { server, agent };
-  return game({
+  print: (line: string) => void;
+}): Promise<ChaosResult> => {
+  const remaining = { server, agent };
+  return runChaos({
     engines,
     random,
-    say,
+    print,
     play: async (arena, clients, count) => {
-      const told = ({ who, where, inFlight }: Kill): void => {
-        left[who] -= 1;
+      const onKill = ({ who, where, inFlight }: Kill): void => {
+        remaining[who] -= 1;
         count(`${who} kill -9, ${where === 'random' ? 'at random' : where}`, inFlight);
       };
       await Promise.all([
-        killServers(arena, clients, Math.min(perRound, left.server), told),
-        killAgents(arena, clients, Math.min(perRound, left.agent), told),
+        killServers(arena, clients, Math.min(perRound, remaining.server), onKill),
+        killAgents(arena, clients, Math.min(perRound, remaining.agent), onKill),
       ]);
-      return left.server + left.agent > 0;
+      return remaining.server + remaining.agent > 0;
     },
   });
 };
