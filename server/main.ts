@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { findAddressWarnings } from './api/address-warnings.ts';
 import type { App } from './app.ts';
-import { mistyped, readConfig } from './config/config.ts';
+import { findSettingTypos, readConfig } from './config/config.ts';
 import { type FirstStart, formatFirstStart } from './first-start.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { createLog } from './platform/log.ts';
@@ -18,7 +18,8 @@ const web = findExistingPath(['./web', '../dist/web']) ?? null;
 const start = async (): Promise<void> => {
   const config = readConfig(process.env);
   const log = createLog({ level: config.logLevel });
-  for (const warning of [...mistyped(process.env), ...findAddressWarnings(config)]) log.warn({}, warning);
+  for (const warning of [...findSettingTypos(process.env), ...findAddressWarnings(config)])
+    log.warn({}, warning);
   armFailpoints(config.failpoints, log);
   if (migrations === undefined)
     throw new Error('the folder of migrations is missing beside the server; build again');

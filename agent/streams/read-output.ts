@@ -1,32 +1,35 @@
-// What a program writes, kept from being lost: the engine throws away what nobody reads within two seconds after its end
-// (moby#45689), so a slow reader must not hold up that part.
+// Reads a program's output without losing its end. The engine discards output that is not read within two
+// seconds after the program exits (moby#45689), so a slow reader must not delay that part.
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** More is not read ahead while the program runs. */
-const heldSize = 1024 * 1024;
-const askMs = 300;
+/** The read-ahead limit while the program is running. */
+const maxBufferSize = 1024 * 1024;
+const pollIntervalMs = 300;
 
-/** @param isRunning - asked while the output is held up; an engine that is silent then is closing the output */
+/**
+ * @param isRunning - polled while the output is paused. If the engine does not respond then, it is closing
+ * the output.
+ */
 export async function* readOutput(
   program: Duplex,
   isRunning: () => Promise<boolean>,
 ): AsyncGenerator<Buffer> {
-  const held: Buffer[] = [];
+  const buffer: Buffer[] = [];
   let size = 0;
-  let most = heldSize;
+  let limit = maxBufferSize;
   let failure: Error | null = null;
-  let isOver = false;
+  let hasEnded = false;
   let wake = (): void => {};
   const end = (): void => {
-    isOver = true;
+    hasEnded = true;
     wake();
   };
   program
     .on('data', (chunk: Buffer) => {
-      held.push(chunk);
+      buffer.push(chunk);
       size += chunk.length;
-      if (size >= most) program.pause();
+      if (size >= limit) program.pause();
       wake();
     })
     .once('error', (error) => {
@@ -34,26 +37,26 @@ export async function* readOutput(
     })
     .once('end', end)
     .once('close', end);
-  let isAsking = false;
-  const ask = async (): Promise<void> => {
-    if (!program.isPaused() || isAsking) return;
-    isAsking = true;
-    const runs = await Promise.race([isRunning().catch(() => false), delay(askMs, false)]);
-    isAsking = false;
-    if (runs) return;
-    most = size + heldSize;
+  let isPolling = false;
+  const pollProgram = async (): Promise<void> => {
+    if (!program.isPaused() || isPolling) return;
+    isPolling = true;
+    const stillRunning = await Promise.race([isRunning().catch(() => false), delay(pollIntervalMs, false)]);
+    isPolling = false;
+    if (stillRunning) return;
+    limit = size + maxBufferSize;
     program.resume();
   };
-  const timer = setInterval(() => void ask(), askMs);
+  const timer = setInterval(() => void pollProgram(), pollIntervalMs);
   try {
     for (;;) {
-      const chunk = held.shift();
+      const chunk = buffer.shift();
       if (chunk !== undefined) {
         size -= chunk.length;
-        if (program.isPaused() && size < heldSize / 2) program.resume();
+        if (program.isPaused() && size < maxBufferSize / 2) program.resume();
         yield chunk;
       } else if (failure !== null) throw failure;
-      else if (isOver) return;
+      else if (hasEnded) return;
       else
         await new Promise<void>((resolve) => {
           wake = resolve;

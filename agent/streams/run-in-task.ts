@@ -1,4 +1,4 @@
-// Runs a program in the container of a task, such as a shell: what is typed goes in, what it writes comes out.
+// Runs a program, such as a shell, in the container of a task, and forwards its input and output.
 import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -18,72 +18,78 @@ import { formatExecMarker, terminateProgram } from './end-program.ts';
 import { splitFrames } from './frames.ts';
 import { readOutput } from './read-output.ts';
 
-/** The engine knows the exit code a moment after the stream has ended, and the terminal a moment after it has begun. */
-const tries = 200;
-const pauseMs = 50;
 /**
- * The engine leaves the program when these are typed, and keeps the first one back until another key comes. Its own default
- * begins with ctrl-p, which shells and editors need. None can be turned off, so they are some that are hardly ever typed.
+ * Retries are needed because the engine has the exit code only shortly after the stream ends, and the
+ * terminal only shortly after it starts.
+ */
+const maxAttempts = 200;
+const retryDelayMs = 50;
+/**
+ * The engine detaches from the program on this key sequence, and holds back its first key until another
+ * arrives. The default starts with ctrl-p, which shells and editors need. Detaching cannot be disabled, so
+ * this sequence is one that is hardly ever typed.
  */
 const detachKeys = 'ctrl-^,ctrl-@,ctrl-^,ctrl-@,ctrl-^,ctrl-@';
 
-/** @throws CommandFailure NOT_FOUND, NOT_ALLOWED, or the engine's */
+/** @throws CommandFailure NOT_FOUND, NOT_ALLOWED, or an engine failure */
 export async function runInTask(
   { engine, serviceRules, log }: { engine: Engine; serviceRules: ServiceRules; log: Log },
-  asked: StreamArgs<'RunInTask'>,
+  args: StreamArgs<'RunInTask'>,
   channel: AgentChannel<'RunInTask'>,
 ): Promise<void> {
-  const [found] = await engine.containersOfTask(asked.task);
-  const container = found && (await engine.containerDetails(found.Id));
-  if (found === undefined || !container?.State.Running)
-    throw new CommandFailure('REFUSED', 'NOT_FOUND', `task ${asked.task} does not run on this host`);
-  check(container, serviceRules, asked);
+  const [summary] = await engine.containersOfTask(args.task);
+  const container = summary && (await engine.containerDetails(summary.Id));
+  if (summary === undefined || !container?.State.Running)
+    throw new CommandFailure('REFUSED', 'NOT_FOUND', `task ${args.task} does not run on this host`);
+  assertExecAllowed(container, serviceRules, args);
 
   const id = randomUUID();
-  const user = asked.user ?? undefined;
-  const { Id: exec } = await engine.createExec(found.Id, {
-    Cmd: asked.command,
-    Env: [...asked.env, formatExecMarker(id)],
+  const user = args.user ?? undefined;
+  const { Id: exec } = await engine.createExec(summary.Id, {
+    Cmd: args.command,
+    Env: [...args.env, formatExecMarker(id)],
     User: user,
-    WorkingDir: asked.folder ?? undefined,
-    Tty: asked.terminal,
-    // Engines before 23.0 know only what `takeInput` tells them.
-    ConsoleSize: asked.size ? [asked.size.rows, asked.size.columns] : undefined,
+    WorkingDir: args.folder ?? undefined,
+    Tty: args.terminal,
+    // Engines before 23.0 ignore this, and get the size only from `forwardInput`.
+    ConsoleSize: args.size ? [args.size.rows, args.size.columns] : undefined,
     DetachKeys: detachKeys,
-    AttachStdin: asked.input,
+    AttachStdin: args.input,
     AttachStdout: true,
     AttachStderr: true,
   });
-  const program = await engine.attach(exec, asked.terminal);
-  const leave = (): void => void program.destroy();
-  channel.ended.addEventListener('abort', leave, { once: true });
+  const program = await engine.attach(exec, args.terminal);
+  const disconnect = (): void => void program.destroy();
+  channel.ended.addEventListener('abort', disconnect, { once: true });
   try {
-    takeInput(engine, exec, program, { channel, size: asked.size });
+    forwardInput(engine, exec, program, { channel, size: args.size });
     const isRunning = async (): Promise<boolean> => (await engine.exec(exec)).Running;
-    await sendOutput(readOutput(program, isRunning), channel, asked.terminal);
+    await sendOutput(readOutput(program, isRunning), channel, args.terminal);
   } finally {
-    channel.ended.removeEventListener('abort', leave);
+    channel.ended.removeEventListener('abort', disconnect);
     program.destroy();
-    if (channel.ended.aborted && !(await terminateProgram(engine, found.Id, { id, user })))
-      log.warn({ task: asked.task }, 'a program whose user went away may still run in this task');
+    if (channel.ended.aborted && !(await terminateProgram(engine, summary.Id, { id, user })))
+      log.warn({ task: args.task }, 'a program whose user went away may still run in this task');
   }
-  await channel.write({ exitCode: await exitCodeOf(engine, exec) });
+  await channel.write({ exitCode: await waitForExitCode(engine, exec) });
 }
 
 /** @throws CommandFailure NOT_ALLOWED */
-function check(
+function assertExecAllowed(
   { Config, HostConfig }: Awaited<ReturnType<Engine['containerDetails']>>,
   serviceRules: ServiceRules,
-  may: HostAccessPermissions,
+  permissions: HostAccessPermissions,
 ): void {
-  const refuse = (why: string): CommandFailure =>
-    new CommandFailure('REFUSED', 'NOT_ALLOWED', `no program is run in this task: ${why}`);
-  const words = [...(Config.Entrypoint ?? []), ...(Config.Cmd ?? []), ...(Config.Env ?? [])];
+  const refuse = (reason: string): CommandFailure =>
+    new CommandFailure('REFUSED', 'NOT_ALLOWED', `no program is run in this task: ${reason}`);
+  const startupValues = [...(Config.Entrypoint ?? []), ...(Config.Cmd ?? []), ...(Config.Env ?? [])];
   if (
-    words.some((word) => /skep-(?:server|agent)|\/skep\/.*\.cjs$|^SKEP_(?:DATA_DIR|AGENT_SERVER)=/.test(word))
+    startupValues.some((value) =>
+      /skep-(?:server|agent)|\/skep\/.*\.cjs$|^SKEP_(?:DATA_DIR|AGENT_SERVER)=/.test(value),
+    )
   )
     throw refuse('it is Skep itself');
-  // A container as the service that it may come from.
+  // Describes the container as a service spec, so that the same policy applies.
   const spec = {
     TaskTemplate: {
       ContainerSpec: { Mounts: HostConfig.Mounts, CapabilityAdd: HostConfig.CapAdd },
@@ -91,49 +97,49 @@ function check(
     },
   };
   try {
-    serviceRules.check(spec, new Set(['host']), may, spec);
+    serviceRules.check(spec, new Set(['host']), permissions, spec);
   } catch (error) {
     throw error instanceof CommandFailure ? refuse(error.message) : error;
   }
 }
 
-type Size = StreamArgs<'RunInTask'>['size'];
+type TerminalSize = StreamArgs<'RunInTask'>['size'];
 
-function takeInput(
+function forwardInput(
   engine: Engine,
   exec: string,
   program: Duplex,
-  { channel, size: first }: { channel: Channel; size: Size },
+  { channel, size: first }: { channel: Channel; size: TerminalSize },
 ): void {
   program.on('error', () => {});
   let resized = Promise.resolve();
   // The engine refuses a size until the program has its terminal.
-  const resize = async (size: Size): Promise<void> => {
-    for (let count = 0; size && count < tries && !channel.ended.aborted; count += 1)
+  const resize = async (size: TerminalSize): Promise<void> => {
+    for (let count = 0; size && count < maxAttempts && !channel.ended.aborted; count += 1)
       try {
         return await engine.resizeExec(exec, size.columns, size.rows);
       } catch {
-        await delay(pauseMs);
+        await delay(retryDelayMs);
       }
   };
-  const setSize = (size: Size): void => {
+  const setSize = (size: TerminalSize): void => {
     resized = resized.then(() => resize(size));
   };
   setSize(first);
-  const take = async (): Promise<void> => {
+  const pump = async (): Promise<void> => {
     for await (const data of channel.read()) {
-      const piece = parseShellInput(data);
-      if (piece === null) continue;
-      if ('size' in piece) setSize(piece.size);
-      else if (piece.input === null) program.end();
-      else if (!program.write(Buffer.from(piece.input, 'base64')))
-        await Promise.race([drained(program), ended(channel)]);
+      const item = parseShellInput(data);
+      if (item === null) continue;
+      if ('size' in item) setSize(item.size);
+      else if (item.input === null) program.end();
+      else if (!program.write(Buffer.from(item.input, 'base64')))
+        await Promise.race([waitForDrain(program), ended(channel)]);
     }
   };
-  void take();
+  void pump();
 }
 
-const drained = (stream: Duplex): Promise<void> =>
+const waitForDrain = (stream: Duplex): Promise<void> =>
   new Promise((resolve) => {
     stream.once('drain', resolve).once('close', resolve);
   });
@@ -148,26 +154,26 @@ async function sendOutput(
   channel: AgentChannel<'RunInTask'>,
   isTerminal: boolean,
 ): Promise<void> {
-  let left: Buffer = Buffer.alloc(0);
+  let remainder: Buffer = Buffer.alloc(0);
   try {
     for await (const chunk of output) {
-      const pieces: ShellOutput[] = [];
+      const items: ShellOutput[] = [];
       const add = (stream: 1 | 2, bytes: Buffer): void =>
-        void pieces.push({ stream, bytes: bytes.toString('base64') });
+        void items.push({ stream, bytes: bytes.toString('base64') });
       if (isTerminal) add(1, chunk);
-      else left = splitFrames(Buffer.concat([left, chunk]), add);
-      for (const piece of pieces) if (!(await channel.write(piece))) return;
+      else remainder = splitFrames(Buffer.concat([remainder, chunk]), add);
+      for (const item of items) if (!(await channel.write(item))) return;
     }
   } catch (error) {
     if (!channel.ended.aborted) throw error;
   }
 }
 
-async function exitCodeOf(engine: Engine, exec: string): Promise<number> {
-  for (let count = 0; count < tries; count += 1) {
+async function waitForExitCode(engine: Engine, exec: string): Promise<number> {
+  for (let count = 0; count < maxAttempts; count += 1) {
     const { Running, ExitCode } = await engine.exec(exec);
     if (!Running && ExitCode != null) return ExitCode;
-    await delay(pauseMs);
+    await delay(retryDelayMs);
   }
   throw new CommandFailure('UNKNOWN', 'ENGINE_TIMEOUT', 'the engine does not tell how the program ended');
 }

@@ -1,4 +1,4 @@
-// Warnings at the start about addresses that are valid, but with which a part of Skep will not work.
+// Returns startup warnings about addresses that are valid but break a part of Skep.
 import type { Config } from '../config/config.ts';
 
 export const findAddressWarnings = ({

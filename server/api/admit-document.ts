@@ -1,4 +1,4 @@
-// Limits that are checked before an operation runs: its cost, and how often its caller changes something.
+// Checks the limits that apply before a GraphQL operation runs: its cost, and the caller's mutation rate.
 import {
   type DocumentNode,
   type GraphQLSchema,
@@ -15,10 +15,13 @@ import { checkStackFields } from './stack-fields.ts';
 
 export type RateLimits = { mutationsPerMinute: number; revealsPerHour: number };
 
-/** @returns undefined when there is nothing to wait for. @throws Failure BAD_USER_INPUT, RATE_LIMITED, also by the promise */
-export type Admit = (asked: Operation, asker: Asker) => Promise<void> | undefined;
+/**
+ * @returns undefined if there is nothing to await.
+ * @throws Failure BAD_USER_INPUT or RATE_LIMITED, synchronously or through the promise
+ */
+export type AdmitRequest = (request: GraphQLOperationRequest, caller: Asker) => Promise<void> | undefined;
 
-export type Operation = {
+export type GraphQLOperationRequest = {
   document: DocumentNode;
   operationName: string | null | undefined;
   variables: Readonly<Record<string, unknown>> | null | undefined;
@@ -28,7 +31,7 @@ export const createAdmit = (
   schema: GraphQLSchema,
   { denials, counts, requests }: Pick<Deps, 'denials' | 'counts' | 'requests'>,
   { mutationsPerMinute, revealsPerHour }: RateLimits,
-): Admit => {
+): AdmitRequest => {
   const takeMutation = createRateLimiter({
     max: mutationsPerMinute,
     seconds: 60,
@@ -40,21 +43,21 @@ export const createAdmit = (
     message: 'too many secrets were read',
   });
 
-  /** By the object of the variables, which the answer cache keeps. */
+  /** Keyed by the variables object, which the response cache retains. */
   const costs = new WeakMap<object, { operation: OperationDefinitionNode; cost: number }>();
-  const knownCostOf = (
+  const getCachedCost = (
     document: DocumentNode,
     operation: OperationDefinitionNode,
     variables: Readonly<Record<string, unknown>>,
   ): number => {
-    const known = costs.get(variables);
-    if (known?.operation === operation) return known.cost;
+    const cached = costs.get(variables);
+    if (cached?.operation === operation) return cached.cost;
     const cost = costOf(schema, document, operation, variables);
     costs.set(variables, { operation, cost });
     return cost;
   };
 
-  const count = async (action: string, requester: Asker['requester']): Promise<void> => {
+  const applyRateLimits = async (action: string, requester: Asker['requester']): Promise<void> => {
     const { id } = requester.actor;
     try {
       await takeMutation(id);
@@ -67,10 +70,10 @@ export const createAdmit = (
 
   return ({ document, operationName, variables }, { requester, viewer }) => {
     const operation = getOperationAST(document, operationName);
-    // graphql reports that itself.
+    // graphql-js reports this error itself.
     if (!operation) return;
     if (viewer.stacks) checkStackFields(schema, document);
-    const cost = knownCostOf(document, operation, variables ?? {});
+    const cost = getCachedCost(document, operation, variables ?? {});
     if (cost > maxCost)
       throw new Failure(
         'BAD_USER_INPUT',
@@ -81,7 +84,8 @@ export const createAdmit = (
     const [root] = operation.selectionSet.selections;
     const field = root?.kind === Kind.FIELD ? root.name.value : kind;
     requests.setOperation(kind, field, requester.requestId);
-    if (kind === OperationTypeNode.MUTATION) return count(field, requester).then(() => counts.request(kind));
+    if (kind === OperationTypeNode.MUTATION)
+      return applyRateLimits(field, requester).then(() => counts.request(kind));
     counts.request(kind);
   };
 };

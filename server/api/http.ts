@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { DocumentNode, ExecutionArgs, GraphQLError } from 'graphql';
 import { createYoga, type Plugin } from 'graphql-yoga';
 import type { Context } from '../graphql/context.ts';
-import type { Admit } from './admit-document.ts';
+import type { AdmitRequest } from './admit-document.ts';
 import { createAnswerCache } from './compiled/answer-cache.ts';
 import type { ReadDocument } from './document.ts';
 import { createMaskError } from './errors.ts';
@@ -25,7 +25,7 @@ const securityHeaders = {
 const nothingMayLoad = "default-src 'none'; frame-ancestors 'none'";
 
 /** Makes Yoga use what was read of the request, and our own rules for documents. */
-const useRequest = (read: ReadDocument, admit: Admit, mask: (error: unknown) => GraphQLError) => {
+const useRequest = (read: ReadDocument, admit: AdmitRequest, mask: (error: unknown) => GraphQLError) => {
   const errorsOf = new WeakMap<DocumentNode, readonly GraphQLError[]>();
   const check = async ({ args }: { args: ExecutionArgs }): Promise<void> => {
     const { document, operationName, variableValues: variables } = args;

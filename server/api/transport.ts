@@ -2,7 +2,7 @@
 
 import type { Deps } from '../graphql/context.ts';
 import type { Log } from '../platform/log.ts';
-import type { Admit } from './admit-document.ts';
+import type { AdmitRequest } from './admit-document.ts';
 import type { Authenticate, CredentialsOf } from './authenticate.ts';
 import type { ReadDocument } from './document.ts';
 import type { SlowReaders } from './live/slow-readers.ts';
@@ -13,7 +13,7 @@ export type Transport = {
   credentialsOf: CredentialsOf;
   authenticate: Authenticate;
   read: ReadDocument;
-  admit: Admit;
+  admit: AdmitRequest;
   origins: Origins;
   slowReaders: SlowReaders;
   log: Log;

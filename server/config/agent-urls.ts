@@ -5,7 +5,7 @@ import { withAgentPath } from '../../shared/agent-address.ts';
 const isAgentUrl = (text: string): boolean => URL.canParse(text) && /^wss?:$/.test(new URL(text).protocol);
 
 /** One or more URLs, separated by commas, in the form in which agents report them. */
-export const agentUrlList = z
+export const agentUrlListSchema = z
   .string()
   .transform((text) => text.split(/[,\s]+/).filter((url) => url !== ''))
   .refine((urls) => urls.length > 0 && urls.every(isAgentUrl), {
@@ -14,8 +14,8 @@ export const agentUrlList = z
   .transform((urls) => [...new Set(urls.map((url) => new URL(withAgentPath(url)).href))]);
 
 /**
- * Servers can share one list, but a host must download from the server that printed its line, because the line pins
- * that server's certificate.
+ * Servers can share one list, but a host must download from the server that printed its install command,
+ * because that command pins the server's certificate.
  *
  * @returns the URL with the host of the console or of the listener, otherwise the first.
  */
@@ -23,10 +23,10 @@ export const findOwnAgentUrl = (
   urls: readonly string[],
   { consoleUrl, host, port }: { consoleUrl: string | null; host: string; port: number },
 ): string | null => {
-  const own = consoleUrl === null ? { host: `${host}:${port}`, hostname: host } : new URL(consoleUrl);
+  const ownAddress = consoleUrl === null ? { host: `${host}:${port}`, hostname: host } : new URL(consoleUrl);
   return (
-    urls.find((url) => new URL(url).host === own.host) ??
-    urls.find((url) => new URL(url).hostname === own.hostname) ??
+    urls.find((url) => new URL(url).host === ownAddress.host) ??
+    urls.find((url) => new URL(url).hostname === ownAddress.hostname) ??
     urls[0] ??
     null
   );

@@ -4,23 +4,23 @@ import * as z from 'zod';
 import { type OidcConfig, parseOidcConfig } from '../access/oidc-config.ts';
 import { validateAddress } from '../platform/database/postgres/addresses.ts';
 import { parseOutboundUrl } from '../platform/post-address.ts';
-import { agentUrlList, findOwnAgentUrl } from './agent-urls.ts';
-import { mistypedSettings, problemOf } from './setting-problems.ts';
+import { agentUrlListSchema, findOwnAgentUrl } from './agent-urls.ts';
+import { describeSettingIssue, findMistypedSettings } from './setting-problems.ts';
 
 /** Where the TLS certificate comes from. Null turns TLS off. */
 export type CertificateSource = { kind: 'files'; cert: string; key: string } | { kind: 'self-signed' } | null;
 
-const yes = z
+const yesNoSchema = z
   .enum(['yes', 'no'])
   .default('no')
   .transform((value) => value === 'yes');
 
-const count = z.coerce.number().int().min(1).max(1_000_000);
+const limitSchema = z.coerce.number().int().min(1).max(1_000_000);
 
-/** As many numbers as there are tries after the first. */
-const secondsOf = (list: string, context: z.RefinementCtx): readonly number[] => {
+/** The list has one delay for each retry. */
+const parseRetrySeconds = (list: string, context: z.RefinementCtx): readonly number[] => {
   const seconds = list.split(',').map((text) => (/^\s*\d{1,6}\s*$/.test(text) ? Number(text) : Number.NaN));
-  if (seconds.length <= 20 && seconds.every((each) => each <= 604_800)) return seconds;
+  if (seconds.length <= 20 && seconds.every((item) => item <= 604_800)) return seconds;
   context.addIssue({
     code: 'custom',
     message: 'use up to 20 numbers of seconds, separated by commas, each at most 604800',
@@ -28,7 +28,7 @@ const secondsOf = (list: string, context: z.RefinementCtx): readonly number[] =>
   return z.NEVER;
 };
 
-/** As a browser writes it into the header Origin. */
+/** Whether the text is an origin as a browser sends it in the Origin header. */
 const isOrigin = (text: string): boolean => {
   try {
     return new URL(text).origin === text;
@@ -38,10 +38,10 @@ const isOrigin = (text: string): boolean => {
 };
 
 /** An address can contain a secret, so no message shows it. */
-const hooksOf = (list: string, context: z.RefinementCtx): ReadonlyMap<string, string> => {
+const parseHooks = (list: string, context: z.RefinementCtx): ReadonlyMap<string, string> => {
   const hooks = new Map<string, string>();
-  for (const each of list.split(',').flatMap((text) => text.trim() || [])) {
-    const [name = '', ...rest] = each.split('=');
+  for (const item of list.split(',').flatMap((text) => text.trim() || [])) {
+    const [name = '', ...rest] = item.split('=');
     const url = parseOutboundUrl(rest.join('='));
     if (!/^[\w-]{1,50}$/.test(name) || hooks.has(name) || url === null) {
       context.addIssue({
@@ -73,7 +73,7 @@ const environment = z.object({
   /** Unix socket for agents on this machine. */
   SKEP_SOCKET: z.string().min(1).optional(),
   /** `yes`: a proxy terminates TLS and sets `X-Forwarded-For`. */
-  SKEP_BEHIND_PROXY: yes,
+  SKEP_BEHIND_PROXY: yesNoSchema,
   /** Certificate with its chain, PEM; `SIGHUP` reloads it. */
   SKEP_TLS_CERT: z.string().min(1).optional(),
   /** Private key of the certificate, PEM. */
@@ -91,7 +91,7 @@ const environment = z.object({
   /** Days until history moves from the database to sealed files; unset: never. */
   SKEP_AUDIT_RETENTION_DAYS: z.coerce.number().int().min(1).optional(),
   /** Address for agents, `wss://…/agent`; default: the address it listens on. With two servers, list both, separated by a comma. A server’s own is the one with the host of `SKEP_CONSOLE_URL`, otherwise the first. */
-  SKEP_AGENT_URL: agentUrlList.optional(),
+  SKEP_AGENT_URL: agentUrlListSchema.optional(),
   /** Address of the console; default: the address it listens on. */
   SKEP_CONSOLE_URL: z
     .url({ protocol: /^https?$/, error: 'use an address such as https://skep.example.org:4000' })
@@ -116,39 +116,42 @@ const environment = z.object({
   SKEP_ALLOWED_ORIGINS: z
     .string()
     .default('')
-    .transform((list) => list.split(',').flatMap((each) => each.trim() || []))
+    .transform((list) => list.split(',').flatMap((item) => item.trim() || []))
     .refine(
       (list) => list.every(isOrigin),
       'use origins such as https://console.example, separated by commas',
     ),
   /** Maximum open WebSockets. */
-  SKEP_SOCKETS: count.default(1_000),
+  SKEP_SOCKETS: limitSchema.default(1_000),
   /** Maximum open WebSockets from one address. */
-  SKEP_SOCKETS_PER_ADDRESS: count.default(200),
+  SKEP_SOCKETS_PER_ADDRESS: limitSchema.default(200),
   /** Maximum wrong API keys per address or key id. */
-  SKEP_WRONG_KEYS_PER_MINUTE: count.default(20),
+  SKEP_WRONG_KEYS_PER_MINUTE: limitSchema.default(20),
   /** Maximum mutations per API key or user. */
-  SKEP_MUTATIONS_PER_MINUTE: count.default(600),
+  SKEP_MUTATIONS_PER_MINUTE: limitSchema.default(600),
   /** Maximum join tokens and unlock keys shown per API key or user. */
-  SKEP_REVEALS_PER_HOUR: count.default(10),
+  SKEP_REVEALS_PER_HOUR: limitSchema.default(10),
   /** Host that runs this server, by name or id; `none`, or `auto` to detect it. */
   SKEP_OWN_HOST: z.string().min(1).default('auto'),
   /** Replace the server of this generation; see the error `OTHER_SERVER`. */
   SKEP_TAKE_OVER: z.uuid('use the generation in the message of OTHER_SERVER').optional(),
   /** Hooks for rolling maintenance: `reboot=https://…,patch=https://…`. */
-  SKEP_MAINTENANCE_HOOKS: z.string().default('').transform(hooksOf),
+  SKEP_MAINTENANCE_HOOKS: z.string().default('').transform(parseHooks),
   /** Timeout of a maintenance hook. */
   SKEP_MAINTENANCE_HOOK_SECONDS: z.coerce.number().int().min(1).max(86_400).default(600),
   /** How long a problem lasts before it raises an alarm. */
   SKEP_WEBHOOK_GRACE_SECONDS: z.coerce.number().min(0).max(3_600).default(30),
   /** Waits between attempts; default: `5,300,1800,7200,18000,36000,36000`. */
-  SKEP_WEBHOOK_RETRY_SECONDS: z.string().default('5,300,1800,7200,18000,36000,36000').transform(secondsOf),
+  SKEP_WEBHOOK_RETRY_SECONDS: z
+    .string()
+    .default('5,300,1800,7200,18000,36000,36000')
+    .transform(parseRetrySeconds),
   /** Timeout of a delivery. */
   SKEP_WEBHOOK_SECONDS: z.coerce.number().min(0.1).max(60).default(15),
   /** Hours without a successful delivery until a webhook is disabled. */
   SKEP_WEBHOOK_DISABLE_HOURS: z.coerce.number().min(0).max(8_760).default(120),
   /** `yes`: allow webhooks to link-local addresses, where clouds serve credentials. */
-  SKEP_WEBHOOK_LINK_LOCAL: yes,
+  SKEP_WEBHOOK_LINK_LOCAL: yesNoSchema,
   /** `no`: turn off `/metrics`. */
   SKEP_METRICS: z.enum(['yes', 'no']).default('yes'),
   /** Send traces to this OTLP/HTTP address, without `/v1/traces`. */
@@ -174,14 +177,14 @@ type FieldName<Name extends string> = Name extends `SKEP_${infer Rest}`
     ? `${Lowercase<First>}${Capitalize<FieldName<Rest>>}`
     : Lowercase<Name>;
 
-/** Each setting by its name; null: not set. */
-type Named = {
+/** The settings by field name. An unset one is null. */
+type NamedSettings = {
   [Name in keyof Settings & string as FieldName<Name>]-?: undefined extends Settings[Name]
     ? Exclude<Settings[Name], undefined> | null
     : Settings[Name];
 };
 
-export type Config = Omit<Named, 'tls' | 'metrics' | 'agentUrl'> & {
+export type Config = Omit<NamedSettings, 'tls' | 'metrics' | 'agentUrl'> & {
   /** This server's entry of `agentUrls`. */
   agentUrl: string | null;
   /** The addresses of all servers; empty if none is configured. */
@@ -193,47 +196,51 @@ export type Config = Omit<Named, 'tls' | 'metrics' | 'agentUrl'> & {
   development: boolean;
 };
 
-const fieldName = (name: string): string =>
+const toFieldName = (name: string): string =>
   name
     .replace(/^SKEP_/, '')
     .toLowerCase()
     .replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
 
-const namesOf = (settings: Settings): Named =>
+const toNamedSettings = (settings: Settings): NamedSettings =>
   Object.fromEntries(
-    Object.keys(environment.shape).map((name) => [fieldName(name), settings[name as keyof Settings] ?? null]),
-  ) as Named;
+    Object.keys(environment.shape).map((name) => [
+      toFieldName(name),
+      settings[name as keyof Settings] ?? null,
+    ]),
+  ) as NamedSettings;
 
-/** @throws Error: half a pair, or two ways at once. */
-const tlsOf = (data: Settings): CertificateSource => {
-  const [made, cert, key] = [data.SKEP_TLS, data.SKEP_TLS_CERT, data.SKEP_TLS_KEY];
+/** @throws Error if only one of certificate and key is set, or if they are combined with `self-signed`. */
+const parseCertificateSource = (data: Settings): CertificateSource => {
+  const [tlsMode, cert, key] = [data.SKEP_TLS, data.SKEP_TLS_CERT, data.SKEP_TLS_KEY];
   if ((cert === undefined) !== (key === undefined))
     throw new Error('set both SKEP_TLS_CERT and SKEP_TLS_KEY, or neither');
-  if (cert === undefined || key === undefined) return made === 'no' ? null : { kind: 'self-signed' };
-  if (made === 'self-signed') throw new Error('set either SKEP_TLS=self-signed or SKEP_TLS_CERT, not both');
+  if (cert === undefined || key === undefined) return tlsMode === 'no' ? null : { kind: 'self-signed' };
+  if (tlsMode === 'self-signed')
+    throw new Error('set either SKEP_TLS=self-signed or SKEP_TLS_CERT, not both');
   return { kind: 'files', cert: resolve(cert), key: resolve(key) };
 };
 
 const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || host.startsWith('127.');
 
-/** @throws Error with a sentence for the person who starts the server. */
+/** @throws Error with a message for the operator. */
 export const readConfig = (env: NodeJS.ProcessEnv): Config => {
   const parsed = environment.safeParse(env);
   if (!parsed.success) {
     const issue = parsed.error.issues[0];
-    throw new Error(`${issue?.path.join('.')}: ${issue && problemOf(issue)}`);
+    throw new Error(`${issue?.path.join('.')}: ${issue && describeSettingIssue(issue)}`);
   }
   const { data } = parsed;
-  const tls = tlsOf(data);
+  const tls = parseCertificateSource(data);
   if (!isLoopback(data.SKEP_HOST) && !data.SKEP_BEHIND_PROXY && tls === null)
     throw new Error(
       'SKEP_HOST: without TLS, the server listens only on 127.0.0.1. Set SKEP_TLS=self-signed, or SKEP_TLS_CERT and SKEP_TLS_KEY, or SKEP_BEHIND_PROXY=yes if a proxy terminates TLS',
     );
-  // The provider sends browsers back to this address, and knows it letter by letter.
+  // The OpenID provider redirects browsers to the console's address, which must match exactly.
   const isReachedElsewhere =
     data.SKEP_CONSOLE_URL === undefined && (data.SKEP_BEHIND_PROXY || !isLoopback(data.SKEP_HOST));
-  const named = namesOf(data);
+  const named = toNamedSettings(data);
   const agentUrls = data.SKEP_AGENT_URL ?? [];
   return {
     ...named,
@@ -249,6 +256,6 @@ export const readConfig = (env: NodeJS.ProcessEnv): Config => {
   };
 };
 
-/** What to say about names in the environment that are probably mistyped settings. */
-export const mistyped = (env: NodeJS.ProcessEnv): string[] =>
-  mistypedSettings(env, Object.keys(environment.shape));
+/** Returns warnings about environment variables that are probably mistyped settings. */
+export const findSettingTypos = (env: NodeJS.ProcessEnv): string[] =>
+  findMistypedSettings(env, Object.keys(environment.shape));

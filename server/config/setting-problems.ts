@@ -1,9 +1,9 @@
-// What is wrong with the server's settings, in words for the person who starts it.
+// Describes problems with the server's settings for the operator.
 import type * as z from 'zod';
 import { suggestName } from '../platform/similar-names.ts';
 
-/** Never repeats the value, which can be secret. */
-export const problemOf = (issue: z.core.$ZodIssue): string => {
+/** The description never includes the value, which can be secret. */
+export const describeSettingIssue = (issue: z.core.$ZodIssue): string => {
   if (issue.code === 'invalid_value') return `use ${issue.values.join(' or ')}`;
   if (issue.code === 'invalid_type' && issue.expected === 'number') return 'use a number';
   if (issue.code === 'too_small')
@@ -12,11 +12,13 @@ export const problemOf = (issue: z.core.$ZodIssue): string => {
   return issue.message;
 };
 
-/** A warning for each mistyped name, which would otherwise be ignored without a word. @param known names of settings */
-export const mistypedSettings = (env: NodeJS.ProcessEnv, known: readonly string[]): string[] =>
+/** Returns a warning for each mistyped name, which would otherwise be ignored silently. */
+export const findMistypedSettings = (env: NodeJS.ProcessEnv, settingNames: readonly string[]): string[] =>
   Object.keys(env)
-    .filter((name) => name.startsWith('SKEP_') && !known.includes(name))
+    .filter((name) => name.startsWith('SKEP_') && !settingNames.includes(name))
     .flatMap((name) => {
-      const meant = suggestName(name, known);
-      return meant === null ? [] : [`${name} is not a setting and was ignored. Did you mean ${meant}?`];
+      const suggestion = suggestName(name, settingNames);
+      return suggestion === null
+        ? []
+        : [`${name} is not a setting and was ignored. Did you mean ${suggestion}?`];
     });

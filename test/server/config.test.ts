@@ -1,6 +1,6 @@
 // Mistyped settings: the server suggests a correction, and never echoes a value.
 import { expect, it } from 'vitest';
-import { mistyped, readConfig } from '../../server/config/config.ts';
+import { findSettingTypos, readConfig } from '../../server/config/config.ts';
 
 it.each([
   ['SKEP_PORT', 'abc', 'use a number'],
@@ -30,7 +30,7 @@ it('two servers can share one list of addresses, and each finds its own', () => 
 });
 
 it('a mistyped name is not silently ignored, and settings of other programs are left alone', () => {
-  expect(mistyped({ SKEP_HSOT: '0.0.0.0', SKEP_HOST: '::1', SKEP_SERVER: 'x', SKEP_KEY: 'x' })).toEqual([
-    'SKEP_HSOT is not a setting and was ignored. Did you mean SKEP_HOST?',
-  ]);
+  expect(
+    findSettingTypos({ SKEP_HSOT: '0.0.0.0', SKEP_HOST: '::1', SKEP_SERVER: 'x', SKEP_KEY: 'x' }),
+  ).toEqual(['SKEP_HSOT is not a setting and was ignored. Did you mean SKEP_HOST?']);
 });

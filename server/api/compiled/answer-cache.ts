@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type GraphQLSchema, getOperationAST } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import type { Deps } from '../../graphql/context.ts';
-import type { Admit, Operation } from '../admit-document.ts';
+import type { AdmitRequest, GraphQLOperationRequest } from '../admit-document.ts';
 import type { ReadDocument } from '../document.ts';
 import { createPermissionsKey } from '../permissions-key.ts';
 import type { GraphqlRequest } from '../request-body.ts';
@@ -32,7 +32,7 @@ const mediaTypes: ReadonlyMap<string, string> = new Map([
 const longestQuery = 8_192;
 export const cacheLimits = { answers: 1_000, bytes: 33_554_432 } as const;
 
-type Query = CompiledQuery & { operation: Operation };
+type Query = CompiledQuery & { operation: GraphQLOperationRequest };
 /** `version`: of the state that it was written from. */
 type Answer = { query: Query; version: string; bytes: Buffer };
 
@@ -45,7 +45,7 @@ export const createAnswerCache = ({
   schema: GraphQLSchema;
   parts: Deps;
   read: ReadDocument;
-  admit: Admit;
+  admit: AdmitRequest;
 }): AnswerFromCache => {
   const { clusters, events, principals } = parts;
   const compile = createCompileQuery(schema);
