@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { listReleases, releaseFolder } from '../../scripts/releases.ts';
-import type { About } from '../fixtures/make-release.ts';
+import type { ReleaseInfo } from '../fixtures/make-release.ts';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -17,7 +17,7 @@ export const newestRelease = releases[0] ?? '';
 export const getReleaseFile = (name: string, file: string): string =>
   join(releaseFolder(checkout, name), file);
 
-export const readReleaseInfo = (name: string): About =>
+export const readReleaseInfo = (name: string): ReleaseInfo =>
   JSON.parse(readFileSync(getReleaseFile(name, 'about.json'), 'utf8'));
 
 /** Restores the data directory as the release's server left it. */

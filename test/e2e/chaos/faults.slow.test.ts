@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { postgresLacks } from '../../support/database.ts';
 import { createRandom } from '../../support/random.ts';
 import { runFaults } from './run.ts';
-import { engines, say, sum } from './short.ts';
+import { engines, print, sumCounts } from './short.ts';
 
 describe.skipIf(postgresLacks('a file to read all rows of'))(
   'chaos, on SIMULATED engines (which have named faults and record what really happened)',
@@ -13,9 +13,9 @@ describe.skipIf(postgresLacks('a file to read all rows of'))(
     }, async () => {
       const random = createRandom();
       console.log(`SKEP_TEST_SEED=${random.seed}`);
-      const result = await runFaults({ engines, random, durationMs: 30_000, withLong: false, print: say });
+      const result = await runFaults({ engines, random, durationMs: 30_000, withLong: false, print });
       expect(result.violations).toEqual([]);
-      expect(sum(result.faults)).toBeGreaterThan(3);
+      expect(sumCounts(result.faults)).toBeGreaterThan(3);
       expect(result.outcomes.get('SUCCEEDED')).toBeGreaterThan(5);
     });
   },

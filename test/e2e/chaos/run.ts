@@ -11,7 +11,7 @@ import { type Fault, listFaults } from './faults.ts';
 import type { Kill } from './kills.ts';
 import { killAgents, killServers } from './many-kills.ts';
 import { repairClusters } from './repair.ts';
-import { checkAll, comeToRest } from './settle.ts';
+import { checkAll, waitUntilSettled } from './settle.ts';
 import { createSubscribers } from './subscribers.ts';
 
 export type ChaosResult = {
@@ -101,9 +101,9 @@ const runChaos = async ({
       const settleStartedAt = performance.now();
       const healedAt = Date.now();
       for (const proxy of arena.proxies.values()) proxy.heal();
-      const [, faults] = await Promise.all([clients.stop(), comeToRest(arena)]);
-      const late = await comeToRest(arena);
-      const checked = await checkAll({ arena, clients, subscribers, base: baseline, isLast: !hasMoreRounds });
+      const [, faults] = await Promise.all([clients.stop(), waitUntilSettled(arena)]);
+      const late = await waitUntilSettled(arena);
+      const checked = await checkAll({ arena, clients, subscribers, baseline, isLast: !hasMoreRounds });
       stored = checked.stored;
       const lateResponses = findLateResponses(clients.calls, healedAt);
       for (const fault of [...faults, ...late, ...lateResponses, ...checked.faults]) {

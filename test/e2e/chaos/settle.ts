@@ -1,4 +1,4 @@
-// Between two rounds: everything is healed, all must come to rest in time, and everything is checked.
+// Between rounds, after all faults have healed, the system must settle in time and is then checked.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Effect } from '../../../lab/simulated/effect.ts';
 import { until } from '../../support/until.ts';
@@ -11,66 +11,71 @@ import type { Clients } from './clients.ts';
 import { readStoredState, type StoredState } from './database.ts';
 import type { Subscribers } from './subscribers.ts';
 
-/** From the healing on (research: I4, I8). */
-const endMs = 120_000;
-const connectMs = 45_000;
+/** Both timeouts count from the moment of healing (research: I4, I8). */
+const operationsTimeoutMs = 120_000;
+const connectTimeoutMs = 45_000;
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** Waits until agents are connected, clusters are read and operations have ended. @returns what did not come to rest. */
-export const comeToRest = async ({ system, clusters }: Arena): Promise<string[]> => {
+/**
+ * Waits until agents are connected, clusters are read and operations have ended.
+ * @returns what did not settle.
+ */
+export const waitUntilSettled = async ({ system, clusters }: Arena): Promise<string[]> => {
   const faults: string[] = [];
-  const healed = performance.now();
-  const connected = async (): Promise<boolean> => {
-    const { hosts, clusters: seen } = await system.graphql(
+  const healedAt = performance.now();
+  const isConnected = async (): Promise<boolean> => {
+    const { hosts, clusters: observedClusters } = await system.graphql(
       '{ hosts(first: 1000) { edges { node { name status } } } clusters { id state watcher { stale } } }',
     );
     return (
       hosts.edges.every(({ node }: Record<string, any>) => node.status === 'CONNECTED') &&
-      seen
+      observedClusters
         .filter(({ id }: { id: string }) => clusters.includes(id))
         .every(({ watcher }: Record<string, any>) => !watcher.stale)
     );
   };
-  await until(connected, 'agents are connected and clusters are read', connectMs).catch((error: unknown) =>
-    faults.push(messageOf(error)),
+  await until(isConnected, 'agents are connected and clusters are read', connectTimeoutMs).catch(
+    (error: unknown) => faults.push(getErrorMessage(error)),
   );
-  const open = async (): Promise<string[]> =>
+  const listOpenOperations = async (): Promise<string[]> =>
     (
       await system.graphql(
         '{ operations(filter: { open: true }, first: 100) { edges { node { id action state } } } }',
       )
     ).operations.edges.map(({ node }: Record<string, any>) => `${node.action} ${node.id} ${node.state}`);
   await until(
-    async () => (await open()).length === 0,
+    async () => (await listOpenOperations()).length === 0,
     'all operations have ended',
-    Math.max(1_000, endMs - (performance.now() - healed)),
+    Math.max(1_000, operationsTimeoutMs - (performance.now() - healedAt)),
   ).catch(async () =>
-    faults.push(`not ended ${endMs / 1_000} s after healing: ${(await open().catch(() => [])).join(', ')}`),
+    faults.push(
+      `not ended ${operationsTimeoutMs / 1_000} s after healing: ${(await listOpenOperations().catch(() => [])).join(', ')}`,
+    ),
   );
   return faults;
 };
 
-/** All that can be asked of a system at rest. `parts`: what is looked at beside the records. */
+/** Runs all checks on a settled system. The search for secrets runs only after the last round. */
 export const checkAll = async ({
   arena,
   clients,
   subscribers,
-  base,
+  baseline,
   isLast,
 }: {
   arena: Arena;
   clients: Clients;
   subscribers: Subscribers;
-  base: ResourceUsage;
+  baseline: ResourceUsage;
   isLast: boolean;
 }): Promise<{ faults: string[]; stored: StoredState }> => {
-  // The last answers of the watchers and of the subscribers' tables.
+  // This leaves time for the last results of the watchers and the subscribers.
   await delay(500);
-  const streams = await subscribers.check(() => readStoredState(arena));
+  const subscriberFaults = await subscribers.check(() => readStoredState(arena));
   const stored = readStoredState(arena);
   const effects: readonly Effect[] = arena.system.machines.world?.effects() ?? [];
-  const isTrue =
+  const truthFaults =
     arena.system.machines.world === null
       ? []
       : [...checkEffects(arena, effects, stored), ...checkSuccess(arena, effects, stored)];
@@ -81,10 +86,10 @@ export const checkAll = async ({
       ...(await checkAudit(arena.system.graphql, stored)),
       ...checkResponses(clients.calls, stored),
       ...checkOutcomes(stored),
-      ...isTrue,
-      ...streams,
+      ...truthFaults,
+      ...subscriberFaults,
       ...checkLogs(arena),
-      ...(await checkResourceUsage(arena, base)),
+      ...(await checkResourceUsage(arena, baseline)),
       ...(isLast ? checkSecrets(arena) : []),
     ],
   };

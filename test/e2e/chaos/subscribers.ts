@@ -1,4 +1,5 @@
-// Subscribers that come back by their cursor, whatever happens: each must have heard the whole table, once and in order.
+// Subscribers that resume from their cursor after any failure. Each must receive the whole event table, once
+// and in order.
 import { setTimeout as delay } from 'node:timers/promises';
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
@@ -7,7 +8,10 @@ import type { Arena } from './arena.ts';
 import type { StoredState } from './database.ts';
 
 export type Subscribers = {
-  /** What they missed, heard twice or out of order, against the table (promise 6). Waits until they have caught up. */
+  /**
+   * Waits until they have caught up, then reports events that they missed, received twice or received out of
+   * order (promise 6).
+   */
   check(read: () => StoredState): Promise<string[]>;
   stop(): Promise<void>;
 };
@@ -18,19 +22,19 @@ const topics = {
   AUDIT: 'auditRecorded',
   HOST: 'hostChanged',
 };
-const seqOf = (cursor: string): number =>
+const parseCursorSeq = (cursor: string): number =>
   Number(Buffer.from(cursor, 'base64url').toString().split(':').at(-1));
 
 export const createSubscribers = async (arena: Arena): Promise<Subscribers> => {
   const { system, appendHistory } = arena;
-  const first: string = (await system.graphql('{ eventCursor }')).eventCursor;
+  const firstCursor: string = (await system.graphql('{ eventCursor }')).eventCursor;
   let running = true;
-  const heard = new Map<string, number[]>();
+  const receivedByTopic = new Map<string, number[]>();
 
   const follow = async (topic: string, field: string): Promise<void> => {
     const received: number[] = [];
-    heard.set(topic, received);
-    let cursor = first;
+    receivedByTopic.set(topic, received);
+    let cursor = firstCursor;
     while (running) {
       const client = createClient({
         url: system.server.socketUrl,
@@ -45,22 +49,26 @@ export const createSubscribers = async (arena: Arena): Promise<Subscribers> => {
           after: cursor,
         },
       );
-      let taken = 0;
+      let consumed = 0;
       while (running && subscriber.errors.length === 0) {
-        for (const item of subscriber.received.slice(taken)) {
+        for (const item of subscriber.received.slice(consumed)) {
           cursor = item.cursor;
-          received.push(seqOf(cursor));
+          received.push(parseCursorSeq(cursor));
         }
-        taken = subscriber.received.length;
+        consumed = subscriber.received.length;
         await delay(100);
       }
-      // What came between the last look and the end is asked for again, by the cursor before it.
+      // Events that arrived after the last poll are requested again, from the previous cursor.
       for (const error of subscriber.errors)
         if (/CURSOR/.test(JSON.stringify(error))) {
           arena.violations.push(`${field} was refused its own cursor: ${JSON.stringify(error)}`);
           running = false;
         }
-      appendHistory('subscribers', { field, after: seqOf(cursor), errors: subscriber.errors.map(String) });
+      appendHistory('subscribers', {
+        field,
+        after: parseCursorSeq(cursor),
+        errors: subscriber.errors.map(String),
+      });
       subscriber.stop();
       await client.dispose();
       await delay(200);
@@ -70,20 +78,20 @@ export const createSubscribers = async (arena: Arena): Promise<Subscribers> => {
 
   return {
     check: async (read) => {
-      const from = seqOf(first);
+      const from = parseCursorSeq(firstCursor);
       const stored = read();
       const faults: string[] = [];
       for (const topic of Object.keys(topics)) {
         const table = stored.events(topic).filter((seq) => seq > from);
-        const received = heard.get(topic) ?? [];
-        const end = performance.now() + 20_000;
-        while ((received.at(-1) ?? from) < (table.at(-1) ?? from) && performance.now() < end)
+        const received = receivedByTopic.get(topic) ?? [];
+        const deadline = performance.now() + 20_000;
+        while ((received.at(-1) ?? from) < (table.at(-1) ?? from) && performance.now() < deadline)
           await delay(100);
-        const own = received.filter((seq) => seq <= (table.at(-1) ?? from));
-        const wrong = table.findIndex((seq, index) => own[index] !== seq);
-        if (wrong >= 0 || own.length !== table.length)
+        const compared = received.filter((seq) => seq <= (table.at(-1) ?? from));
+        const mismatchIndex = table.findIndex((seq, index) => compared[index] !== seq);
+        if (mismatchIndex >= 0 || compared.length !== table.length)
           faults.push(
-            `a subscriber of ${topic} heard ${own.length} of ${table.length} events; the first that differs is ${own[wrong]} for ${table[wrong]}`,
+            `a subscriber of ${topic} heard ${compared.length} of ${table.length} events; the first that differs is ${compared[mismatchIndex]} for ${table[mismatchIndex]}`,
           );
       }
       return faults;

@@ -22,7 +22,7 @@ import {
   unpackRelease,
 } from '../../support/releases.ts';
 import { runServerCommand } from '../../support/server-command.ts';
-import { holdsHistory, testReleaseData } from './release-data.ts';
+import { expectAuditLogIntact, testReleaseData } from './release-data.ts';
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url));
 const migrations = readdirSync(join(checkout, 'prisma/migrations'))
@@ -96,7 +96,7 @@ describe('the current server on a restored backup of the last release', () => {
     );
     expect(lastMigrationIn(join(data, at(copiesIn(data), 0)))).toBe(about.lastMigration);
     await start();
-    await holdsHistory(graphql, name);
+    await expectAuditLogIntact(graphql, name);
     expect(await readAudit(graphql, { action: 'restored' })).toHaveLength(1);
     for (const id of [about.openOperation, about.openMaintenance])
       expect(await readOperation(graphql, id)).toMatchObject({ failure: { code: 'RESTORED' } });

@@ -1,4 +1,4 @@
-// The tests that today's server must pass on the stored data of a release, on either database.
+// The tests that the current server must pass on the stored data of a release, on either database.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { Webhook } from 'standardwebhooks';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester, postGraphQL } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
-import type { Answered } from '../../fixtures/ask-all.ts';
+import type { RecordedResponse } from '../../fixtures/ask-all.ts';
 import { send } from '../../server/api/raw.ts';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
 import { getOrigin, signIn } from '../../support/console.ts';
@@ -20,7 +20,7 @@ import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
 
 /** Checks that the audit log verifies and still contains the last signed record of the release. */
-export const holdsHistory = async (graphql: GraphQLRequester, name: string): Promise<void> => {
+export const expectAuditLogIntact = async (graphql: GraphQLRequester, name: string): Promise<void> => {
   const { head } = readReleaseInfo(name);
   const { verifyAudit, auditLog } = await graphql(
     'query($filter: AuditFilter) { verifyAudit { ok fault { seq message } } auditLog(filter: $filter) { edges { node { hash } } } }',
@@ -31,10 +31,10 @@ export const holdsHistory = async (graphql: GraphQLRequester, name: string): Pro
 };
 
 /**
- * Sentences are not promised. A start can find problems, which are events and move the cursor, and the key that asks is used
- * by that.
+ * The wording of messages is not guaranteed. A start can find problems, which are events and move the cursor,
+ * and the request itself updates the key's `lastUsedAt`.
  */
-const wordy = new Set([
+const unstableFields = new Set([
   'advice',
   'description',
   'detail',
@@ -45,34 +45,35 @@ const wordy = new Set([
   'remedy',
   'trouble',
 ]);
-/** @param known permissions of the release: later ones may be added. */
-const promised = (value: unknown, known: ReadonlySet<string>): unknown =>
+/** @param releasePermissions the permissions that the release had, because later versions may add more. */
+const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>): unknown =>
   JSON.parse(
     JSON.stringify(value, (name, inner) => {
       if (name === 'permissions' && Array.isArray(inner))
-        return inner.filter((one) => known.has(one.name ?? one));
+        return inner.filter((permission) => releasePermissions.has(permission.name ?? permission));
       // Values of driver options are masked now; masking.slow.test.ts checks that.
       if (name === 'Options') return Object.keys(inner ?? {});
       if (/\.Options\./.test(inner?.path)) return inner.path;
-      return wordy.has(name) && inner !== null ? '…' : inner;
+      return unstableFields.has(name) && inner !== null ? '…' : inner;
     }),
   );
 
 /**
  * Declares the tests in the current suite.
- * @param name of the fixture's folder, such as `8663e03` or `8663e03/postgres`.
- * @param install puts the release's data into the data folder, and returns the settings that the server needs for it.
+ * @param name the fixture's folder, such as `8663e03` or `8663e03/postgres`.
+ * @param install puts the release's data into the data folder, and returns the settings that the server needs
+ * for it.
  */
 export const testReleaseData = (
   name: string,
   install: (data: string) => Promise<NodeJS.ProcessEnv>,
 ): (() => { data: string; server: ServerProcess }) => {
-  const about = readReleaseInfo(name);
-  const answers: Answered[] = JSON.parse(
+  const release = readReleaseInfo(name);
+  const responses: RecordedResponse[] = JSON.parse(
     gunzipSync(readFileSync(getReleaseFile(name, 'answers.json.gz'))).toString(),
   );
   const permissions = new Set<string>(
-    answers.flatMap(({ data }: any) => data.permissions ?? []).map((one) => one.name),
+    responses.flatMap(({ data }: any) => data.permissions ?? []).map((permission) => permission.name),
   );
   const env = getReleaseClockEnv(name);
   let dir: string;
@@ -83,7 +84,7 @@ export const testReleaseData = (
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
     Object.assign(env, await install(join(dir, 'data')));
     server = await startServer({ dir, env });
-    graphql = createRequester(() => server.url, about.adminKey);
+    graphql = createRequester(() => server.url, release.adminKey);
   });
   afterAll(async () => {
     await server?.stop();
@@ -91,8 +92,8 @@ export const testReleaseData = (
   });
 
   // Problems are not stored data: they depend on how long the server has run without its agents.
-  const stored = answers.filter(({ query }) => !query.startsWith('query Problems'));
-  it.each(stored.map((answer) => [/\w+ (\w+)/.exec(answer.query)?.[1], answer] as const))(
+  const stored = responses.filter(({ query }) => !query.startsWith('query Problems'));
+  it.each(stored.map((response) => [/\w+ (\w+)/.exec(response.query)?.[1], response] as const))(
     'gives the same answer to the query %s',
     async (_, { query, variables, data }) => {
       expect(permissions.size).toBeGreaterThan(20);
@@ -102,12 +103,14 @@ export const testReleaseData = (
           const { clusters } = await graphql('{ clusters { fleet { failure { code } } } }');
           return clusters.every(({ fleet }: any) => fleet === null || fleet.failure !== null);
         }, 'the fleet documents were compared');
-      expect(promised(await graphql(query, variables), permissions)).toEqual(promised(data, permissions));
+      expect(toStableValue(await graphql(query, variables), permissions)).toEqual(
+        toStableValue(data, permissions),
+      );
     },
   );
 
   it('has the whole history', async () => {
-    await holdsHistory(graphql, name);
+    await expectAuditLogIntact(graphql, name);
     expect(await readAudit(graphql, { action: 'restored' })).toEqual([]);
   });
 
@@ -126,17 +129,17 @@ export const testReleaseData = (
 
   it('lets in the same keys and sessions', async () => {
     const viewer = '{ viewer { name } }';
-    expect((await createRequester(() => server.url, about.viewerKey)(viewer)).viewer).toEqual({
+    expect((await createRequester(() => server.url, release.viewerKey)(viewer)).viewer).toEqual({
       name: 'screens',
     });
-    const { body } = await postGraphQL(server.url, about.revokedKey, viewer);
+    const { body } = await postGraphQL(server.url, release.revokedKey, viewer);
     expect(body.errors?.[0]?.extensions?.code).toBe('UNAUTHENTICATED');
-    const headers = { cookie: about.cookie, origin: getOrigin(server) };
+    const headers = { cookie: release.cookie, origin: getOrigin(server) };
     const { data } = await send(server, { key: null, body: JSON.stringify({ query: viewer }), headers });
     expect(data?.viewer).toEqual({ name: 'screens' });
   });
 
-  const { stack } = about;
+  const { stack } = release;
   if (stack)
     it('keeps the deployments of a stack, the key limited to it, and accounts', async () => {
       expect(await readOperation(graphql, stack.deployment)).toMatchObject({
@@ -156,12 +159,12 @@ export const testReleaseData = (
   it('goes on from a cursor', async () => {
     const events = subscribeSse(
       server.url,
-      about.adminKey,
+      release.adminKey,
       'subscription($after: String) { operationChanged(after: $after) { operation { id state } } }',
-      { after: about.cursor },
+      { after: release.cursor },
     );
     await events.next(
-      ({ operation }) => operation.id === about.endedOperation && operation.state === 'SUCCEEDED',
+      ({ operation }) => operation.id === release.endedOperation && operation.state === 'SUCCEEDED',
       'the end of the operation after the cursor',
     );
     events.stop();
@@ -171,8 +174,8 @@ export const testReleaseData = (
   it('sends an old delivery again, signed with the old secret', async () => {
     const receiver = await startReceiver();
     try {
-      const perform = createPerform(server.url, about.adminKey);
-      const { id, secret, delivery } = about.webhook;
+      const perform = createPerform(server.url, release.adminKey);
+      const { id, secret, delivery } = release.webhook;
       await perform('updateWebhook', { id, url: receiver.url, enabled: true });
       await perform('redeliver', { delivery });
       const received = await receiver.of('operation.failed');
@@ -187,7 +190,7 @@ export const testReleaseData = (
   });
 
   it('still has open operations open, and cancels one', async () => {
-    const { openOperation, openMaintenance } = about;
+    const { openOperation, openMaintenance } = release;
     expect(await readOperation(graphql, openMaintenance)).toMatchObject({ endedAt: null });
     expect(await readOperation(graphql, openOperation)).toMatchObject({ endedAt: null });
     await startOperation(graphql, 'cancelOperation', { id: openOperation });
