@@ -1,4 +1,5 @@
-// What must hold for any input of each parser. This is the program of the thread in which the inputs run.
+// The invariants of each parser for any input. This is the entry point of the worker thread that runs the
+// inputs.
 import assert from 'node:assert/strict';
 import { parentPort } from 'node:worker_threads';
 import { CommandFailure } from '../../agent/commands/failure.ts';
@@ -11,47 +12,50 @@ import { parseEnvFile } from '../../stack-file/env-file.ts';
 import { readStack } from '../../stack-file/stack.ts';
 import { StackFileError } from '../../stack-file/value.ts';
 import { replaceVariables } from '../../stack-file/variables.ts';
-import { expand, type InputOf, type Target } from './inputs.ts';
+import { expand, type FuzzTarget, type InputOf } from './inputs.ts';
 
-export type Verdict = 'accepted' | 'refused';
+export type ParseOutcome = 'accepted' | 'refused';
 
 const variables = new Map(Object.entries({ A: 'a', EMPTY: '', LONG: 'x'.repeat(200) }));
 const lookup = (name: string): string | null => variables.get(name) ?? null;
 
-/** The parsers turn caught errors into messages, so a defect can look like a refusal. These are the words of V8. */
-const assertOwnMessage = (message: string): void =>
+/**
+ * The parsers turn caught errors into messages, so a defect can look like a refusal. The pattern matches V8's
+ * error messages.
+ */
+const assertNotRuntimeError = (message: string): void =>
   assert.doesNotMatch(
     message.slice(0, 10_000),
     /Cannot (read|convert|destructure)|is not (a function|iterable)|call stack|Invalid (string|array|count)|in JSON at|argument must be/,
   );
 
-const verdictOf = (parse: () => unknown, isRefusal: (error: Error) => boolean): Verdict => {
+const classifyParse = (parse: () => unknown, isRefusal: (error: Error) => boolean): ParseOutcome => {
   try {
     parse();
     return 'accepted';
   } catch (error) {
     if (!(error instanceof Error) || !isRefusal(error)) throw error;
-    assertOwnMessage(error.message);
+    assertNotRuntimeError(error.message);
     return 'refused';
   }
 };
 
-const checks: { [Name in Target]: (input: InputOf<Name>) => Verdict } = {
+const checks: { [Name in FuzzTarget]: (input: InputOf<Name>) => ParseOutcome } = {
   stackFiles: (texts) => {
     const files = texts.map((text, index) => ({ name: `${index}.yml`, text: expand(text) }));
-    const surroundings = { folder: '/', getVariable: lookup, readFile: () => Buffer.from('A=1\n') };
-    return verdictOf(
-      () => structuredClone(readStack('s', files, surroundings)),
+    const environment = { folder: '/', getVariable: lookup, readFile: () => Buffer.from('A=1\n') };
+    return classifyParse(
+      () => structuredClone(readStack('s', files, environment)),
       (error) => error instanceof StackFileError && /^\d\.yml:[1-9]\d*: /.test(error.message),
     );
   },
   fleetDocument: (text) =>
-    verdictOf(
+    classifyParse(
       () => structuredClone(parseDocument(expand(text))),
       (error) => error instanceof Failure && error.code === 'BAD_USER_INPUT',
     ),
   envFile: (text) =>
-    verdictOf(
+    classifyParse(
       () => {
         for (const [name, value] of parseEnvFile(Buffer.from(expand(text)), lookup).variables)
           assert.ok(/^[^ \t\n=]+$/.test(name) && !value.includes('\n'));
@@ -71,12 +75,12 @@ const checks: { [Name in Target]: (input: InputOf<Name>) => Verdict } = {
       );
     assert.ok(replace(text.split('$').join('$$')) === text && problems.length === 0, '$$ escapes every $');
     replace(text);
-    problems.forEach(assertOwnMessage);
+    problems.forEach(assertNotRuntimeError);
     return problems.length > 0 ? 'refused' : 'accepted';
   },
   template: (text) =>
-    verdictOf(
-      // Linux passes no longer argument to a program.
+    classifyParse(
+      // This is the maximum length of a program argument on Linux.
       () =>
         parseTemplate(expand(text).slice(0, 131_072))({
           Name: 'web',
@@ -103,13 +107,13 @@ const checks: { [Name in Target]: (input: InputOf<Name>) => Verdict } = {
       });
       return JSON.stringify([...lines, ...parser.rest()]);
     };
-    return verdictOf(
+    return classifyParse(
       () => assert.ok(parse(cuts) === parse([]), 'the lines do not depend on how the bytes arrive'),
       (error) => error instanceof CommandFailure,
     );
   },
 };
 
-parentPort?.on('message', ({ target, input }: { target: Target; input: never }) =>
+parentPort?.on('message', ({ target, input }: { target: FuzzTarget; input: never }) =>
   parentPort?.postMessage(checks[target](input)),
 );

@@ -4,15 +4,18 @@ import { Worker } from 'node:worker_threads';
 import { build } from 'esbuild';
 import fc from 'fast-check';
 import { createWorkerQueue } from '../../server/platform/worker-queue.ts';
-import type { Verdict } from './checks.ts';
-import { createInputs, type Target } from './inputs.ts';
+import type { ParseOutcome } from './checks.ts';
+import { createInputs, type FuzzTarget } from './inputs.ts';
 
-export const targets = Object.keys(createInputs(1)) as Target[];
+export const targets = Object.keys(createInputs(1)) as FuzzTarget[];
 
-/** Less than a parser thread of the server has. */
+/** This is less than a parser thread of the server has. */
 const memoryMb = 512;
 
-/** @param timeoutMs for one input. @param maxTimes how often a fragment of an input is repeated at most */
+/**
+ * @param timeoutMs the limit for one input.
+ * @param maxTimes the maximum number of repetitions of a fragment.
+ */
 export const startFuzzer = async ({ timeoutMs, maxTimes }: { timeoutMs: number; maxTimes: number }) => {
   const { outputFiles } = await build({
     entryPoints: [fileURLToPath(new URL('checks.ts', import.meta.url))],
@@ -20,7 +23,7 @@ export const startFuzzer = async ({ timeoutMs, maxTimes }: { timeoutMs: number; 
     platform: 'node',
     write: false,
   });
-  const queue = createWorkerQueue<{ target: Target; input: unknown }, Verdict>(
+  const queue = createWorkerQueue<{ target: FuzzTarget; input: unknown }, ParseOutcome>(
     (options) => new Worker(outputFiles[0]?.text ?? '', { ...options, eval: true, execArgv: [] }),
     { timeoutMs, memoryMb, maxQueued: 1, maxQueuedSize: 1, idleMs: 60_000 },
   );
@@ -28,9 +31,9 @@ export const startFuzzer = async ({ timeoutMs, maxTimes }: { timeoutMs: number; 
   return {
     /** @throws Error with the seed and the input, for a crash, a failed check or an exceeded cap */
     fuzz: async (
-      target: Target,
+      target: FuzzTarget,
       options: { seed: number; numRuns: number },
-    ): Promise<Record<Verdict, number>> => {
+    ): Promise<Record<ParseOutcome, number>> => {
       const counts = { accepted: 0, refused: 0 };
       const property = fc.asyncProperty(inputs[target] as fc.Arbitrary<unknown>, async (input) => {
         counts[await queue.run({ target, input }, 1)] += 1;

@@ -23,10 +23,10 @@ const createTimes = (maxTimes: number): fc.Arbitrary<number> =>
     { weight: 1, arbitrary: fc.constantFrom(Math.ceil(maxTimes / 20), maxTimes) },
   );
 
-const words = (text: string): string[] => text.split(' ');
+const splitTokens = (text: string): string[] => text.split(' ');
 
 const yamlTokens = [
-  ...words(
+  ...splitTokens(
     '[ ] { } , : - ? # | > " \' \\ &a *a &b *b << !!binary !!int !!set !!omap !!merge !x %YAML --- ... ~ a 1',
   ),
   ...[
@@ -46,14 +46,16 @@ const yamlTokens = [
     '%YAML 1.1\n---\n',
   ],
 ];
-const variableTokens = words('$ $$ ${ } A EMPTY LONG UNSET :- - :? ? ${A} $A ${LONG} ${A- ${UNSET:- $1 _ é');
+const variableTokens = splitTokens(
+  '$ $$ ${ } A EMPTY LONG UNSET :- - :? ? ${A} $A ${LONG} ${A- ${UNSET:- $1 _ é',
+);
 const valueTokens = [
-  ...words("0 1 9 80 65535 1-9000 . - : / = , _ e x 0x s ms M [ ] :[ ~ @ \\ # ' /udp ro a A CMD true"),
-  ...words('2024-01-02 T1:2:3. __proto__ constructor host a.env data $A $LONG ${A- $'),
+  ...splitTokens("0 1 9 80 65535 1-9000 . - : / = , _ e x 0x s ms M [ ] :[ ~ @ \\ # ' /udp ro a A CMD true"),
+  ...splitTokens('2024-01-02 T1:2:3. __proto__ constructor host a.env data $A $LONG ${A- $'),
   ' ',
 ];
 const envTokens = [
-  ...words('A LONG = # " \' $ ${A} export é \ufeff \0'),
+  ...splitTokens('A LONG = # " \' $ ${A} export é \ufeff \0'),
   ' ',
   '\t',
   '\n',
@@ -62,10 +64,10 @@ const envTokens = [
   'A=1\n',
 ];
 const templateTokens = [
-  ...words(
+  ...splitTokens(
     '{{ }} {{- -}} . .Name .List .Map $ $x := ( ) | , " ` \\ /* */ 1 -1 999999999 "a" "%999999999s" "%.999f" nil',
   ),
-  ...words(
+  ...splitTokens(
     'if else end with range json split join title pad truncate printf println len index eq lt not and',
   ),
   ...[
@@ -111,10 +113,10 @@ const fleetProperties = [
   '%',
 ];
 
-/** @param maxTimes how often a fragment is repeated at most */
+/** @param maxTimes the maximum number of repetitions of a fragment. */
 export const createInputs = (maxTimes: number) => {
   const times = createTimes(maxTimes);
-  const textOf = (tokens: readonly string[], maxFragments: number): fc.Arbitrary<Fragments> => {
+  const arbitraryText = (tokens: readonly string[], maxFragments: number): fc.Arbitrary<Fragments> => {
     const token = fc.oneof(
       { weight: 20, arbitrary: fc.constantFrom(...tokens) },
       { weight: 1, arbitrary: fc.string({ unit: 'binary', maxLength: 3 }) },
@@ -123,11 +125,11 @@ export const createInputs = (maxTimes: number) => {
     return fc.array(fc.tuple(fragment, times), { maxLength: maxFragments, size: 'max' });
   };
   const value = fc.oneof(
-    textOf(valueTokens, 4),
-    textOf(valueTokens, 4).map((text): Fragments => [['"', 1], ...text, ['"', 1]]),
-    textOf(yamlTokens, 4),
+    arbitraryText(valueTokens, 4),
+    arbitraryText(valueTokens, 4).map((text): Fragments => [['"', 1], ...text, ['"', 1]]),
+    arbitraryText(yamlTokens, 4),
   );
-  const propertyOf = (templates: readonly string[], indent: string): fc.Arbitrary<Fragments> =>
+  const arbitraryProperty = (templates: readonly string[], indent: string): fc.Arbitrary<Fragments> =>
     fc.tuple(fc.constantFrom(...templates), value).map(([template, text]) => {
       const [before = '', after = ''] = template.split('%');
       return [...literal(`${indent}${before}`), ...text, ...literal(`${after}\n`)];
@@ -135,22 +137,22 @@ export const createInputs = (maxTimes: number) => {
   const stackHead =
     'x-a: &a {image: x}\nvolumes: {data: }\nsecrets: {a: {file: a.env}}\nservices:\n  web:\n    <<: *a\n';
   const stackFile = fc.oneof(
-    { weight: 1, arbitrary: textOf(yamlTokens, 12) },
+    { weight: 1, arbitrary: arbitraryText(yamlTokens, 12) },
     {
       weight: 4,
       arbitrary: fc
-        .array(propertyOf(serviceProperties, '    '), { minLength: 1, maxLength: 2 })
+        .array(arbitraryProperty(serviceProperties, '    '), { minLength: 1, maxLength: 2 })
         .map((properties): Fragments => [...literal(stackHead), ...properties.flat()]),
     },
   );
   const fleetHead = 'skepFleet: 1\nnodes: &a [{host: a, role: manager}]\n';
   const frame = fc.record({
     stream: fc.constantFrom(1, 1, 2, 2, 0, 3, 255),
-    /** Null is the true length. */
+    /** Null means that the header has the correct length. */
     length: fc
       .option(fc.oneof(fc.nat(100), fc.nat(0xffff_ffff)), { freq: 2 })
       .map((length) => (length !== null && length % 8 === 0 ? length : null)),
-    text: textOf(
+    text: arbitraryText(
       ['2026-12-23T23:15:20.123456789Z ', '2026-12-23T23:15:20Z ', ' ', '\n', '\r\n', 'a', 'é', 'a=b '],
       5,
     ),
@@ -158,19 +160,19 @@ export const createInputs = (maxTimes: number) => {
   return {
     stackFiles: fc.array(stackFile, { minLength: 1, maxLength: 2 }),
     fleetDocument: fc.oneof(
-      textOf(yamlTokens, 12),
-      propertyOf(fleetProperties, '').map(
+      arbitraryText(yamlTokens, 12),
+      arbitraryProperty(fleetProperties, '').map(
         (property): Fragments => [
           ...literal(property[0]?.[0].startsWith('cluster') ? fleetHead : `${fleetHead}cluster: a\n`),
           ...property,
         ],
       ),
     ),
-    envFile: textOf(envTokens, 12),
-    variables: textOf(variableTokens, 8),
+    envFile: arbitraryText(envTokens, 12),
+    variables: arbitraryText(variableTokens, 8),
     template: fc.oneof(
-      textOf(templateTokens, 10),
-      textOf(
+      arbitraryText(templateTokens, 10),
+      arbitraryText(
         templateTokens.map((token) => `${token} `),
         4,
       ).map((text): Fragments => [['{{', 1], ...text, ['}}', 1]]),
@@ -185,5 +187,5 @@ export const createInputs = (maxTimes: number) => {
 };
 
 type Inputs = ReturnType<typeof createInputs>;
-export type Target = keyof Inputs;
-export type InputOf<Name extends Target> = Inputs[Name] extends fc.Arbitrary<infer Input> ? Input : never;
+export type FuzzTarget = keyof Inputs;
+export type InputOf<Name extends FuzzTarget> = Inputs[Name] extends fc.Arbitrary<infer Input> ? Input : never;

@@ -27,11 +27,11 @@ const seeds = new Map(selected.map((target) => [target, firstSeed]));
 const endMs = performance.now() + minutes * 60_000;
 while (performance.now() < endMs) {
   // Each parser gets the same share of the time, however fast it is.
-  const total = totals.reduce((least, each) => (each.ms < least.ms ? each : least));
+  const total = totals.reduce((min, candidate) => (candidate.ms < min.ms ? candidate : min));
   const { target } = total;
   const seed = seeds.get(target) ?? firstSeed;
   seeds.set(target, seed + 1);
-  const beganMs = performance.now();
+  const startedAtMs = performance.now();
   try {
     const { accepted, refused } = await fuzzer.fuzz(target, { seed, numRuns: 100 });
     total.accepted += accepted;
@@ -42,7 +42,7 @@ while (performance.now() < endMs) {
     console.log(`fuzz: FAILED; repeat it with: npm run fuzz -- --only ${target} --seed ${seed}`);
     console.log(String(error).slice(0, 2_000));
   }
-  total.ms += Math.ceil(performance.now() - beganMs);
+  total.ms += Math.ceil(performance.now() - startedAtMs);
 }
 await fuzzer.stop();
 console.table(totals);

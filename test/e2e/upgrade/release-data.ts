@@ -94,7 +94,7 @@ export const testReleaseData = (
   // Problems are not stored data: they depend on how long the server has run without its agents.
   const stored = responses.filter(({ query }) => !query.startsWith('query Problems'));
   it.each(stored.map((response) => [/\w+ (\w+)/.exec(response.query)?.[1], response] as const))(
-    'gives the same answer to the query %s',
+    'gives the same response to the query %s',
     async (_, { query, variables, data }) => {
       expect(permissions.size).toBeGreaterThan(20);
       // The first comparison with a fleet document ends only after the server has waited for its agents.
@@ -109,12 +109,12 @@ export const testReleaseData = (
     },
   );
 
-  it('has the whole history', async () => {
+  it('has the complete audit log', async () => {
     await expectAuditLogIntact(graphql, name);
     expect(await readAudit(graphql, { action: 'restored' })).toEqual([]);
   });
 
-  it('verifies an export of the history that the release made', async () => {
+  it('verifies an audit log export that the release created', async () => {
     const data = join(dir, 'data');
     const sealed = readdirSync(join(data, 'sealed')).map((file) => join(data, 'sealed', file));
     const files = [...sealed, getReleaseFile(name, 'export.ndjson')];
@@ -127,7 +127,7 @@ export const testReleaseData = (
     expect(verified).toMatchObject({ code: 0 });
   });
 
-  it('lets in the same keys and sessions', async () => {
+  it('accepts the same keys and sessions', async () => {
     const viewer = '{ viewer { name } }';
     expect((await createRequester(() => server.url, release.viewerKey)(viewer)).viewer).toEqual({
       name: 'screens',
@@ -156,7 +156,7 @@ export const testReleaseData = (
       });
     });
 
-  it('goes on from a cursor', async () => {
+  it('resumes from a cursor', async () => {
     const events = subscribeSse(
       server.url,
       release.adminKey,

@@ -12,7 +12,7 @@ import type { Transition } from '../../../lab/simulated/model.ts';
 import { createWorld, type SimulatedWorld } from '../../../lab/simulated/world.ts';
 import { createEngineClient, type EngineClient } from './engine-client.ts';
 
-/** How much faster the simulated world runs; its order of things is that of real time. */
+/** The speed factor of the simulation. Events keep the order that they have in real time. */
 const SPEED = 10;
 const SUBNET = '10.91.0';
 /** The first real engine of a version may have to be unpacked. */
@@ -23,9 +23,9 @@ export type Member = { readonly host: LabHost; readonly api: EngineClient };
 
 /** Three machines outside of any swarm. */
 export type ContractLab = {
-  /** @param index - 1, 2 or 3; in the mixed swarm the newest, 26.1, 20.10 */
+  /** @param index 1, 2 or 3; in the mixed swarm these are the newest version, 26.1 and 20.10. */
   member(index: 1 | 2 | 3): Member;
-  /** True for engines whose words are those of 23.0 and later. */
+  /** Returns whether the engine has the error messages of 23.0 and later. */
   isStrict(member: Member): boolean;
   /** Runs `action` while simulated engines postpone a transition. Real ones take their own, much longer time. */
   whileHolding(transition: Transition, action: () => Promise<void>): Promise<void>;
@@ -33,7 +33,7 @@ export type ContractLab = {
 
 type Provider = {
   readonly name: string;
-  /** What SKEP_ENGINES calls it. */
+  /** The value of SKEP_ENGINES that selects it. */
   readonly choice: string;
   readonly versions: readonly EngineVersion[];
 };
@@ -47,29 +47,29 @@ const VERSIONS: readonly (readonly [string, readonly EngineVersion[]])[] = [
   ['mixed', ['newest', '26.1', '20.10']],
 ];
 
-const providers = (): Provider[] => {
-  const wanted = process.env.SKEP_ENGINES?.split(',').map((choice) => choice.trim());
+const listProviders = (): Provider[] => {
+  const requested = process.env.SKEP_ENGINES?.split(',').map((choice) => choice.trim());
   const all = VERSIONS.flatMap(([name, versions]) => [
     { name: `simulated ${name}`, choice: 'simulated', versions },
     { name: `real ${name}`, choice: name, versions },
   ]);
   // The newest engine can also be named by its number.
-  const numbered = (wanted ?? [])
+  const numbered = (requested ?? [])
     .filter(isEngineVersion)
     .filter((version) => !engineVersions.includes(version))
     .map((version) => ({ name: `real ${version}`, choice: version, versions: [version, version, version] }));
-  return [...all.filter(({ choice }) => !wanted || wanted.includes(choice)), ...numbered];
+  return [...all.filter(({ choice }) => !requested || requested.includes(choice)), ...numbered];
 };
 
 const openSimulated = async (versions: readonly EngineVersion[]): Promise<OpenLab> => {
   const dir = await mkdtemp(join(tmpdir(), 'skep-contract-'));
   const world = createWorld({ speed: SPEED });
   const hosts = await Promise.all(
-    versions.map((version, at) =>
+    versions.map((version, index) =>
       world.addEngine({
-        hostname: `ct${at + 1}`,
-        address: `${SUBNET}.${at + 1}`,
-        socketPath: join(dir, `${at + 1}.sock`),
+        hostname: `ct${index + 1}`,
+        address: `${SUBNET}.${index + 1}`,
+        socketPath: join(dir, `${index + 1}.sock`),
         version: toSimulatedVersion(version),
       }),
     ),
@@ -88,7 +88,9 @@ const openReal = async (versions: readonly EngineVersion[]): Promise<OpenLab> =>
   const lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('ct'), subnet: SUBNET });
   try {
     const hosts = await Promise.all(
-      versions.map((version, at) => lab.addHost({ version, index: at + 1, hostname: `ct${at + 1}` })),
+      versions.map((version, index) =>
+        lab.addHost({ version, index: index + 1, hostname: `ct${index + 1}` }),
+      ),
     );
     return { hosts, close: lab.down };
   } catch (error) {
@@ -98,30 +100,30 @@ const openReal = async (versions: readonly EngineVersion[]): Promise<OpenLab> =>
 };
 
 /**
- * Defines the tests once for each engine that SKEP_ENGINES allows (a comma list of simulated, 20.10, 26.1, newest,
- * mixed; default all). Tests of one engine run in order and share its three machines. A real engine that cannot run
- * here is a skip with its reason, or a failure where CI is `true`.
+ * Defines the tests once for each engine that SKEP_ENGINES selects (a comma-separated list of simulated,
+ * 20.10, 26.1, newest and mixed; all by default). The tests of one engine run in order and share its three
+ * machines. A real engine that cannot run here is skipped with the reason, or fails if CI is `true`.
  */
 export const describeContract = (subject: string, define: (lab: ContractLab) => void): void => {
-  for (const { name, choice, versions } of providers()) {
-    const missing = choice === 'simulated' ? null : findRealEngineBlocker();
-    if (missing !== null && process.env.CI === 'true') {
+  for (const { name, choice, versions } of listProviders()) {
+    const skipReason = choice === 'simulated' ? null : findRealEngineBlocker();
+    if (skipReason !== null && process.env.CI === 'true') {
       test(`${name}: ${subject}`, () => {
-        throw new Error(missing);
+        throw new Error(skipReason);
       });
       continue;
     }
-    const title = `${name}: ${subject}${missing === null ? '' : ` (${missing})`}`;
-    describe(title, { skip: missing !== null }, () => {
-      let open: OpenLab | undefined;
+    const title = `${name}: ${subject}${skipReason === null ? '' : ` (${skipReason})`}`;
+    describe(title, { skip: skipReason !== null }, () => {
+      let openLab: OpenLab | undefined;
       const members: Member[] = [];
       beforeAll(async () => {
-        open = await (choice === 'simulated' ? openSimulated(versions) : openReal(versions));
-        for (const host of open.hosts) members.push({ host, api: createEngineClient(host.socketPath) });
+        openLab = await (choice === 'simulated' ? openSimulated(versions) : openReal(versions));
+        for (const host of openLab.hosts) members.push({ host, api: createEngineClient(host.socketPath) });
       }, OPEN_LIMIT_MS);
       afterAll(async () => {
         for (const { api } of members) api.close();
-        await open?.close();
+        await openLab?.close();
       }, OPEN_LIMIT_MS);
       define({
         member: (index) => {
@@ -131,7 +133,7 @@ export const describeContract = (subject: string, define: (lab: ContractLab) => 
         },
         isStrict: ({ host }) => host.version !== '20.10',
         whileHolding: async (transition, action) => {
-          const release = open?.world?.hold(transition);
+          const release = openLab?.world?.hold(transition);
           try {
             await action();
           } finally {

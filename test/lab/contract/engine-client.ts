@@ -1,4 +1,4 @@
-// A plain client of the Engine API over its unix socket: no library between the test and the wire.
+// A minimal client for the Engine API over its unix socket, with no library between the test and the wire.
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { createInterface } from 'node:readline';
 import {
@@ -13,16 +13,14 @@ import {
   swarmShape,
 } from './engine-shapes.ts';
 
-/** What an engine answered. */
-export type Answer = {
+export type EngineResponse = {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
-  /** The engine's words of a refusal, also of one that came as plain text. */
+  /** The engine's error message, also if it was sent as plain text. */
   readonly message: string;
 };
 
-/** An open event stream. */
 export type EventStream = {
   /** All node events so far, oldest first. */
   readonly events: readonly EngineEvent[];
@@ -30,23 +28,23 @@ export type EventStream = {
   close(): void;
 };
 
-/** The calls that the contract speaks of. */
+/** The calls that the contract tests use. */
 export type EngineClient = {
-  /** @param body - text goes out as it is, anything else as JSON, undefined not at all */
-  call(method: string, path: string, body?: unknown): Promise<Answer>;
+  /** @param body a string is sent verbatim, undefined is omitted, and anything else is sent as JSON. */
+  call(method: string, path: string, body?: unknown): Promise<EngineResponse>;
   info(): Promise<EngineInfo>;
   swarm(): Promise<EngineSwarm>;
   nodes(filters?: Record<string, readonly string[]>): Promise<EngineNode[]>;
   node(ref: string): Promise<EngineNode>;
   /** Writes a node's spec with the version just read, or with `version`. */
-  updateNode(ref: string, spec: Record<string, unknown>, version?: number): Promise<Answer>;
-  /** Settles when the engine has sent its headers. */
+  updateNode(ref: string, spec: Record<string, unknown>, version?: number): Promise<EngineResponse>;
+  /** Resolves when the engine has sent its headers. */
   watchNodes(query?: string): Promise<EventStream>;
-  /** Closes the kept connections. */
+  /** Closes the keep-alive connections. */
   close(): void;
 };
 
-const messageOf = (text: string): string => {
+const parseErrorMessage = (text: string): string => {
   if (!text.startsWith('{')) return text.trim();
   const parsed = messageShape.safeParse(JSON.parse(text));
   return parsed.success ? parsed.data.message : '';
@@ -58,10 +56,12 @@ const readAll = async (response: IncomingMessage): Promise<string> => {
   return Buffer.concat(chunks).toString('utf8');
 };
 
-/** The longest wait measured is 20 seconds: an engine that says nothing for longer is not waited for by the caller. */
-const silentMs = 45_000;
+/**
+ * The longest measured wait is 20 seconds, so a call to an engine that is silent for much longer is aborted.
+ */
+const responseTimeoutMs = 45_000;
 
-/** Connects with each call, so an engine may come and go. */
+/** Connects on demand, so the engine may stop and start between calls. */
 export const createEngineClient = (socketPath: string): EngineClient => {
   const agent = new Agent({ keepAlive: true });
 
@@ -76,17 +76,17 @@ export const createEngineClient = (socketPath: string): EngineClient => {
       outgoing.end(body === undefined || typeof body === 'string' ? body : JSON.stringify(body));
     });
 
-  const call = async (method: string, path: string, body?: unknown): Promise<Answer> => {
-    const response = await send(method, path, body, silentMs);
+  const call = async (method: string, path: string, body?: unknown): Promise<EngineResponse> => {
+    const response = await send(method, path, body, responseTimeoutMs);
     const text = await readAll(response);
     const status = response.statusCode ?? 0;
-    return { status, headers: response.headers, text, message: status < 400 ? '' : messageOf(text) };
+    return { status, headers: response.headers, text, message: status < 400 ? '' : parseErrorMessage(text) };
   };
 
   const read = async (path: string): Promise<unknown> => {
-    const answer = await call('GET', path);
-    if (answer.status !== 200) throw new Error(`GET ${path}: ${answer.status} ${answer.message}`);
-    return JSON.parse(answer.text);
+    const response = await call('GET', path);
+    if (response.status !== 200) throw new Error(`GET ${path}: ${response.status} ${response.message}`);
+    return JSON.parse(response.text);
   };
 
   const node = async (ref: string): Promise<EngineNode> => nodeShape.parse(await read(`/nodes/${ref}`));
@@ -111,7 +111,8 @@ export const createEngineClient = (socketPath: string): EngineClient => {
       response.on('close', end).on('error', end);
       createInterface(response)
         .on('line', (line) => {
-          // Digits beyond a double's are kept as text, since they are the key that tells events apart.
+          // The timestamp exceeds the precision of a double and is kept as a string, because it is the key
+          // that distinguishes events.
           const exact = line.replace(/"timeNano":(\d+)/, '"timeNano":"$1"');
           events.push(eventShape.parse(JSON.parse(exact)));
         })
