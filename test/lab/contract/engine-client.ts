@@ -6,11 +6,11 @@ import {
   type EngineInfo,
   type EngineNode,
   type EngineSwarm,
-  eventShape,
-  infoShape,
-  messageShape,
-  nodeShape,
-  swarmShape,
+  eventSchema,
+  infoSchema,
+  messageSchema,
+  nodeSchema,
+  swarmSchema,
 } from './engine-shapes.ts';
 
 export type EngineResponse = {
@@ -46,7 +46,7 @@ export type EngineClient = {
 
 const parseErrorMessage = (text: string): string => {
   if (!text.startsWith('{')) return text.trim();
-  const parsed = messageShape.safeParse(JSON.parse(text));
+  const parsed = messageSchema.safeParse(JSON.parse(text));
   return parsed.success ? parsed.data.message : '';
 };
 
@@ -89,14 +89,14 @@ export const createEngineClient = (socketPath: string): EngineClient => {
     return JSON.parse(response.text);
   };
 
-  const node = async (ref: string): Promise<EngineNode> => nodeShape.parse(await read(`/nodes/${ref}`));
+  const node = async (ref: string): Promise<EngineNode> => nodeSchema.parse(await read(`/nodes/${ref}`));
 
   return {
     call,
-    info: async () => infoShape.parse(await read('/info')),
-    swarm: async () => swarmShape.parse(await read('/swarm')),
+    info: async () => infoSchema.parse(await read('/info')),
+    swarm: async () => swarmSchema.parse(await read('/swarm')),
     nodes: async (filters = {}) =>
-      nodeShape.array().parse(await read(`/nodes?filters=${encodeURIComponent(JSON.stringify(filters))}`)),
+      nodeSchema.array().parse(await read(`/nodes?filters=${encodeURIComponent(JSON.stringify(filters))}`)),
     node,
     updateNode: async (ref, spec, version) =>
       call('POST', `/nodes/${ref}/update?version=${version ?? (await node(ref)).Version.Index}`, spec),
@@ -114,7 +114,7 @@ export const createEngineClient = (socketPath: string): EngineClient => {
           // The timestamp exceeds the precision of a double and is kept as a string, because it is the key
           // that distinguishes events.
           const exact = line.replace(/"timeNano":(\d+)/, '"timeNano":"$1"');
-          events.push(eventShape.parse(JSON.parse(exact)));
+          events.push(eventSchema.parse(JSON.parse(exact)));
         })
         .on('error', end);
       return { events, isEnded: () => ended, close: () => response.destroy() };

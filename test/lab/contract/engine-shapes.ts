@@ -1,20 +1,19 @@
-// What an answer of the Engine API must hold at least; parsing it is part of the contract.
+// The minimum content of Engine API responses. Parsing them is part of the contract.
 import { z } from 'zod';
 
-/** An error's body. */
-export const messageShape = z.object({ message: z.string() });
+/** The body of an error response. */
+export const messageSchema = z.object({ message: z.string() });
 
-const id = z.string().regex(/^[0-9a-z]{25}$/);
-const time = z.string().regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?Z$/);
-const version = z.object({ Index: z.number().int().positive() });
-const tlsInfo = z.object({
+const idSchema = z.string().regex(/^[0-9a-z]{25}$/);
+const timeSchema = z.string().regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?Z$/);
+const versionSchema = z.object({ Index: z.number().int().positive() });
+const tlsInfoSchema = z.object({
   TrustRoot: z.string().startsWith('-----BEGIN CERTIFICATE-----\n'),
   CertIssuerSubject: z.string(),
   CertIssuerPublicKey: z.string(),
 });
 
-/** `Spec` of a node. */
-const nodeSpecShape = z.object({
+const nodeSpecSchema = z.object({
   Name: z.string().optional(),
   Labels: z.record(z.string(), z.string()),
   Role: z.enum(['worker', 'manager']),
@@ -22,12 +21,12 @@ const nodeSpecShape = z.object({
 });
 
 /** An item of GET /nodes. */
-export const nodeShape = z.object({
-  ID: id,
-  Version: version,
-  CreatedAt: time,
-  UpdatedAt: time,
-  Spec: nodeSpecShape,
+export const nodeSchema = z.object({
+  ID: idSchema,
+  Version: versionSchema,
+  CreatedAt: timeSchema,
+  UpdatedAt: timeSchema,
+  Spec: nodeSpecSchema,
   Description: z.object({
     Hostname: z.string(),
     Platform: z.object({ Architecture: z.string(), OS: z.literal('linux') }),
@@ -36,7 +35,7 @@ export const nodeShape = z.object({
       EngineVersion: z.string(),
       Plugins: z.array(z.object({ Type: z.string(), Name: z.string() })),
     }),
-    TLSInfo: tlsInfo,
+    TLSInfo: tlsInfoSchema,
   }),
   Status: z.object({
     State: z.enum(['unknown', 'down', 'ready', 'disconnected']),
@@ -51,14 +50,13 @@ export const nodeShape = z.object({
     })
     .optional(),
 });
-/** A node as the engine tells it. */
-export type EngineNode = z.infer<typeof nodeShape>;
+export type EngineNode = z.infer<typeof nodeSchema>;
 
-const clusterShape = z.object({
-  ID: id,
-  Version: version,
-  CreatedAt: time,
-  UpdatedAt: time,
+const clusterSchema = z.object({
+  ID: idSchema,
+  Version: versionSchema,
+  CreatedAt: timeSchema,
+  UpdatedAt: timeSchema,
   Spec: z.looseObject({
     Name: z.literal('default'),
     Labels: z.record(z.string(), z.string()),
@@ -68,25 +66,24 @@ const clusterShape = z.object({
     CAConfig: z.looseObject({ ForceRotate: z.number().optional() }),
     EncryptionConfig: z.object({ AutoLockManagers: z.boolean() }),
   }),
-  TLSInfo: tlsInfo,
+  TLSInfo: tlsInfoSchema,
   RootRotationInProgress: z.boolean(),
   DefaultAddrPool: z.array(z.string()),
   SubnetSize: z.number(),
   DataPathPort: z.number(),
 });
 
-/** GET /swarm. */
-export const swarmShape = clusterShape.extend({
+/** The response to GET /swarm. */
+export const swarmSchema = clusterSchema.extend({
   JoinTokens: z.object({
     Worker: z.string().regex(/^SWMTKN-1-[0-9a-z]{50}-[0-9a-z]{25}$/),
     Manager: z.string().regex(/^SWMTKN-1-[0-9a-z]{50}-[0-9a-z]{25}$/),
   }),
 });
-/** The swarm as the engine tells it. */
-export type EngineSwarm = z.infer<typeof swarmShape>;
+export type EngineSwarm = z.infer<typeof swarmSchema>;
 
-/** GET /info, as far as Skep reads it. */
-export const infoShape = z.object({
+/** The parts of GET /info that Skep reads. */
+export const infoSchema = z.object({
   ID: z.string().min(1),
   Name: z.string(),
   ServerVersion: z.string(),
@@ -104,41 +101,39 @@ export const infoShape = z.object({
     LocalNodeState: z.enum(['inactive', 'pending', 'active', 'error', 'locked']),
     ControlAvailable: z.boolean(),
     Error: z.string(),
-    RemoteManagers: z.array(z.object({ NodeID: id.or(z.literal('')), Addr: z.string() })).nullable(),
+    RemoteManagers: z.array(z.object({ NodeID: idSchema.or(z.literal('')), Addr: z.string() })).nullable(),
     Nodes: z.number().optional(),
     Managers: z.number().optional(),
-    // Without a leader the engine puts a cluster without an id there.
-    Cluster: z.union([clusterShape, z.looseObject({ ID: z.literal('') })]).optional(),
+    // Without a leader the engine returns a cluster with an empty id.
+    Cluster: z.union([clusterSchema, z.looseObject({ ID: z.literal('') })]).optional(),
   }),
 });
-/** The engine as it tells of itself. */
-export type EngineInfo = z.infer<typeof infoShape>;
+export type EngineInfo = z.infer<typeof infoSchema>;
 
 /** A node event of GET /events. */
-export const eventShape = z.object({
+export const eventSchema = z.object({
   Type: z.literal('node'),
   Action: z.enum(['create', 'update', 'remove']),
-  Actor: z.object({ ID: id, Attributes: z.record(z.string(), z.string()) }),
+  Actor: z.object({ ID: idSchema, Attributes: z.record(z.string(), z.string()) }),
   scope: z.literal('swarm'),
   time: z.number().int(),
   timeNano: z.string(),
 });
-/** An event as the engine tells it. */
-export type EngineEvent = z.infer<typeof eventShape>;
+export type EngineEvent = z.infer<typeof eventSchema>;
 
 /** An item of GET /tasks. */
-export const taskShape = z.object({
-  ID: id,
-  ServiceID: id,
+export const taskSchema = z.object({
+  ID: idSchema,
+  ServiceID: idSchema,
   NodeID: z.string().optional(),
   Slot: z.number().optional(),
   Status: z.object({ State: z.string(), Err: z.string().optional() }),
   DesiredState: z.string(),
 });
 
-/** An item of GET /services, as far as a drain's preview reads it. */
-export const serviceShape = z.object({
-  ID: id,
+/** The parts of a GET /services item that a drain preview reads. */
+export const serviceSchema = z.object({
+  ID: idSchema,
   Spec: z.object({
     Name: z.string(),
     Mode: z.record(z.string(), z.unknown()),
@@ -149,7 +144,7 @@ export const serviceShape = z.object({
 });
 
 /** An item of GET /containers/json. */
-export const containerShape = z.object({
+export const containerSchema = z.object({
   Id: z.string(),
   Names: z.array(z.string().startsWith('/')),
   Labels: z.record(z.string(), z.string()),

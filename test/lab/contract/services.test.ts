@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { gracefulCommand } from '../../support/services.ts';
 import { describeContract, type Member } from './describe-contract.ts';
-import { containerShape, serviceShape, taskShape } from './engine-shapes.ts';
+import { containerSchema, serviceSchema, taskSchema } from './engine-shapes.ts';
 import { change, idOf, init, join, until } from './swarm-steps.ts';
 
 const FINAL = ['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned'];
@@ -10,7 +10,7 @@ const FINAL = ['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned
 const tasksOf = async ({ api }: Member, filters: Record<string, readonly string[]>) => {
   const answer = await api.call('GET', `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`);
   expect(answer.status).toBe(200);
-  return taskShape.array().parse(JSON.parse(answer.text));
+  return taskSchema.array().parse(JSON.parse(answer.text));
 };
 
 const service = (name: string, command: string[], parts: Record<string, unknown> = {}) => ({
@@ -115,7 +115,7 @@ describeContract('services', (lab) => {
       const member = lab.member(index);
       const answer = await member.api.call('GET', '/containers/json');
       expect(answer.status).toBe(200);
-      const containers = containerShape.array().parse(JSON.parse(answer.text));
+      const containers = containerSchema.array().parse(JSON.parse(answer.text));
       const tasks = (await tasksOf(lab.member(1), { node: [await idOf(member)] })).filter(
         (task) => task.Status.State === 'running',
       );
@@ -130,7 +130,7 @@ describeContract('services', (lab) => {
     const manager = lab.member(1);
     const answer = await manager.api.call('GET', '/services');
     expect(answer.status).toBe(200);
-    expect(serviceShape.array().parse(JSON.parse(answer.text))).toMatchObject([{ Spec: { Name: 'web' } }]);
+    expect(serviceSchema.array().parse(JSON.parse(answer.text))).toMatchObject([{ Spec: { Name: 'web' } }]);
     const meant = await tasksOf(manager, { 'desired-state': ['running'] });
     expect(meant.map(({ Status, NodeID }) => [Status.State, typeof NodeID])).toEqual([
       ['running', 'string'],
