@@ -1,10 +1,10 @@
 // The composition root: starts the subsystems in dependency order, and stops them.
 import { type Clock, createClockFromSpec } from '../shared/clock.ts';
 import { openAccess } from './access/open.ts';
-import { createConsole } from './api/console.ts';
-import { type Listening, listen } from './api/listen.ts';
+import { createConsoleHandler } from './api/console.ts';
+import { type HttpListener, listen } from './api/listen.ts';
 import type { SlowReaderLimits } from './api/live/slow-readers.ts';
-import { publicUrls } from './api/public-urls.ts';
+import { getPublicUrls } from './api/public-urls.ts';
 import { recordRestore } from './audit/restored.ts';
 import { startRetention } from './audit/retention.ts';
 import type { Config } from './config/config.ts';
@@ -133,8 +133,8 @@ export const createApp = async ({
     log,
   });
   // The URLs depend on the port, which is known only once the server listens.
-  let listening: Listening | null = null;
-  const urls = () => publicUrls(config, listening?.url ?? 'http://localhost');
+  let listening: HttpListener | null = null;
+  const urls = () => getPublicUrls(config, listening?.url ?? 'http://localhost');
   const agentInstall = createAgentInstall({
     agentUrl: () => urls().agent,
     agentUrls: config.agentUrls,
@@ -192,12 +192,12 @@ export const createApp = async ({
     socket: config.socket,
     sockets: config.sockets,
     certificate: tls.certificate(),
-    answers: new Map([...api.answers, ...agentInstall.endpoints]),
-    page: createConsole(web),
+    routes: new Map([...api.routes, ...agentInstall.endpoints]),
+    serveConsole: createConsoleHandler(web),
     upgrades: { ...api.upgrades, '/agent': agentEndpoint.upgrade },
-    ready: () => checkReadiness(db),
+    checkReadiness: () => checkReadiness(db),
   });
-  const { url, port, renew, close: closeListener } = listening;
+  const { url, port, renewCertificate, close: closeListener } = listening;
   const consoleUrl = urls().console;
   const pin = tls.pin();
   const stopLocalCommands = await bootstrapAdmin({
@@ -222,7 +222,7 @@ export const createApp = async ({
     pauseWatcher: swarm.read.pause,
     renewCertificate: async () => {
       const certificate = await tls.reload();
-      if (certificate) renew(certificate);
+      if (certificate) renewCertificate(certificate);
     },
     close: async () => {
       stopLocalCommands();

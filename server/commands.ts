@@ -4,7 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
-import { askServer } from './api/local-requests.ts';
+import { sendLocalRequest } from './api/local-requests.ts';
 import { BackupError } from './features/backup/fault.ts';
 import { createBackup } from './features/backup/make.ts';
 import type { Manifest } from './features/backup/manifest.ts';
@@ -103,7 +103,7 @@ const move = async (
 };
 
 const printSignInLink = async ({ data }: { data: string }): Promise<void> =>
-  print(linkResponseSchema.parse(await askServer(resolve(data), 'sign-in-link', {})).link);
+  print(linkResponseSchema.parse(await sendLocalRequest(resolve(data), 'sign-in-link', {})).link);
 
 /** Reads the password from a file or standard input. Without either, it generates one and prints it. */
 const resetPassword = async (
@@ -117,7 +117,7 @@ const resetPassword = async (
     file === undefined
       ? randomBytes(15).toString('base64url')
       : readFileSync(file === '-' ? 0 : file, 'utf8').replace(/\r?\n$/, '');
-  await askServer(resolve(data), 'set-password', { account, password });
+  await sendLocalRequest(resolve(data), 'set-password', { account, password });
   printToStderr(`The password of ${account} is set, and its sessions have ended.`);
   if (file === undefined) print(password);
 };

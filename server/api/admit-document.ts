@@ -10,7 +10,7 @@ import {
 import { createRateLimiter } from '../access/attempts.ts';
 import type { Asker, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
-import { costOf, maxCost } from './document-cost.ts';
+import { estimateCost, maxCost } from './document-cost.ts';
 import { checkStackFields } from './stack-fields.ts';
 
 export type RateLimits = { mutationsPerMinute: number; revealsPerHour: number };
@@ -52,7 +52,7 @@ export const createAdmit = (
   ): number => {
     const cached = costs.get(variables);
     if (cached?.operation === operation) return cached.cost;
-    const cost = costOf(schema, document, operation, variables);
+    const cost = estimateCost(schema, document, operation, variables);
     costs.set(variables, { operation, cost });
     return cost;
   };

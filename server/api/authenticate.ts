@@ -1,4 +1,4 @@
-// Who sends a request: the same rules for HTTP, SSE and WebSockets.
+// Authenticates the sender of a request, with the same rules for HTTP, SSE and WebSockets.
 import type { IncomingMessage } from 'node:http';
 import { createRateLimiter, type FailedAttemptLimiter } from '../access/attempts.ts';
 import { type Principal, toActor } from '../access/holders.ts';
@@ -10,33 +10,33 @@ import { onAccessEnd } from '../graphql/access-end.ts';
 import type { Asker, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
-import type { Origins } from './origins.ts';
+import type { OriginPolicy } from './origins.ts';
 
 export type Credentials =
   | { authorization: unknown }
-  /** Browsers send a cookie for any page; `isOwn`: the console's own page sent it. */
-  | { session: string; isOwn: boolean }
-  /** Can be used once. */
+  /** Browsers send the cookie on behalf of any page. `isSameOrigin` is true if that page is the console. */
+  | { session: string; isSameOrigin: boolean }
+  /** A ticket can be used only once. */
   | { ticket: string };
 
-/** The key of a request, or its session cookie if it has no key. */
-export type CredentialsOf = (request: IncomingMessage) => Credentials;
+/** Reads the API key of a request, or its session cookie if it has no key. */
+export type ReadCredentials = (request: IncomingMessage) => Credentials;
 
-export const createCredentialsOf =
-  (cookie: SessionCookie, { isOwn }: Pick<Origins, 'isOwn'>): CredentialsOf =>
+export const createCredentialsReader =
+  (cookie: SessionCookie, { isSameOrigin }: Pick<OriginPolicy, 'isOwn'>): ReadCredentials =>
   (request) => {
     const { authorization, cookie: cookies } = request.headers;
     const session = authorization === undefined ? cookie.read(cookies) : null;
-    return session === null ? { authorization } : { session, isOwn: isOwn(request) };
+    return session === null ? { authorization } : { session, isSameOrigin: isSameOrigin(request) };
   };
 
 /** @throws Failure UNAUTHENTICATED, RATE_LIMITED, FORBIDDEN */
 export type Authenticate = (credentials: Credentials, sourceAddress: string | null) => Promise<Asker>;
 
 /**
- * A valid key is always accepted: nobody can lock it out with wrong ones.
- * @param attempts wrong keys and tickets by source.
- * @param wrongPerMinute wrong secrets for one key id, from all sources together.
+ * A valid key is always accepted, so an attacker cannot lock it out by sending wrong ones.
+ * @param attempts limits wrong keys and tickets per source address.
+ * @param maxFailuresPerMinute limits wrong secrets per key id, across all source addresses.
  */
 export const createAuthenticate = (
   {
@@ -46,10 +46,10 @@ export const createAuthenticate = (
     tickets,
     denials,
   }: Pick<Deps, 'apiKeys' | 'principals' | 'sessions' | 'tickets' | 'denials'>,
-  { attempts, wrongPerMinute }: { attempts: FailedAttemptLimiter; wrongPerMinute: number },
+  { attempts, maxFailuresPerMinute }: { attempts: FailedAttemptLimiter; maxFailuresPerMinute: number },
 ): Authenticate => {
-  const takeOfKey = createRateLimiter({
-    max: wrongPerMinute,
+  const limitFailuresByKey = createRateLimiter({
+    max: maxFailuresPerMinute,
     seconds: 60,
     message: 'too many failed attempts for this key id',
   });
@@ -57,16 +57,19 @@ export const createAuthenticate = (
     if (error instanceof Failure)
       denials.note({ action: 'authenticate', actor, failure: error, sourceAddress });
   };
-  /** @param key the existing key whose id was sent. Unknown ids are not counted: anyone can make up more of them. */
-  const refuse = async (
-    refusal: Failure,
+  /**
+   * @param key the existing key whose id was sent. Unknown ids are not counted, because anyone can invent
+   * more of them.
+   */
+  const rejectAttempt = async (
+    failure: Failure,
     sourceAddress: string | null,
     key: Principal | null = null,
   ): Promise<never> => {
     try {
       await attempts.recordFailure(sourceAddress);
-      if (key) await takeOfKey(key.id);
-      throw refusal;
+      if (key) await limitFailuresByKey(key.id);
+      throw failure;
     } catch (error) {
       const actor = key
         ? { ...anonymousActor, id: key.id, name: `wrong secret for key ${key.name}` }
@@ -77,7 +80,7 @@ export const createAuthenticate = (
   };
 
   return async (credentials, sourceAddress) => {
-    const asker = (viewer: Principal, session: string | null = null): Asker => ({
+    const toCaller = (viewer: Principal, session: string | null = null): Asker => ({
       viewer,
       session,
       requester: { actor: toActor(viewer), requestId: uuidv7(), sourceAddress },
@@ -87,59 +90,59 @@ export const createAuthenticate = (
       const { authorization } = credentials;
       const key = typeof authorization === 'string' ? authorization.replace(/^Bearer\s+/i, '').trim() : '';
       const viewer = key && apiKeys.authenticate(key);
-      if (viewer) return asker(viewer);
-      const refusal = new Failure(
+      if (viewer) return toCaller(viewer);
+      const failure = new Failure(
         'UNAUTHENTICATED',
         'the API key is missing or not valid',
         'send it as Authorization: Bearer skep_key_…',
       );
-      // Health checks and browsers have no key. That is not worth a record.
-      if (!key) throw refusal;
+      // Health checks and browsers send no key, which is not worth an audit record.
+      if (!key) throw failure;
       const id = /^skep_key_([a-z0-9]{8})_/.exec(key)?.[1];
-      return refuse(refusal, sourceAddress, id === undefined ? null : apiKeys.find(id));
+      return rejectAttempt(failure, sourceAddress, id === undefined ? null : apiKeys.find(id));
     }
 
     if ('ticket' in credentials) {
       const ticket = tickets.take(credentials.ticket);
       const viewer = ticket && principals.use(ticket.holderId);
-      if (viewer) return asker(viewer);
-      const refusal = new Failure(
+      if (viewer) return toCaller(viewer);
+      const failure = new Failure(
         'UNAUTHENTICATED',
         'the link is unknown, used or expired',
         'create a new one with createSignInLink',
       );
-      return refuse(refusal, sourceAddress);
+      return rejectAttempt(failure, sourceAddress);
     }
 
     const found = sessions.authenticate(credentials.session);
-    if (!credentials.isOwn) {
-      const refusal = new Failure(
+    if (!credentials.isSameOrigin) {
+      const failure = new Failure(
         'FORBIDDEN',
         'only the console can use a session',
         'send an API key as Authorization: Bearer skep_key_…',
       );
-      if (found) recordDenial(toActor(found.holder), sourceAddress, refusal);
-      throw refusal;
+      if (found) recordDenial(toActor(found.holder), sourceAddress, failure);
+      throw failure;
     }
-    // Not an attempt to guess: a browser goes on sending its old cookie.
+    // This does not count as a failed attempt, because a browser keeps sending its old cookie.
     if (!found) throw new Failure('UNAUTHENTICATED', 'the session has ended', 'sign in again');
-    return asker(found.holder, found.session.id);
+    return toCaller(found.holder, found.session.id);
   };
 };
 
-/** Who sends a request to an endpoint outside GraphQL, after a check of one permission. */
-export const createAdmitRequest =
+/** Authenticates a request to an endpoint outside GraphQL, and checks one permission. */
+export const createEndpointGuard =
   (
     deps: Pick<Deps, 'apiKeys' | 'principals' | 'sessions' | 'denials' | 'sourceOf'>,
-    credentialsOf: CredentialsOf,
+    readCredentials: ReadCredentials,
     authenticate: Authenticate,
   ) =>
-  /** @param action name in the record of a denial. */
+  /** @param action the name that appears in the audit record of a denial. */
   (permission: Permission, action: string) =>
   /** @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED */
   async (request: IncomingMessage) => {
-    const asker = await authenticate(credentialsOf(request), deps.sourceOf(request));
-    const { requester } = asker;
+    const caller = await authenticate(readCredentials(request), deps.sourceOf(request));
+    const { requester } = caller;
     if (!deps.principals.authorize(requester.actor, permission)) {
       const message = `${action} requires the permission ${permission}`;
       const failure = new Failure('FORBIDDEN', message, 'ask an admin');
@@ -149,6 +152,6 @@ export const createAdmitRequest =
     return {
       requester,
       scope: deps.principals.getClusterScope(requester.actor),
-      onEnd: (listener: () => void) => onAccessEnd(deps, asker, listener),
+      onEnd: (listener: () => void) => onAccessEnd(deps, caller, listener),
     };
   };

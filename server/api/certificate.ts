@@ -1,4 +1,4 @@
-// The server's TLS certificate: the operator's own, or a self-signed one.
+// Loads the server's TLS certificate, which is either provided by the operator or self-signed.
 import { createPrivateKey, createPublicKey, randomBytes, webcrypto, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -6,27 +6,29 @@ import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import type { CertificateSource } from '../config/config.ts';
 
-/** Both in PEM. `key` is never logged. */
+/** Both values are PEM-encoded. `key` is never logged. */
 export type Certificate = { cert: string; key: string };
 
-/** The longest that browsers accept. */
+/** This is the longest lifetime that browsers accept. */
 const lifetimeMs = 825 * 86_400_000;
 const renewBeforeMs = 30 * 86_400_000;
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 
-/** Names and addresses that callers and agents use for this server. */
-export const certificateNames = ({
+/** Returns the host names and addresses that clients and agents use to reach this server. */
+export const getCertificateNames = ({
   host,
   agentUrl,
 }: {
   host: string;
   agentUrl: string | null;
 }): readonly string[] => {
-  const dialled = agentUrl === null ? [] : [new URL(agentUrl).hostname.replace(/^\[|\]$/g, '')];
-  return ['localhost', '127.0.0.1', host, ...dialled].filter((name) => name !== '0.0.0.0' && name !== '::');
+  const agentHosts = agentUrl === null ? [] : [new URL(agentUrl).hostname.replace(/^\[|\]$/g, '')];
+  return ['localhost', '127.0.0.1', host, ...agentHosts].filter(
+    (name) => name !== '0.0.0.0' && name !== '::',
+  );
 };
 
-const pem = (kind: string, der: ArrayBuffer): string =>
+const toPem = (kind: string, der: ArrayBuffer): string =>
   `-----BEGIN ${kind}-----\n${(
     Buffer.from(der)
       .toString('base64')
@@ -43,21 +45,25 @@ const importKeyPair = async (privateKeyPem: string): Promise<webcrypto.CryptoKey
   };
 };
 
-/** @param previous the PEM file that is renewed, whose key is used again; null: there is none. */
-const make = async (names: readonly string[], previous: string | null): Promise<Certificate> => {
-  // Imported here, because they are slow to load and rarely needed.
+/** @param previous the PEM file being renewed, whose key is reused, or null if there is none. */
+const generateCertificate = async (
+  names: readonly string[],
+  previous: string | null,
+): Promise<Certificate> => {
+  // These packages are imported lazily, because they are slow to load and rarely needed.
   await import('reflect-metadata');
   const x509 = await import('@peculiar/x509');
-  // A file that somebody replaced by hand can have a key of another type, which gets a successor.
+  // A file that was replaced by hand can contain a key of another type. In that case a new key is generated.
   const previousKeys = previous === null ? null : await importKeyPair(previous).catch(() => null);
   const keys = previousKeys ?? (await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']));
   const serialNumber = `01${randomBytes(8).toString('hex')}`;
   const now = Date.now();
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber,
-    // Of several trusted certificates with the same subject, OpenSSL tries only the first.
+    // The subject is unique, because OpenSSL tries only the first of several trusted certificates with the
+    // same subject.
     name: `CN=Skep server ${serialNumber}`,
-    // Callers' clocks can be behind.
+    // The certificate is backdated, because a client's clock can be behind.
     notBefore: new Date(now - 3_600_000),
     notAfter: new Date(now + lifetimeMs),
     signingAlgorithm: algorithm,
@@ -73,40 +79,43 @@ const make = async (names: readonly string[], previous: string | null): Promise<
   });
   return {
     cert: `${certificate.toString('pem')}\n`,
-    key: pem('PRIVATE KEY', await webcrypto.subtle.exportKey('pkcs8', keys.privateKey)),
+    key: toPem('PRIVATE KEY', await webcrypto.subtle.exportKey('pkcs8', keys.privateKey)),
   };
 };
 
-const serves = (cert: string, names: readonly string[]): boolean => {
+const isCertificateUsable = (cert: string, names: readonly string[]): boolean => {
   const certificate = new X509Certificate(cert);
-  const lasts = new Date(certificate.validTo).getTime() - Date.now() > renewBeforeMs;
-  const named = names.every((name) => (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name)));
-  return lasts && named;
+  const isFresh = new Date(certificate.validTo).getTime() - Date.now() > renewBeforeMs;
+  const coversNames = names.every((name) =>
+    isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name),
+  );
+  return isFresh && coversNames;
 };
 
 /**
- * Key and certificate are in one file, so a crash cannot leave two that do not match. A second file has the certificate
- * alone, for callers to trust. It is renewed 30 days before it expires, or when a name is missing. The key stays, and with
- * it the pin. Agents do not notice either: they know the server by its identity key.
+ * The key and the certificate share one file, so a crash cannot leave a mismatched pair. A second file
+ * contains only the certificate, for clients to trust. The certificate is renewed 30 days before it expires,
+ * or when it lacks a name. Renewal keeps the key, and therefore the pin. Agents are not affected either,
+ * because they recognize the server by its identity key.
  */
-const selfSigned = async (
+const loadOrCreateSelfSigned = async (
   dataDir: string,
   names: readonly string[],
-  more: readonly string[],
+  extraNames: readonly string[],
 ): Promise<Certificate> => {
   const file = join(dataDir, 'tls.pem');
-  const kept = existsSync(file) ? readFileSync(file, 'utf8') : null;
-  if (kept === null || !serves(kept, names)) {
-    const made = await make([...new Set([...names, ...more])], kept);
-    writeFileSync(`${file}.new`, made.key + made.cert, { mode: 0o600 });
+  const stored = existsSync(file) ? readFileSync(file, 'utf8') : null;
+  if (stored === null || !isCertificateUsable(stored, names)) {
+    const generated = await generateCertificate([...new Set([...names, ...extraNames])], stored);
+    writeFileSync(`${file}.new`, generated.key + generated.cert, { mode: 0o600 });
     renameSync(`${file}.new`, file);
-    writeFileSync(join(dataDir, 'tls-certificate.pem'), made.cert, { mode: 0o644 });
-    return made;
+    writeFileSync(join(dataDir, 'tls-certificate.pem'), generated.cert, { mode: 0o644 });
+    return generated;
   }
-  return { cert: kept, key: kept };
+  return { cert: stored, key: stored };
 };
 
-const readFile = (setting: string, path: string): string => {
+const readSettingFile = (setting: string, path: string): string => {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
@@ -115,21 +124,22 @@ const readFile = (setting: string, path: string): string => {
 };
 
 /**
- * @param names host names and addresses for a self-signed certificate.
- * @param more further ones. A change of these does not renew it, because callers trust the old one.
- * @throws Error with a message for the person who starts the server.
+ * @param names the host names and addresses for a self-signed certificate.
+ * @param extraNames additional names. Changing them does not trigger a renewal, because clients trust the old
+ * certificate.
+ * @throws Error with a message for the user who starts the server.
  */
 export const openCertificate = async (
   source: CertificateSource,
   dataDir: string,
   names: readonly string[],
-  more: readonly string[] = [],
+  extraNames: readonly string[] = [],
 ): Promise<Certificate | null> => {
   if (source === null) return null;
-  if (source.kind === 'self-signed') return selfSigned(dataDir, names, more);
+  if (source.kind === 'self-signed') return loadOrCreateSelfSigned(dataDir, names, extraNames);
   const certificate = {
-    cert: readFile('SKEP_TLS_CERT', source.cert),
-    key: readFile('SKEP_TLS_KEY', source.key),
+    cert: readSettingFile('SKEP_TLS_CERT', source.cert),
+    key: readSettingFile('SKEP_TLS_KEY', source.key),
   };
   try {
     createSecureContext(certificate);

@@ -1,4 +1,4 @@
-// What an operation can cost: nested lists multiply, and some fields call an engine.
+// Estimates the cost of a GraphQL operation. Nested lists multiply it, and some fields call an engine.
 import {
   type DocumentNode,
   type FieldNode,
@@ -17,24 +17,24 @@ import {
   TypeMetaFieldDef,
 } from 'graphql';
 
-/** Each field in the answer costs 1, or its `extensions.cost`. */
+/** Each field in the response costs 1, or its `extensions.cost`. */
 export const maxCost = 200_000;
-/** Assumed length of a list without a page size. */
-const usualLength = 10;
-/** No list has longer pages. */
-const longestPage = 1_000;
+/** The assumed length of a list that has no page size. */
+const defaultListLength = 10;
+/** No list allows a larger page. */
+const maxPageSize = 1_000;
 
 type Variables = Readonly<Record<string, unknown>>;
 type Field = GraphQLField<unknown, unknown>;
 
-const fieldOf = (schema: GraphQLSchema, type: GraphQLCompositeType, name: string): Field | undefined => {
+const findField = (schema: GraphQLSchema, type: GraphQLCompositeType, name: string): Field | undefined => {
   if (type === schema.getQueryType() && name === SchemaMetaFieldDef.name) return SchemaMetaFieldDef;
   if (type === schema.getQueryType() && name === TypeMetaFieldDef.name) return TypeMetaFieldDef;
   return isUnionType(type) ? undefined : type.getFields()[name];
 };
 
-/** `first` or `last`; null: the field has no pages. */
-const pageOf = (
+/** Returns the value of `first` or `last`, or null if the field is not paginated. */
+const getPageSize = (
   node: FieldNode,
   field: Field,
   operation: OperationDefinitionNode,
@@ -42,58 +42,73 @@ const pageOf = (
 ): number | null => {
   const sizes = field.args.flatMap(({ name, defaultValue }) => {
     if (name !== 'first' && name !== 'last') return [];
-    const given = node.arguments?.find((each) => each.name.value === name)?.value;
-    if (given?.kind === Kind.INT) return [Number(given.value)];
-    const variable = given?.kind === Kind.VARIABLE ? given.name.value : null;
+    const argumentValue = node.arguments?.find((candidate) => candidate.name.value === name)?.value;
+    if (argumentValue?.kind === Kind.INT) return [Number(argumentValue.value)];
+    const variable = argumentValue?.kind === Kind.VARIABLE ? argumentValue.name.value : null;
     const value = variable === null ? undefined : variables[variable];
     if (typeof value === 'number') return [value];
-    const otherwise = operation.variableDefinitions?.find(
-      (each) => each.variable.name.value === variable,
+    const variableDefault = operation.variableDefinitions?.find(
+      (candidate) => candidate.variable.name.value === variable,
     )?.defaultValue;
-    if (otherwise?.kind === Kind.INT) return [Number(otherwise.value)];
+    if (variableDefault?.kind === Kind.INT) return [Number(variableDefault.value)];
     return [typeof defaultValue === 'number' ? defaultValue : 50];
   });
-  return sizes.length === 0 ? null : Math.min(longestPage, Math.max(1, ...sizes));
+  return sizes.length === 0 ? null : Math.min(maxPageSize, Math.max(1, ...sizes));
 };
 
-/** The document must be valid and within its limits. */
-export const costOf = (
+/** The document must be valid and within the document limits. */
+export const estimateCost = (
   schema: GraphQLSchema,
   document: DocumentNode,
   operation: OperationDefinitionNode,
   variables: Variables,
 ): number => {
-  /** @param page length of the lists in this selection, when it is a page. */
-  const walk = (set: SelectionSetNode, type: GraphQLCompositeType, page: number | null): number => {
+  /** @param pageSize the length of the lists in this selection set, if it selects from a page. */
+  const estimateSelectionSet = (
+    selectionSet: SelectionSetNode,
+    type: GraphQLCompositeType,
+    pageSize: number | null,
+  ): number => {
     let cost = 0;
-    for (const selection of set.selections) {
+    for (const selection of selectionSet.selections) {
       if (selection.kind === Kind.INLINE_FRAGMENT) {
-        const on = selection.typeCondition && schema.getType(selection.typeCondition.name.value);
-        cost += walk(selection.selectionSet, isCompositeType(on) ? on : type, page);
+        const conditionType = selection.typeCondition && schema.getType(selection.typeCondition.name.value);
+        cost += estimateSelectionSet(
+          selection.selectionSet,
+          isCompositeType(conditionType) ? conditionType : type,
+          pageSize,
+        );
       } else if (selection.kind === Kind.FRAGMENT_SPREAD) {
         const fragment = document.definitions.find(
-          (each) => each.kind === Kind.FRAGMENT_DEFINITION && each.name.value === selection.name.value,
+          (candidate) =>
+            candidate.kind === Kind.FRAGMENT_DEFINITION && candidate.name.value === selection.name.value,
         );
         if (fragment?.kind !== Kind.FRAGMENT_DEFINITION) continue;
-        const on = schema.getType(fragment.typeCondition.name.value);
-        cost += walk(fragment.selectionSet, isCompositeType(on) ? on : type, page);
-      } else cost += costOfField(selection, type, page);
+        const conditionType = schema.getType(fragment.typeCondition.name.value);
+        cost += estimateSelectionSet(
+          fragment.selectionSet,
+          isCompositeType(conditionType) ? conditionType : type,
+          pageSize,
+        );
+      } else cost += estimateField(selection, type, pageSize);
     }
     return cost;
   };
 
-  const costOfField = (node: FieldNode, parent: GraphQLCompositeType, page: number | null): number => {
-    const field = fieldOf(schema, parent, node.name.value);
-    const own = typeof field?.extensions.cost === 'number' ? field.extensions.cost : 1;
+  const estimateField = (node: FieldNode, parent: GraphQLCompositeType, pageSize: number | null): number => {
+    const field = findField(schema, parent, node.name.value);
+    const fieldCost = typeof field?.extensions.cost === 'number' ? field.extensions.cost : 1;
     const type = field && getNamedType(field.type);
-    if (!field || !node.selectionSet || !isCompositeType(type)) return own;
-    const asked = pageOf(node, field, operation, variables);
+    if (!field || !node.selectionSet || !isCompositeType(type)) return fieldCost;
+    const requestedSize = getPageSize(node, field, operation, variables);
     const isList = isListType(getNullableType(field.type));
-    // `nodes(first: 100)` is not a list itself. The page size is the length of `edges` inside.
-    const times = isList ? (asked ?? page ?? usualLength) : 1;
-    return own + times * walk(node.selectionSet, type, isList ? null : asked);
+    // `nodes(first: 100)` is not itself a list. Its page size is the length of the `edges` inside it.
+    const multiplier = isList ? (requestedSize ?? pageSize ?? defaultListLength) : 1;
+    return (
+      fieldCost + multiplier * estimateSelectionSet(node.selectionSet, type, isList ? null : requestedSize)
+    );
   };
 
   const root = schema.getRootType(operation.operation);
-  return root ? walk(operation.selectionSet, root, null) : 0;
+  return root ? estimateSelectionSet(operation.selectionSet, root, null) : 0;
 };

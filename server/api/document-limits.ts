@@ -1,4 +1,5 @@
-// How large a document may be: enough for everything that people write, too little for attacks.
+// Limits the size of a GraphQL document. The limits fit any hand-written document, but are too small for
+// attacks.
 import {
   type DocumentNode,
   type FragmentDefinitionNode,
@@ -8,60 +9,62 @@ import {
   type SelectionSetNode,
 } from 'graphql';
 
-/** All but `tokens`, `nesting` and `errors` are for one operation with its fragments written out. */
+/**
+ * Except for `tokens`, `nesting` and `errors`, the limits apply to one operation with its fragments expanded.
+ */
 export const documentLimits = {
   tokens: 2_000,
-  /** Brackets of any kind inside each other. */
+  /** The maximum nesting of brackets of any kind. */
   nesting: 40,
-  /** Fields inside each other. `ofType` of an introspection does not count. */
+  /** The maximum nesting of fields. The introspection field `ofType` does not count. */
   depth: 12,
   aliases: 30,
   directives: 20,
   fields: 500,
   rootFields: 20,
-  /** Reported for one document. */
+  /** The maximum number of errors that are reported for one document. */
   errors: 3,
 } as const;
 
-const words = {
+const limitLabels = {
   depth: 'levels of fields',
   aliases: 'aliases',
   directives: 'directives',
   fields: 'fields',
   rootFields: 'root fields',
 } as const;
-const names = ['depth', 'aliases', 'directives', 'fields', 'rootFields'] as const;
-type Size = Record<(typeof names)[number], number>;
-const nothing: Size = { depth: 0, aliases: 0, directives: 0, fields: 0, rootFields: 0 };
+const limitNames = ['depth', 'aliases', 'directives', 'fields', 'rootFields'] as const;
+type DocumentSize = Record<(typeof limitNames)[number], number>;
+const emptySize: DocumentSize = { depth: 0, aliases: 0, directives: 0, fields: 0, rootFields: 0 };
 
 /** @returns an error for each limit that an operation exceeds. */
-export const measure = ({ definitions }: DocumentNode): GraphQLError[] => {
+export const checkDocumentLimits = ({ definitions }: DocumentNode): GraphQLError[] => {
   const fragments = new Map<string, FragmentDefinitionNode>();
-  for (const each of definitions)
-    if (each.kind === Kind.FRAGMENT_DEFINITION) fragments.set(each.name.value, each);
-  /** Each fragment is measured once: written out, it can be endless. */
-  const measured = new Map<string, Size>();
+  for (const definition of definitions)
+    if (definition.kind === Kind.FRAGMENT_DEFINITION) fragments.set(definition.name.value, definition);
+  /** Each fragment is measured only once, because its expansion can be infinite. */
+  const fragmentSizes = new Map<string, DocumentSize>();
 
-  const sizeOfFragment = (name: string): Size => {
+  const measureFragment = (name: string): DocumentSize => {
     const fragment = fragments.get(name);
-    const known = measured.get(name);
-    if (known || !fragment) return known ?? nothing;
-    // Fragments that contain themselves are reported by the validation.
-    measured.set(name, nothing);
-    const size = sizeOf(fragment);
-    measured.set(name, size);
+    const cached = fragmentSizes.get(name);
+    if (cached || !fragment) return cached ?? emptySize;
+    // The placeholder stops the recursion. Validation reports fragments that contain themselves.
+    fragmentSizes.set(name, emptySize);
+    const size = measureNode(fragment);
+    fragmentSizes.set(name, size);
     return size;
   };
 
-  const sizeOfSelection = (selection: SelectionNode): Size => {
-    if (selection.kind === Kind.INLINE_FRAGMENT) return sizeOf(selection);
+  const measureSelection = (selection: SelectionNode): DocumentSize => {
+    if (selection.kind === Kind.INLINE_FRAGMENT) return measureNode(selection);
     const directives = selection.directives?.length ?? 0;
     if (selection.kind === Kind.FRAGMENT_SPREAD) {
-      const size = sizeOfFragment(selection.name.value);
+      const size = measureFragment(selection.name.value);
       return { ...size, directives: size.directives + directives };
     }
     const { selectionSet, name, alias } = selection;
-    const inner = selectionSet ? sizeOf({ selectionSet }) : nothing;
+    const inner = selectionSet ? measureNode({ selectionSet }) : emptySize;
     return {
       depth: inner.depth + (name.value === 'ofType' ? 0 : 1),
       aliases: inner.aliases + (alias ? 1 : 0),
@@ -71,17 +74,17 @@ export const measure = ({ definitions }: DocumentNode): GraphQLError[] => {
     };
   };
 
-  const sizeOf = ({
+  const measureNode = ({
     selectionSet,
     directives = [],
   }: {
     selectionSet: SelectionSetNode;
     directives?: readonly unknown[] | undefined;
-  }): Size => {
-    const total = { ...nothing, directives: directives.length };
+  }): DocumentSize => {
+    const total = { ...emptySize, directives: directives.length };
     for (const selection of selectionSet.selections) {
-      const size = sizeOfSelection(selection);
-      for (const name of names)
+      const size = measureSelection(selection);
+      for (const name of limitNames)
         total[name] = name === 'depth' ? Math.max(total.depth, size.depth) : total[name] + size[name];
     }
     return total;
@@ -89,12 +92,12 @@ export const measure = ({ definitions }: DocumentNode): GraphQLError[] => {
 
   return definitions.flatMap((definition) => {
     if (definition.kind !== Kind.OPERATION_DEFINITION) return [];
-    const size = sizeOf(definition);
-    return names
+    const size = measureNode(definition);
+    return limitNames
       .filter((name) => size[name] > documentLimits[name])
       .map(
         (name) =>
-          new GraphQLError(`the query has more than ${documentLimits[name]} ${words[name]}`, {
+          new GraphQLError(`the query has more than ${documentLimits[name]} ${limitLabels[name]}`, {
             nodes: definition,
             extensions: { code: 'BAD_USER_INPUT' },
           }),

@@ -1,4 +1,4 @@
-// Parses a document and checks it against the limits and the schema, for HTTP and WebSockets.
+// Parses a document and validates it against the limits and the schema, for both HTTP and WebSockets.
 import {
   type DocumentNode,
   GraphQLError,
@@ -13,78 +13,84 @@ import {
   validate,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
-import { documentLimits, measure } from './document-limits.ts';
+import { checkDocumentLimits, documentLimits } from './document-limits.ts';
 
-/** It may only run when there are no errors. */
-export type Checked = { document: DocumentNode; errors: readonly GraphQLError[] };
+/** The document may only be executed if `errors` is empty. */
+export type ValidatedDocument = { document: DocumentNode; errors: readonly GraphQLError[] };
 
 /** @throws GraphQLError when the text cannot be parsed or is too large */
-export type ReadDocument = (text: string) => Checked;
+export type ReadDocument = (text: string) => ValidatedDocument;
 
-const refuse = (message: string): GraphQLError =>
+const createInputError = (message: string): GraphQLError =>
   new GraphQLError(message, { extensions: { code: 'BAD_USER_INPUT' } });
 
-/** One mutation per request: its record, locks and idempotency key are for one change. */
-const oneMutationField: ValidationRule = (context) => ({
+/**
+ * A request can contain only one mutation, because its audit record, locks and idempotency key apply to a
+ * single change.
+ */
+const singleMutationRule: ValidationRule = (context) => ({
   OperationDefinition(node) {
-    const [only, ...others] = node.selectionSet.selections;
-    if (node.operation !== 'mutation' || (only?.kind === Kind.FIELD && others.length === 0)) return;
+    const [first, ...others] = node.selectionSet.selections;
+    if (node.operation !== 'mutation' || (first?.kind === Kind.FIELD && others.length === 0)) return;
     const message = 'a request can contain only one mutation, not in a fragment';
     context.reportError(new GraphQLError(message, { nodes: node, extensions: { code: 'BAD_USER_INPUT' } }));
   },
 });
 
 /**
- * Counts brackets first. The parser calls itself for each, and some thousand would overflow the stack.
+ * Counts tokens and brackets before parsing. The parser recurses for each bracket, so a few thousand would
+ * overflow the stack.
  */
-const scan = (text: string): void => {
+const checkTokenLimits = (text: string): void => {
   const lexer = new Lexer(new Source(text));
   let tokens = 0;
-  let open = 0;
+  let nesting = 0;
   while (lexer.advance().kind !== TokenKind.EOF) {
     const { kind } = lexer.token;
     tokens += 1;
-    if (kind === TokenKind.BRACE_L || kind === TokenKind.BRACKET_L || kind === TokenKind.PAREN_L) open += 1;
-    if (kind === TokenKind.BRACE_R || kind === TokenKind.BRACKET_R || kind === TokenKind.PAREN_R) open -= 1;
+    if (kind === TokenKind.BRACE_L || kind === TokenKind.BRACKET_L || kind === TokenKind.PAREN_L)
+      nesting += 1;
+    if (kind === TokenKind.BRACE_R || kind === TokenKind.BRACKET_R || kind === TokenKind.PAREN_R)
+      nesting -= 1;
     if (tokens > documentLimits.tokens)
-      throw refuse(`the query has more than ${documentLimits.tokens} tokens`);
-    if (open > documentLimits.nesting)
-      throw refuse(`the query has brackets nested deeper than ${documentLimits.nesting}`);
+      throw createInputError(`the query has more than ${documentLimits.tokens} tokens`);
+    if (nesting > documentLimits.nesting)
+      throw createInputError(`the query has brackets nested deeper than ${documentLimits.nesting}`);
   }
 };
 
 /**
- * Clients send the same few documents again and again. A parsed one takes about 130 bytes for each character, so
- * `characters`, of all texts together, limits the memory.
+ * Clients send the same few documents repeatedly. A parsed document takes about 130 bytes per character, so
+ * `characters`, the total length of all cached texts, bounds the memory.
  */
-const remembered = { documents: 500, characters: 262_144, ofOne: 8_192 } as const;
+const cacheLimits = { documents: 500, characters: 262_144, maxDocumentLength: 8_192 } as const;
 
 export const createReadDocument = (schema: GraphQLSchema): ReadDocument => {
-  const known = new LRUCache<string, Checked>({
-    max: remembered.documents,
-    maxSize: remembered.characters,
-    sizeCalculation: (_checked, { length }) => length,
+  const cache = new LRUCache<string, ValidatedDocument>({
+    max: cacheLimits.documents,
+    maxSize: cacheLimits.characters,
+    sizeCalculation: (_validated, { length }) => length,
   });
 
-  const read: ReadDocument = (text) => {
-    scan(text);
+  const parseAndValidate: ReadDocument = (text) => {
+    checkTokenLimits(text);
     const document = parse(text);
-    const tooMuch = measure(document);
+    const limitErrors = checkDocumentLimits(document);
     const errors =
-      tooMuch.length > 0
-        ? tooMuch
-        : validate(schema, document, [...specifiedRules, oneMutationField], {
+      limitErrors.length > 0
+        ? limitErrors
+        : validate(schema, document, [...specifiedRules, singleMutationRule], {
             maxErrors: documentLimits.errors,
           });
-    // graphql adds one that says that there are more.
+    // graphql appends an extra error to report that it reached the limit.
     return { document, errors: errors.slice(0, documentLimits.errors) };
   };
 
   return (text) => {
-    const found = known.get(text);
-    if (found) return found;
-    const made = read(text);
-    if (text.length <= remembered.ofOne) known.set(text, made);
-    return made;
+    const cached = cache.get(text);
+    if (cached) return cached;
+    const validated = parseAndValidate(text);
+    if (text.length <= cacheLimits.maxDocumentLength) cache.set(text, validated);
+    return validated;
   };
 };

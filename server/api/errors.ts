@@ -1,23 +1,22 @@
-// What callers see of an error: a code and a message. Defects are hidden and logged.
+// Converts errors to what clients receive: a code and a message. Unexpected errors are masked and logged.
 import { GraphQLError } from 'graphql';
 import { redactText } from '../../shared/redact.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 
-type Http = { status: number; headers?: Record<string, string> };
+type HttpExtension = { status: number; headers?: Record<string, string> };
 
-/** Yoga uses it for the response and removes it from the body. */
-const httpOf = ({ code, retryAfterSeconds }: Failure): Http | null => {
+/** Yoga applies this extension to the HTTP response and removes it from the body. */
+const toHttpExtension = ({ code, retryAfterSeconds }: Failure): HttpExtension | null => {
   if (code === 'UNAUTHENTICATED') return { status: 401, headers: { 'www-authenticate': 'Bearer' } };
   if (code === 'RATE_LIMITED')
     return { status: 429, headers: { 'retry-after': `${retryAfterSeconds ?? 1}` } };
   return null;
 };
 
-/** A Failure as a GraphQL error. */
-export const graphqlError = (failure: Failure): GraphQLError => {
+export const toGraphqlError = (failure: Failure): GraphQLError => {
   const { code, message, hint, retryable } = toFailureInfo(failure);
-  const http = httpOf(failure);
+  const http = toHttpExtension(failure);
   const { retryAfterSeconds, details } = failure;
   const stackErrors = details.stackErrors?.map((error) => ({
     ...error,
@@ -37,86 +36,95 @@ export const graphqlError = (failure: Failure): GraphQLError => {
   });
 };
 
-const failureIn = (error: unknown): Failure | null => {
+const findFailure = (error: unknown): Failure | null => {
   if (error instanceof Failure) return error;
   return error instanceof GraphQLError && error.originalError instanceof Failure ? error.originalError : null;
 };
 
-/** Keeps `Did you mean "DRAIN"?` for "drain". Other suggestions would reveal the schema. */
-const sameInOtherCase = (suggestion: string, at: number, message: string): string => {
-  const before = message.slice(0, at).toLowerCase();
-  const same = [...suggestion.matchAll(/"([^"]+)"/g)].find(([quoted]) =>
+/**
+ * Keeps a suggestion that differs only in case, such as `Did you mean "DRAIN"?` for "drain". Other
+ * suggestions would reveal the schema.
+ */
+const keepCaseSuggestion = (suggestion: string, offset: number, message: string): string => {
+  const before = message.slice(0, offset).toLowerCase();
+  const match = [...suggestion.matchAll(/"([^"]+)"/g)].find(([quoted]) =>
     before.includes(quoted.toLowerCase()),
   );
-  return same ? ` Did you mean ${same[0]}?` : '';
+  return match ? ` Did you mean ${match[0]}?` : '';
 };
 
-const longestMessage = 500;
+const maxMessageLength = 500;
 /**
- * graphql's own message without suggested names, and without the whole variable when one value in it is wrong: it can
- * have secrets, and messages end up in logs.
+ * Removes suggested names from a message of graphql. It also removes the quoted variable when one value in it
+ * is invalid, because the variable can contain secrets and messages end up in logs.
  */
-const shownMessage = (message: string): string => {
-  const words = redactText(message)
-    .replace(/ ?Did you mean [^?]*\?/g, sameInOtherCase)
+const sanitizeMessage = (message: string): string => {
+  const sanitized = redactText(message)
+    .replace(/ ?Did you mean [^?]*\?/g, keepCaseSuggestion)
     .replace(/ got invalid value .*?( at "[^"]*")?; (?=[^;]*$)/s, ' got an invalid value$1: ');
-  return words.length > longestMessage ? `${words.slice(0, longestMessage)}…` : words;
+  return sanitized.length > maxMessageLength ? `${sanitized.slice(0, maxMessageLength)}…` : sanitized;
 };
 
-/** Failures and graphql's errors about a document are shown. Everything else is INTERNAL and logged. */
+/**
+ * Failures and graphql's errors about a document are passed to the client. Any other error is logged and
+ * reported as INTERNAL.
+ */
 const createMask =
   (log: Log) =>
   (error: unknown): GraphQLError => {
-    const failure = failureIn(error);
-    const place = error instanceof GraphQLError ? { nodes: error.nodes, path: error.path } : {};
+    const failure = findFailure(error);
+    const location = error instanceof GraphQLError ? { nodes: error.nodes, path: error.path } : {};
     if (failure) {
-      const { message, extensions } = graphqlError(failure);
-      return new GraphQLError(message, { ...place, extensions });
+      const { message, extensions } = toGraphqlError(failure);
+      return new GraphQLError(message, { ...location, extensions });
     }
     if (error instanceof GraphQLError && !error.originalError) {
-      // Yoga has its own codes for documents that do not parse or validate.
-      const own = error.extensions.code;
-      const code = typeof own === 'string' && !own.startsWith('GRAPHQL_') ? own : 'BAD_USER_INPUT';
+      // Yoga uses its own codes for documents that fail to parse or validate.
+      const originalCode = error.extensions.code;
+      const code =
+        typeof originalCode === 'string' && !originalCode.startsWith('GRAPHQL_')
+          ? originalCode
+          : 'BAD_USER_INPUT';
       const { source, positions } = error;
-      // Syntax errors have a position and no node.
-      const where = error.nodes ? place : { source, positions, path: error.path };
-      return new GraphQLError(shownMessage(error.message), {
-        ...where,
+      // Syntax errors have a position but no node.
+      const errorLocation = error.nodes ? location : { source, positions, path: error.path };
+      return new GraphQLError(sanitizeMessage(error.message), {
+        ...errorLocation,
         extensions: { ...error.extensions, code },
       });
     }
-    // A scalar refused a value, and graphql wrapped its error.
+    // A scalar rejected a value, and graphql wrapped its error.
     if (error instanceof GraphQLError && error.originalError instanceof GraphQLError)
-      return new GraphQLError(shownMessage(error.message), {
-        ...place,
+      return new GraphQLError(sanitizeMessage(error.message), {
+        ...location,
         extensions: { code: 'BAD_USER_INPUT' },
       });
     log.error({ err: error }, 'a request failed unexpectedly');
     return new GraphQLError('an error in Skep; see the server’s log', {
-      ...place,
+      ...location,
       extensions: { code: 'INTERNAL', retryable: false },
     });
   };
 
-/** @param count is called with the code of each error that a caller gets. */
+/** @param countError is called with the code of each error that a client receives. */
 export const createMaskError = (
   log: Log,
-  count: (code: string) => void,
+  countError: (code: string) => void,
 ): ((error: unknown) => GraphQLError) => {
   const mask = createMask(log);
   const masked = new WeakSet<GraphQLError>();
   return (error) => {
     // Yoga passes some errors twice.
     if (error instanceof GraphQLError && masked.has(error)) return error;
-    const answer = mask(error);
-    masked.add(answer);
-    count(String(answer.extensions.code));
-    return answer;
+    const maskedError = mask(error);
+    masked.add(maskedError);
+    countError(String(maskedError.extensions.code));
+    return maskedError;
   };
 };
 
-/** For WebSockets, which have no status and headers. */
-export const withoutHttp = (error: GraphQLError): GraphQLError => {
+/** Removes the `http` extension for WebSockets, which have no status or headers. */
+export const omitHttpExtension = (error: GraphQLError): GraphQLError => {
   const { http: _, ...extensions } = error.extensions;
   const { nodes, source, positions, path } = error;
   return new GraphQLError(error.message, { nodes, source, positions, path, extensions });

@@ -1,4 +1,4 @@
-// The HTTP server on a port, and on a unix socket if configured.
+// Starts the HTTP server on a port, and also on a unix socket if one is configured.
 import { rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -7,27 +7,28 @@ import type { Duplex } from 'node:stream';
 import { refuseUpgrade } from '../access/socket-admission.ts';
 import { agentLimits } from '../hosts/agents/admission.ts';
 import type { Certificate } from './certificate.ts';
-import type { Console } from './console.ts';
+import type { ConsoleHandler } from './console.ts';
 
-/** Connections besides WebSockets. Further ones are closed at once. */
-const maxRequests = 5_000;
+/** The maximum number of connections other than WebSockets. Further connections are closed immediately. */
+const maxHttpConnections = 5_000;
 
 /**
- * Connections that wait to be accepted. The kernel limits them too (net.core.somaxconn). With Node's default of 511, half
- * of a thousand agents that connect at once would have to try again.
+ * The maximum number of connections waiting to be accepted, which the kernel also limits
+ * (net.core.somaxconn). With Node's default of 511, half of a thousand agents that connect at once would have
+ * to retry.
  */
 const backlog = 4_096;
 
-/** Answers requests of all methods. */
-export type Answer = (request: IncomingMessage, response: ServerResponse) => void;
-type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+/** Handles requests of any HTTP method. */
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
+type UpgradeHandler = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
 export type Readiness = { isReady: boolean; problem: string | null };
 
-export type Listening = Awaited<ReturnType<typeof listen>>;
+export type HttpListener = Awaited<ReturnType<typeof listen>>;
 
-/** @param behindProxy use the last address of X-Forwarded-For, which the proxy added. */
-export const createSourceOf =
+/** @param behindProxy whether to use the last address in X-Forwarded-For, which the proxy added. */
+export const createSourceAddressReader =
   (behindProxy: boolean) =>
   ({ headers, socket }: IncomingMessage): string | null => {
     const forwarded = behindProxy ? headers['x-forwarded-for'] : undefined;
@@ -35,71 +36,72 @@ export const createSourceOf =
     return last || socket.remoteAddress || null;
   };
 
-const pathOf = ({ url }: IncomingMessage): string => (url ?? '/').split('?', 1)[0] ?? '/';
+const getPath = ({ url }: IncomingMessage): string => (url ?? '/').split('?', 1)[0] ?? '/';
 
 /**
- * @param ready whether the server can answer, and what else there is to say.
- * @param certificate null: no TLS. A unix socket never has it.
- * @param answers by path.
- * @param page the console, for all other paths; null: not built.
- * @param upgrades WebSocket endpoints by path.
- * @param sockets the most WebSockets of callers.
+ * @param checkReadiness reports whether the server can serve requests, and any problem.
+ * @param certificate null disables TLS. The unix socket never uses TLS.
+ * @param routes the request handlers by path.
+ * @param serveConsole handles all other paths, or is null if the console was not built.
+ * @param upgrades the WebSocket endpoints by path.
+ * @param sockets the maximum number of client WebSockets.
  */
 export const listen = async ({
   host,
   port,
   socket,
   certificate,
-  answers,
-  page,
+  routes,
+  serveConsole,
   upgrades,
   sockets,
-  ready,
+  checkReadiness,
 }: {
   host: string;
   port: number;
   socket: string | null;
   certificate: Certificate | null;
-  answers: ReadonlyMap<string, Answer>;
-  page: Console | null;
-  upgrades: Readonly<Record<string, Upgrade>>;
+  routes: ReadonlyMap<string, RequestHandler>;
+  serveConsole: ConsoleHandler | null;
+  upgrades: Readonly<Record<string, UpgradeHandler>>;
   sockets: number;
-  ready: () => Promise<Readiness>;
+  checkReadiness: () => Promise<Readiness>;
 }) => {
-  const say = (response: ServerResponse, status: number, body: string): void => {
+  const sendText = (response: ServerResponse, status: number, body: string): void => {
     response
       .writeHead(status, { 'content-type': 'text/plain', 'cache-control': 'no-store' })
       .end(`${body}\n`);
   };
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-    const path = pathOf(request);
-    const answer = answers.get(path);
-    // Unless told otherwise, a proxy drops the Upgrade header of a handshake and forwards the others.
+    const path = getPath(request);
+    const handler = routes.get(path);
+    // By default, a proxy drops the Upgrade header of a handshake and forwards the other headers.
     if (path in upgrades && request.headers['sec-websocket-key'] !== undefined)
-      say(
+      sendText(
         response,
         426,
         'a proxy does not forward WebSockets: make it forward the headers Upgrade and Connection',
       );
-    else if (answer) answer(request, response);
-    else if (path === '/healthz') say(response, 200, 'ok');
+    else if (handler) handler(request, response);
+    else if (path === '/healthz') sendText(response, 200, 'ok');
     else if (path === '/readyz')
-      ready().then(
+      checkReadiness().then(
         ({ isReady, problem }) =>
-          say(
+          sendText(
             response,
             isReady ? 200 : 503,
             `${isReady ? 'ready' : 'not ready'}${problem === null ? '' : `: ${problem}`}`,
           ),
-        () => say(response, 503, 'not ready'),
+        () => sendText(response, 503, 'not ready'),
       );
-    else if (page === null)
-      say(response, 404, 'GraphQL is at /graphql; the console was not built: npm run build');
-    // A WebSocket endpoint is never a page.
-    else if (path in upgrades || !page(request, response, path)) say(response, 404, 'GraphQL is at /graphql');
+    else if (serveConsole === null)
+      sendText(response, 404, 'GraphQL is at /graphql; the console was not built: npm run build');
+    // The console is never served on the path of a WebSocket endpoint.
+    else if (path in upgrades || !serveConsole(request, response, path))
+      sendText(response, 404, 'GraphQL is at /graphql');
   };
-  const onUpgrade: Upgrade = (request, stream, head) => {
-    const upgrade = upgrades[pathOf(request)];
+  const onUpgrade: UpgradeHandler = (request, stream, head) => {
+    const upgrade = upgrades[getPath(request)];
     if (upgrade) upgrade(request, stream, head);
     else refuseUpgrade(stream, 404);
   };
@@ -110,14 +112,14 @@ export const listen = async ({
     connectionsCheckingInterval: 2_000,
     maxHeaderSize: 16_384,
   };
-  const secure =
+  const tlsServer =
     certificate && createTlsServer({ ...limits, ...certificate, minVersion: 'TLSv1.2' }, onRequest);
-  const tcp = (secure ?? createServer(limits, onRequest)).on('upgrade', onUpgrade);
-  const maxConnections = sockets + agentLimits.total + maxRequests;
-  tcp.maxConnections = maxConnections;
-  const servers = [tcp];
+  const tcpServer = (tlsServer ?? createServer(limits, onRequest)).on('upgrade', onUpgrade);
+  const maxConnections = sockets + agentLimits.total + maxHttpConnections;
+  tcpServer.maxConnections = maxConnections;
+  const servers = [tcpServer];
   await new Promise<void>((resolve, reject) =>
-    tcp
+    tcpServer
       .once('error', (error: NodeJS.ErrnoException) =>
         reject(
           error.code === 'EADDRINUSE'
@@ -132,21 +134,22 @@ export const listen = async ({
       .listen({ port, host, backlog }, resolve),
   );
   if (socket !== null) {
-    const local = createServer(limits, onRequest).on('upgrade', onUpgrade);
-    local.maxConnections = maxConnections;
-    // A killed server leaves it behind.
+    const unixServer = createServer(limits, onRequest).on('upgrade', onUpgrade);
+    unixServer.maxConnections = maxConnections;
+    // A server that was killed leaves its socket file behind.
     rmSync(socket, { force: true });
     await new Promise<void>((resolve, reject) =>
-      local.once('error', reject).listen({ path: socket, backlog }, resolve),
+      unixServer.once('error', reject).listen({ path: socket, backlog }, resolve),
     );
-    servers.push(local);
+    servers.push(unixServer);
   }
-  const { port: bound } = tcp.address() as AddressInfo;
+  const { port: boundPort } = tcpServer.address() as AddressInfo;
   return {
-    url: `${secure ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${bound}/graphql`,
-    port: bound,
-    /** For new connections. */
-    renew: (next: Certificate): void => secure?.setSecureContext({ ...next, minVersion: 'TLSv1.2' }),
+    url: `${tlsServer ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${boundPort}/graphql`,
+    port: boundPort,
+    /** The new certificate applies to new connections only. */
+    renewCertificate: (next: Certificate): void =>
+      tlsServer?.setSecureContext({ ...next, minVersion: 'TLSv1.2' }),
     close: async (): Promise<void> => {
       await Promise.all(
         servers.map(

@@ -1,5 +1,5 @@
-// Lets `skep-server` commands on the same machine talk to the running server, over a socket in its data folder. Whoever can
-// open the folder also has the database and the server's key.
+// Lets `skep-server` commands on the same machine call the running server, over a socket in its data folder.
+// Anyone who can open that folder already has the database and the server's key.
 import { chmodSync, existsSync, rmSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
@@ -8,30 +8,33 @@ import { createEndpoint } from '../platform/endpoint.ts';
 import type { Log } from '../platform/log.ts';
 import { readJsonBody } from '../platform/read-json.ts';
 
-const socketOf = (folder: string): string => join(folder, 'control.sock');
+const getSocketPath = (folder: string): string => join(folder, 'control.sock');
 const maxBodyBytes = 4_096;
-const refusalShape = z.object({
+const errorResponseSchema = z.object({
   errors: z.array(z.object({ message: z.string(), extensions: z.object({ hint: z.string().nullable() }) })),
 });
 
-/** By command name. */
-export type LocalRequests = Readonly<Record<string, (body: unknown) => Promise<object>>>;
+/** The handlers by command name. */
+export type LocalRequestHandlers = Readonly<Record<string, (body: unknown) => Promise<object>>>;
 
-/** @returns closes it. If the socket cannot be created (path too long), the server runs without these commands. */
+/**
+ * If the socket cannot be created (because the path is too long), the server runs without these commands.
+ * @returns a function that closes the socket.
+ */
 export const listenLocally = async (
   folder: string,
-  requests: LocalRequests,
+  handlers: LocalRequestHandlers,
   log: Log,
 ): Promise<() => void> => {
-  const path = socketOf(folder);
+  const path = getSocketPath(folder);
   const server = createServer(
     createEndpoint(
       { description: 'a command of this machine', methods: ['POST'], log },
-      async (asked, response) => {
-        const run = requests[(asked.url ?? '').slice(1)];
-        const body = await readJsonBody(asked, maxBodyBytes);
-        const result = await run?.(body);
-        response.writeHead(run ? 200 : 404).end(JSON.stringify(result));
+      async (incoming, response) => {
+        const handler = handlers[(incoming.url ?? '').slice(1)];
+        const body = await readJsonBody(incoming, maxBodyBytes);
+        const result = await handler?.(body);
+        response.writeHead(handler ? 200 : 404).end(JSON.stringify(result));
       },
     ),
   );
@@ -47,12 +50,15 @@ export const listenLocally = async (
   };
 };
 
-/** Asks the server that uses a data folder. @throws Error with a message for the user */
-export const askServer = async (folder: string, name: string, body: object): Promise<unknown> => {
-  const path = socketOf(folder);
-  const fromHere = `the server of ${folder} does not answer`;
+/**
+ * Sends a request to the server that uses the data folder.
+ * @throws Error with a message for the user
+ */
+export const sendLocalRequest = async (folder: string, name: string, body: object): Promise<unknown> => {
+  const path = getSocketPath(folder);
+  const noResponse = `the server of ${folder} does not answer`;
   if (!existsSync(path))
-    throw new Error(`${fromHere}: start it, or name its data folder with --data, as root or as its user`);
+    throw new Error(`${noResponse}: start it, or name its data folder with --data, as root or as its user`);
   const { status, text } = await new Promise<{ status: number; text: string }>((resolve, reject) => {
     const headers = { 'content-type': 'application/json' };
     request({ socketPath: path, path: `/${name}`, method: 'POST', headers }, (response) => {
@@ -69,18 +75,18 @@ export const askServer = async (folder: string, name: string, body: object): Pro
           new Error(
             code === 'EACCES'
               ? `${path} belongs to another user: run this as root or as the server's user`
-              : `${fromHere} (${code}): start it first`,
+              : `${noResponse} (${code}): start it first`,
           ),
         ),
       )
       .end(JSON.stringify(body));
   });
-  const answer: unknown = JSON.parse(text || 'null');
-  if (status === 200) return answer;
-  const refusal = refusalShape.safeParse(answer).data?.errors[0];
+  const responseBody: unknown = JSON.parse(text || 'null');
+  if (status === 200) return responseBody;
+  const firstError = errorResponseSchema.safeParse(responseBody).data?.errors[0];
   throw new Error(
-    refusal
-      ? [refusal.message, refusal.extensions.hint].filter(Boolean).join('; ')
-      : `${fromHere} (${status})`,
+    firstError
+      ? [firstError.message, firstError.extensions.hint].filter(Boolean).join('; ')
+      : `${noResponse} (${status})`,
   );
 };

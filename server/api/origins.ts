@@ -1,56 +1,69 @@
-// Which web pages may use the API: the console, and origins that are listed exactly.
+// Decides which web pages may use the API: the console, and origins that exactly match an allowed one.
 // https://fetch.spec.whatwg.org/#http-cors-protocol
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-export type Origins = {
+export type OriginPolicy = {
   /**
-   * Whether it is the console's own page that asks. Who sends no Origin is not: but a browser, which says by itself that
-   * a GET is of the same origin (https://w3c.github.io/webappsec-fetch-metadata/).
+   * Whether the request comes from the console. A request without an Origin header counts only if it is a GET
+   * that the browser marks as same-origin (https://w3c.github.io/webappsec-fetch-metadata/).
    */
-  isOwn(request: IncomingMessage): boolean;
-  /** Whether a WebSocket may be opened: by the console, a listed page, or a program (which sends no Origin). */
+  isSameOrigin(request: IncomingMessage): boolean;
+  /**
+   * Whether the request may open a WebSocket. The console, allowed origins and programs (which send no
+   * Origin) may.
+   */
   mayConnect(request: IncomingMessage): boolean;
-  /** Lets a listed page read the answer. True: it was a preflight request and is answered. */
-  answer(request: IncomingMessage, response: ServerResponse): boolean;
+  /**
+   * Sets the CORS headers for an allowed origin.
+   * @returns true if this was a preflight request, whose response has been sent.
+   */
+  handleCors(request: IncomingMessage, response: ServerResponse): boolean;
 };
 
-/** How long browsers may cache the answer to a preflight request. */
-const rememberedSeconds = 600;
+/** How long browsers may cache the response to a preflight request. */
+const preflightMaxAgeSeconds = 600;
 
-/** Where the console is. */
-export type OwnOrigin = {
-  /** Browsers use https. */
+/** Describes where the console is served. */
+export type ConsoleOrigin = {
+  /** Whether browsers connect over HTTPS. */
   secure: boolean;
-  /** The console's address, if it is not the one in the Host header. */
+  /** The console's origin, if it differs from the Host header. */
   origin: string | null;
 };
 
-const isOwnOf =
-  ({ secure, origin: own }: OwnOrigin): Origins['isOwn'] =>
+const createSameOriginCheck =
+  ({ secure, origin: configuredOrigin }: ConsoleOrigin): OriginPolicy['isSameOrigin'] =>
   ({ method, headers: { origin, host, 'sec-fetch-site': site } }) => {
     if (origin === undefined) return method === 'GET' && site === 'same-origin';
-    return origin === own || (host !== undefined && origin === `${secure ? 'https' : 'http'}://${host}`);
+    return (
+      origin === configuredOrigin ||
+      (host !== undefined && origin === `${secure ? 'https' : 'http'}://${host}`)
+    );
   };
 
-/** Other origins can never use cookies. Their code has to send a key. */
-export const createOrigins = (allowed: readonly string[], own: OwnOrigin, isOwn = isOwnOf(own)): Origins => ({
-  isOwn,
+/** Other origins can never use cookies, so their code has to send an API key. */
+export const createOriginPolicy = (
+  allowed: readonly string[],
+  consoleOrigin: ConsoleOrigin,
+  isSameOrigin = createSameOriginCheck(consoleOrigin),
+): OriginPolicy => ({
+  isSameOrigin,
   mayConnect: (request) => {
     const { origin } = request.headers;
-    return origin === undefined || allowed.includes(origin) || isOwn(request);
+    return origin === undefined || allowed.includes(origin) || isSameOrigin(request);
   },
-  answer: ({ method, headers: { origin } }, response) => {
+  handleCors: ({ method, headers: { origin } }, response) => {
     if (allowed.length > 0) response.setHeader('vary', 'Origin');
-    const isListed = origin !== undefined && allowed.includes(origin);
-    if (isListed) {
+    const isAllowed = origin !== undefined && allowed.includes(origin);
+    if (isAllowed) {
       response.setHeader('access-control-allow-origin', origin);
       response.setHeader('access-control-expose-headers', 'Retry-After');
     }
     if (method !== 'OPTIONS') return false;
-    if (isListed) {
+    if (isAllowed) {
       response.setHeader('access-control-allow-methods', 'POST');
       response.setHeader('access-control-allow-headers', 'Authorization, Content-Type');
-      response.setHeader('access-control-max-age', rememberedSeconds);
+      response.setHeader('access-control-max-age', preflightMaxAgeSeconds);
       response.writeHead(204).end();
     } else response.writeHead(405, { allow: 'POST' }).end();
     return true;

@@ -1,15 +1,15 @@
-// A caller's permissions as a string. Answers may be shared between callers with the same one.
+// Serializes a caller's permissions as a cache key. Callers with the same key may share responses.
 import type { Principal, Principals } from '../access/holders.ts';
 
-/** Everything of a caller that fields may depend on, if their results are shared. */
+/** The key covers every property of a caller that a field with shared results may depend on. */
 export const createPermissionsKey = ({
   getPermissions,
 }: Pick<Principals, 'getPermissions'>): ((viewer: Principal) => string) => {
-  // A change of the permissions makes a new object.
-  const known = new WeakMap<Principal, string>();
+  // Caching by object is safe, because a change of permissions creates a new principal object.
+  const cache = new WeakMap<Principal, string>();
   return (viewer) => {
-    const found = known.get(viewer);
-    if (found !== undefined) return found;
+    const cached = cache.get(viewer);
+    if (cached !== undefined) return cached;
     const { role, clusters, stacks } = viewer;
     const key = JSON.stringify([
       role,
@@ -17,7 +17,7 @@ export const createPermissionsKey = ({
       clusters && [...clusters].sort(),
       stacks,
     ]);
-    known.set(viewer, key);
+    cache.set(viewer, key);
     return key;
   };
 };

@@ -1,4 +1,5 @@
-// `npm run schema`: writes schema.graphql from the code. With --check: fails where it differs.
+// Implements `npm run schema`, which writes schema.graphql from the code. With --check, it fails if the file
+// is out of date.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { lexicographicSortSchema, printSchema } from 'graphql';
 import { schema } from './schema.ts';

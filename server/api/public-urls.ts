@@ -1,20 +1,26 @@
-// The addresses for browsers and agents: from the settings, or this machine's.
+// Determines the URLs for browsers and agents, from the settings or from this machine's address.
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Config } from '../config/config.ts';
 import { isUnusableAddress } from '../hosts/addresses.ts';
 
-/** The interface of the default route; null: unknown. */
-const outwardInterface = (): string | null => {
+/** Returns the network interface of the default route, or null if it is unknown. */
+const findDefaultInterface = (): string | null => {
   try {
     const routes = readFileSync('/proc/net/route', 'utf8').split('\n');
-    return routes.map((line) => line.split('\t')).find(([, to]) => to === '00000000')?.[0] ?? null;
+    return (
+      routes.map((line) => line.split('\t')).find(([, destination]) => destination === '00000000')?.[0] ??
+      null
+    );
   } catch {
     return null;
   }
 };
 
-/** Empty where the process may not read them, as in the systemd unit of earlier versions. */
+/**
+ * The result is empty if the process may not read the interfaces, as under the systemd unit of earlier
+ * versions.
+ */
 const readInterfaces = (): ReturnType<typeof networkInterfaces> => {
   try {
     return networkInterfaces();
@@ -23,41 +29,44 @@ const readInterfaces = (): ReturnType<typeof networkInterfaces> => {
   }
 };
 
-/** An address that others can reach. Loopback if there is no network. */
-export const machineAddress = (): string => {
-  const outward = outwardInterface();
+/** Returns an address that other machines can reach, or the loopback address if there is no network. */
+export const getMachineAddress = (): string => {
+  const defaultInterface = findDefaultInterface();
   const rank = (name: string, family: string): number =>
-    (name === outward ? 0 : /^(docker|br-|veth)/.test(name) ? 4 : 2) + (family === 'IPv4' ? 0 : 1);
+    (name === defaultInterface ? 0 : /^(docker|br-|veth)/.test(name) ? 4 : 2) + (family === 'IPv4' ? 0 : 1);
   const [first] = Object.entries(readInterfaces())
     .flatMap(([name, addresses]) =>
       (addresses ?? []).map(({ address, family }) => ({ address, rank: rank(name, family) })),
     )
     .filter(({ address }) => !isUnusableAddress(address))
-    .sort((one, other) => one.rank - other.rank);
+    .sort((a, b) => a.rank - b.rank);
   return first?.address ?? '127.0.0.1';
 };
 
-/** Host names and addresses for the certificate. */
-export const publicNames = ({ consoleUrl, host }: Pick<Config, 'consoleUrl' | 'host'>): readonly string[] => [
+/** Returns the host names and addresses for the certificate. */
+export const getPublicNames = ({
+  consoleUrl,
+  host,
+}: Pick<Config, 'consoleUrl' | 'host'>): readonly string[] => [
   ...(consoleUrl === null ? [] : [new URL(consoleUrl).hostname.replace(/^\[|\]$/g, '')]),
-  ...(/^(0\.0\.0\.0|::)$/.test(host) ? [machineAddress()] : []),
+  ...(/^(0\.0\.0\.0|::)$/.test(host) ? [getMachineAddress()] : []),
 ];
 
 /**
- * @param listening the URL of GraphQL; its host can be 0.0.0.0.
- * @returns `console` without a trailing slash.
+ * @param listenUrl the URL of the GraphQL endpoint, whose host can be 0.0.0.0.
+ * @returns the URLs. `console` has no trailing slash.
  */
-export const publicUrls = (
+export const getPublicUrls = (
   { consoleUrl, agentUrl, behindProxy }: Pick<Config, 'consoleUrl' | 'agentUrl' | 'behindProxy'>,
-  listening: string,
+  listenUrl: string,
 ): { console: string; agent: string } => {
-  const url = new URL(listening);
+  const url = new URL(listenUrl);
   if (/^(0\.0\.0\.0|\[::\])$/.test(url.hostname)) {
-    const address = machineAddress();
+    const address = getMachineAddress();
     url.hostname = address.includes(':') ? `[${address}]` : address;
   }
   const console = (consoleUrl ?? url.origin).replace(/\/$/, '');
-  // Behind a proxy, the address that the server listens on is of no use to a host.
+  // Behind a proxy, hosts cannot use the address that the server listens on.
   const base = behindProxy && console.startsWith('https:') ? console : url.origin;
   return { console, agent: agentUrl ?? `${base.replace(/^http/, 'ws')}/agent` };
 };

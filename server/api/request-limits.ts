@@ -1,21 +1,25 @@
-// How large a request may be. That depends on the caller's permissions, and on whether it carries the files of a stack.
+// Defines the maximum size of a request, which depends on the caller's permissions and on whether it contains
+// stack files.
 import { type DocumentNode, getOperationAST, Kind } from 'graphql';
 import type { Principals } from '../access/holders.ts';
 import type { Requester } from '../audit/actor.ts';
 
-/** Also for a WebSocket message. */
+/** This limit also applies to WebSocket messages. */
 export const maxBodyBytes = 262_144;
-/** For callers who may create secrets or configs: the largest config in base64, and some more. */
+/** The limit for callers who may create secrets or configs: the largest config in base64, plus a margin. */
 const maxValueBodyBytes = 1_572_864;
-/** For callers who may also deploy stacks: 16 MiB of configs in base64, and the stack files. */
+/** The limit for callers who may also deploy stacks: 16 MiB of configs in base64, plus the stack files. */
 export const maxStackBodyBytes = 25_165_824;
 
 const stackFields = ['planStack', 'deployStack', 'planFleet', 'applyFleet'];
 
-/** In bytes. `stack` is for requests that pass `isStackRequest`, and is never less than `other`. */
+/**
+ * The limits in bytes. `stack` applies to requests that pass `isStackRequest`, and is never less than
+ * `other`.
+ */
 export type BodyLimits = { stack: number; other: number };
 
-export const bodyLimitsOf = (
+export const getBodyLimits = (
   { authorize }: Pick<Principals, 'authorize'>,
   { actor }: Requester,
 ): BodyLimits => {
@@ -25,19 +29,22 @@ export const bodyLimitsOf = (
   return { stack, other: maxValueBodyBytes };
 };
 
-/** Other fields store their input or pass it to an agent in one message, so they must not get this much. */
+/**
+ * Only stack fields get the larger limit, because other fields store their input or pass it to an agent in
+ * one message.
+ */
 export const isStackRequest = (document: DocumentNode, operationName: string | null | undefined): boolean =>
   getOperationAST(document, operationName)?.selectionSet.selections.every(
     (field) => field.kind === Kind.FIELD && [...stackFields, '__typename'].includes(field.name.value),
   ) ?? false;
 
 const [quote, backslash] = [0x22, 0x5c];
-/** 1,000 attachments and 10,000 variables need a tenth of this. */
+/** A request with 1,000 attachments and 10,000 variables needs a tenth of this. */
 const maxStructureBytes = 1_048_576;
 
 /**
- * Whether nearly all of a large JSON text is inside strings, as the contents of files are. JSON.parse is fast for those,
- * but would take seconds for millions of small values.
+ * Whether nearly all of a large JSON text is inside strings, as file contents are. JSON.parse is fast for
+ * strings, but would take seconds for millions of small values.
  */
 export const isMostlyStrings = (json: Uint8Array): boolean => {
   let structureBytes = 0;

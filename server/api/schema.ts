@@ -1,4 +1,4 @@
-// The schema, put together: importing a slice's schema adds its types to the builder.
+// Assembles the GraphQL schema. Importing a slice's schema adds its types to the builder.
 import '../audit/schema.ts';
 import '../operations/schema.ts';
 import '../access/schema.ts';

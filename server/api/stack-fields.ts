@@ -1,4 +1,5 @@
-// What a key for stacks can ask for at all. Everything that is not named here is refused, also what will be added.
+// Lists the fields that a key limited to stacks may query. All other fields are forbidden, including ones
+// added later.
 import {
   type DocumentNode,
   type GraphQLSchema,
@@ -9,9 +10,12 @@ import {
 } from 'graphql';
 import { Failure } from '../platform/failure.ts';
 
-/** Types without a way to what is of no stack. The root fields answer with objects of the stacks alone. */
-const whole: ReadonlySet<string> = new Set([
-  // Each mutation is checked by what it is about: features/stacks/stack-limits.ts.
+/**
+ * All fields of these types are allowed, because none leads to data outside a stack. The root fields return
+ * only objects of the key's stacks.
+ */
+const allowedTypes: ReadonlySet<string> = new Set([
+  // Each mutation is checked against its targets in features/stacks/stack-limits.ts.
   'Mutation',
   'Viewer',
   'Permission',
@@ -74,7 +78,7 @@ const whole: ReadonlySet<string> = new Set([
   'LogTask',
 ]);
 
-const parts: Readonly<Record<string, readonly string[]>> = {
+const allowedFields: Readonly<Record<string, readonly string[]>> = {
   Query: [
     'viewer',
     'permissions',
@@ -98,22 +102,22 @@ const parts: Readonly<Record<string, readonly string[]>> = {
   Node: ['id', 'hostname'],
 };
 
-const checked = new WeakMap<DocumentNode, Failure | null>();
+const failureCache = new WeakMap<DocumentNode, Failure | null>();
 
-const whyNot = (schema: GraphQLSchema, document: DocumentNode): Failure | null => {
-  const refused: string[] = [];
-  const info = new TypeInfo(schema);
+const findForbiddenField = (schema: GraphQLSchema, document: DocumentNode): Failure | null => {
+  const forbidden: string[] = [];
+  const typeInfo = new TypeInfo(schema);
   visit(
     document,
-    visitWithTypeInfo(info, {
+    visitWithTypeInfo(typeInfo, {
       Field: ({ name: { value: name } }) => {
-        const type = getNamedType(info.getParentType())?.name ?? '';
-        const isOpen = name.startsWith('__') || type.startsWith('__') || whole.has(type);
-        if (!isOpen && !parts[type]?.includes(name)) refused.push(`${type}.${name}`);
+        const type = getNamedType(typeInfo.getParentType())?.name ?? '';
+        const isAllowed = name.startsWith('__') || type.startsWith('__') || allowedTypes.has(type);
+        if (!isAllowed && !allowedFields[type]?.includes(name)) forbidden.push(`${type}.${name}`);
       },
     }),
   );
-  const [first] = refused;
+  const [first] = forbidden;
   return first === undefined
     ? null
     : new Failure(
@@ -125,10 +129,10 @@ const whyNot = (schema: GraphQLSchema, document: DocumentNode): Failure | null =
 
 /** @throws Failure FORBIDDEN */
 export const checkStackFields = (schema: GraphQLSchema, document: DocumentNode): void => {
-  let failure = checked.get(document);
+  let failure = failureCache.get(document);
   if (failure === undefined) {
-    failure = whyNot(schema, document);
-    checked.set(document, failure);
+    failure = findForbiddenField(schema, document);
+    failureCache.set(document, failure);
   }
   if (failure) throw failure;
 };

@@ -1,4 +1,5 @@
-// What a server answers while it waits for the lease: that it is well, not ready, and where the active server is.
+// Serves requests while the server waits for the lease. It reports that it is healthy but not ready, and
+// where the active server is.
 import type { ServerResponse } from 'node:http';
 import { refuseUpgrade } from '../access/socket-admission.ts';
 import type { Config } from '../config/config.ts';
@@ -7,49 +8,54 @@ import type { StandbyState } from '../platform/database/postgres/lease.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Certificate } from './certificate.ts';
-import { type Answer, type Listening, listen } from './listen.ts';
+import { type HttpListener, listen, type RequestHandler } from './listen.ts';
 
 export type Standby = {
-  /** Listens from the first call on. */
-  waiting(state: StandbyState): void;
-  /** Stops listening: the server itself takes the port. */
-  end(): Promise<void>;
+  /** Updates the reported state. The first call starts listening. */
+  update(state: StandbyState): void;
+  /** Stops listening, so that the main server can take over the port. */
+  close(): Promise<void>;
 };
 
-/** @param openTls reads the certificate. @param changed told when the server begins to wait. */
+/**
+ * @param openTls loads the certificate.
+ * @param onStandby is called when the server starts waiting.
+ */
 export const createStandby = ({
   config,
   openTls,
-  changed,
+  onStandby,
   log,
 }: {
   config: Config;
   openTls: () => Promise<Certificate | null>;
-  changed: () => void;
+  onStandby: () => void;
   log: Log;
 }): Standby => {
   let state: StandbyState = { activeUrl: null, publicKey: null, problem: null };
-  let listening: Promise<Listening | null> | null = null;
+  let listening: Promise<HttpListener | null> | null = null;
 
-  const hint = (): string =>
+  const getHint = (): string =>
     state.activeUrl === null ? 'try again in a few seconds' : `the active server is ${state.activeUrl}`;
-  const send = (response: ServerResponse, type: string, body: string): void => {
+  const sendUnavailable = (response: ServerResponse, type: string, body: string): void => {
     response
       .writeHead(503, { 'content-type': type, 'cache-control': 'no-store', 'retry-after': '2' })
       .end(`${body}\n`);
   };
-  const graphql: Answer = (_, response) => {
+  const handleGraphql: RequestHandler = (_, response) => {
     const { message, ...extensions } = toFailureInfo(
-      new Failure('STANDBY', 'this server is waiting to take over from the active one', hint()),
+      new Failure('STANDBY', 'this server is waiting to take over from the active one', getHint()),
     );
-    send(response, 'application/json', JSON.stringify({ errors: [{ message, extensions }] }));
+    sendUnavailable(response, 'application/json', JSON.stringify({ errors: [{ message, extensions }] }));
   };
-  const readyz: Answer = (_, response) => send(response, 'text/plain', `standby: ${state.problem ?? hint()}`);
-  // The host line is not redirected: its pin and its enrolment secret are meant for the address that it names.
-  const install: Answer = (_, response) => {
-    // Behind one name, the status makes a load balancer try the other server.
+  const handleReadyz: RequestHandler = (_, response) =>
+    sendUnavailable(response, 'text/plain', `standby: ${state.problem ?? getHint()}`);
+  // The install command is not redirected, because its pin and enrolment secret are meant for the address
+  // that it contains.
+  const handleInstall: RequestHandler = (_, response) => {
+    // If both servers share one URL, status 503 makes a load balancer try the other server.
     if (state.activeUrl === config.consoleUrl && state.activeUrl !== null) {
-      send(response, 'text/plain', `standby: ${hint()}`);
+      sendUnavailable(response, 'text/plain', `standby: ${getHint()}`);
       return;
     }
     const advice =
@@ -61,27 +67,27 @@ export const createStandby = ({
       .end(createFailingScript(`Nothing was installed, because this server is on standby. ${advice}`));
   };
 
-  const start = async (): Promise<Listening | null> => {
-    const refuse = (_: unknown, stream: Parameters<typeof refuseUpgrade>[0]): void =>
+  const start = async (): Promise<HttpListener | null> => {
+    const rejectUpgrade = (_: unknown, stream: Parameters<typeof refuseUpgrade>[0]): void =>
       refuseUpgrade(stream, 503);
     try {
       return await listen({
         ...config,
         certificate: await openTls(),
-        answers: new Map([
-          ['/graphql', graphql],
-          ['/readyz', readyz],
-          ['/agent/install', install],
+        routes: new Map([
+          ['/graphql', handleGraphql],
+          ['/readyz', handleReadyz],
+          ['/agent/install', handleInstall],
         ]),
-        page: (request, response) => {
-          // Both may be behind one name: it would lead here again.
+        serveConsole: (request, response) => {
+          // If both servers share one URL, a redirect would lead back here.
           if (state.activeUrl === null || state.activeUrl === config.consoleUrl)
-            send(response, 'text/plain', `standby: ${hint()}`);
+            sendUnavailable(response, 'text/plain', `standby: ${getHint()}`);
           else response.writeHead(307, { location: `${state.activeUrl}${request.url ?? '/'}` }).end();
           return true;
         },
-        upgrades: { '/agent': refuse, '/graphql': refuse },
-        ready: async () => ({ isReady: false, problem: hint() }),
+        upgrades: { '/agent': rejectUpgrade, '/graphql': rejectUpgrade },
+        checkReadiness: async () => ({ isReady: false, problem: getHint() }),
       });
     } catch (error) {
       log.error({ err: error }, 'the waiting server cannot listen');
@@ -90,22 +96,24 @@ export const createStandby = ({
   };
 
   return {
-    waiting: (next) => {
-      const isNews = (['problem', 'reason', 'activeUrl'] as const).some((name) => next[name] !== state[name]);
-      if (listening === null || isNews) {
+    update: (next) => {
+      const hasChanged = (['problem', 'reason', 'activeUrl'] as const).some(
+        (name) => next[name] !== state[name],
+      );
+      if (listening === null || hasChanged) {
         if (next.problem === null) log.info({ active: next.activeUrl }, 'standby: another server is active');
         else log.warn({ reason: next.reason }, `standby: ${next.problem}`);
       }
       state = next;
       if (listening === null) {
-        changed();
+        onStandby();
         listening = start();
       }
     },
-    end: async () => {
-      const open = await listening;
+    close: async () => {
+      const listener = await listening;
       listening = null;
-      await open?.close();
+      await listener?.close();
     },
   };
 };

@@ -1,20 +1,20 @@
-// What the endpoints for GraphQL have in common, over HTTP and over WebSockets.
+// Defines the dependencies that the HTTP and WebSocket endpoints for GraphQL share.
 
 import type { Deps } from '../graphql/context.ts';
 import type { Log } from '../platform/log.ts';
 import type { AdmitRequest } from './admit-document.ts';
-import type { Authenticate, CredentialsOf } from './authenticate.ts';
+import type { Authenticate, ReadCredentials } from './authenticate.ts';
 import type { ReadDocument } from './document.ts';
 import type { SlowReaders } from './live/slow-readers.ts';
-import type { Origins } from './origins.ts';
+import type { OriginPolicy } from './origins.ts';
 
-export type Transport = {
-  parts: Deps;
-  credentialsOf: CredentialsOf;
+export type TransportDeps = {
+  deps: Deps;
+  readCredentials: ReadCredentials;
   authenticate: Authenticate;
-  read: ReadDocument;
+  readDocument: ReadDocument;
   admit: AdmitRequest;
-  origins: Origins;
+  origins: OriginPolicy;
   slowReaders: SlowReaders;
   log: Log;
 };

@@ -1,4 +1,4 @@
-// All endpoints for callers, with the same authentication and limits.
+// Creates all endpoints for clients, which share the same authentication and limits.
 import { createFailedAttemptLimiter } from '../access/attempts.ts';
 import { createOidcEndpoint } from '../access/oidc-endpoint.ts';
 import { resolveClusterIds } from '../access/oidc-groups.ts';
@@ -15,18 +15,18 @@ import { createShellEndpoint } from '../features/shell/endpoint.ts';
 import type { OpenShell } from '../features/shell/open-shell.ts';
 import type { Deps } from '../graphql/context.ts';
 import { createAdmit } from './admit-document.ts';
-import { createAdmitRequest, createAuthenticate, createCredentialsOf } from './authenticate.ts';
+import { createAuthenticate, createCredentialsReader, createEndpointGuard } from './authenticate.ts';
 import { createReadDocument } from './document.ts';
-import { createHttp } from './http.ts';
-import type { Answer } from './listen.ts';
+import { createHttpEndpoint } from './http.ts';
+import type { RequestHandler } from './listen.ts';
 import { createSlowReaders, type SlowReaderLimits } from './live/slow-readers.ts';
-import { callerLimits, createSocketEndpoint } from './live/websocket.ts';
-import { createOrigins } from './origins.ts';
+import { clientSocketLimits, createSocketEndpoint } from './live/websocket.ts';
+import { createOriginPolicy } from './origins.ts';
 import { schema } from './schema.ts';
 
-/** @param server id and key of the installation, to verify an export with. */
+/** @param server the id and public key of the installation, which are used to verify an audit export. */
 export const createTransports = ({
-  parts,
+  deps,
   config,
   audit,
   scrape,
@@ -35,7 +35,7 @@ export const createTransports = ({
   slowReaderLimits,
   log,
 }: Pick<AuditDeps, 'audit' | 'log'> & {
-  parts: Deps;
+  deps: Deps;
   config: Config;
   scrape: Scrape;
   server: { server: string; generation: string; publicKey: string };
@@ -43,34 +43,38 @@ export const createTransports = ({
   slowReaderLimits: SlowReaderLimits | undefined;
 }) => {
   const { db, events, accounts, checkPassword, users, sessions, denials, auditLogLock, sourceOf, clock } =
-    parts;
+    deps;
   const slowReaders = createSlowReaders(slowReaderLimits);
   const secure = config.tls !== null || config.behindProxy;
   const cookie = createSessionCookie(secure);
-  const origins = createOrigins(config.allowedOrigins, {
+  const origins = createOriginPolicy(config.allowedOrigins, {
     secure,
     origin: config.consoleUrl && new URL(config.consoleUrl).origin,
   });
-  const transport = {
-    parts,
-    credentialsOf: createCredentialsOf(cookie, origins),
-    authenticate: createAuthenticate(parts, {
+  const transportDeps = {
+    deps,
+    readCredentials: createCredentialsReader(cookie, origins),
+    authenticate: createAuthenticate(deps, {
       attempts: createFailedAttemptLimiter({ max: config.wrongKeysPerMinute }),
-      wrongPerMinute: config.wrongKeysPerMinute,
+      maxFailuresPerMinute: config.wrongKeysPerMinute,
     }),
-    read: createReadDocument(schema),
-    admit: createAdmit(schema, parts, config),
+    readDocument: createReadDocument(schema),
+    admit: createAdmit(schema, deps, config),
     origins,
     slowReaders,
     log,
   };
-  const sockets = createSocketEndpoint({
-    ...transport,
-    limits: { ...callerLimits, total: config.sockets, perSource: config.socketsPerAddress },
+  const socketEndpoint = createSocketEndpoint({
+    ...transportDeps,
+    limits: { ...clientSocketLimits, total: config.sockets, perSource: config.socketsPerAddress },
   });
-  const admitTo = createAdmitRequest(parts, transport.credentialsOf, transport.authenticate);
-  const shells = createShellEndpoint({
-    admit: admitTo('task:exec', 'exec'),
+  const requirePermission = createEndpointGuard(
+    deps,
+    transportDeps.readCredentials,
+    transportDeps.authenticate,
+  );
+  const shellEndpoint = createShellEndpoint({
+    admit: requirePermission('task:exec', 'exec'),
     mayConnect: origins.mayConnect,
     sourceOf,
     openShell,
@@ -83,11 +87,11 @@ export const createTransports = ({
       sessions,
       denials,
       sourceOf,
-      consoleUrl: parts.consoleUrl,
+      consoleUrl: deps.consoleUrl,
       clock,
       provider: createOidcProvider(config.oidc.client, { clock, log }),
       rules: config.oidc.rules,
-      clusterIds: (idOrName) => resolveClusterIds(parts.clusters.list(), idOrName),
+      clusterIds: (idOrName) => resolveClusterIds(deps.clusters.list(), idOrName),
       hours: config.sessionHours,
       cookie: createSignInCookie(secure),
       signOutCookie: createSignOutCookie(secure),
@@ -96,8 +100,8 @@ export const createTransports = ({
     });
   const providerName = config.oidc?.name ?? null;
   return {
-    /** By path, for all methods. */
-    answers: new Map<string, Answer>([
+    /** The HTTP handlers by path. Each handles all methods. */
+    routes: new Map<string, RequestHandler>([
       ...(oidc
         ? ([
             ['/session/oidc', oidc.start],
@@ -105,15 +109,15 @@ export const createTransports = ({
             ['/session/oidc/end', oidc.end],
           ] as const)
         : []),
-      ['/graphql', createHttp({ ...transport, development: config.development })],
+      ['/graphql', createHttpEndpoint({ ...transportDeps, development: config.development })],
       [
         '/session',
         createSessionEndpoint({
           sessions,
           accounts,
           sourceOf,
-          authenticate: transport.authenticate,
-          isSameOrigin: origins.isOwn,
+          authenticate: transportDeps.authenticate,
+          isSameOrigin: origins.isSameOrigin,
           log,
           cookie,
           providerName,
@@ -136,7 +140,7 @@ export const createTransports = ({
           audit,
           auditLogLock,
           clock,
-          admit: admitTo('audit:export', 'exportAudit'),
+          admit: requirePermission('audit:export', 'exportAudit'),
           server,
           log,
         }),
@@ -145,18 +149,18 @@ export const createTransports = ({
         '/metrics',
         createMetricsEndpoint({
           scrape: config.metrics ? scrape : null,
-          admit: admitTo('metrics:read', 'readMetrics'),
+          admit: requirePermission('metrics:read', 'readMetrics'),
           log,
         }),
       ],
     ]),
-    /** WebSocket endpoints by path. */
-    upgrades: { '/graphql': sockets.upgrade, '/exec': shells.upgrade },
-    /** Closes the sockets and waits for that. */
+    /** The WebSocket endpoints by path. */
+    upgrades: { '/graphql': socketEndpoint.upgrade, '/exec': shellEndpoint.upgrade },
+    /** Closes the WebSockets and waits until they are closed. */
     close: (): Promise<void> => {
       slowReaders.stop();
-      shells.close();
-      return sockets.close();
+      shellEndpoint.close();
+      return socketEndpoint.close();
     },
   };
 };

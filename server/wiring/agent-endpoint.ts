@@ -1,6 +1,6 @@
 // Wires the WebSocket endpoint that agents connect to.
 import type { Clock } from '../../shared/clock.ts';
-import { createSourceOf } from '../api/listen.ts';
+import { createSourceAddressReader } from '../api/listen.ts';
 import type { Config } from '../config/config.ts';
 import type { Features } from '../features/open.ts';
 import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
@@ -69,7 +69,7 @@ export const wireAgentEndpoint = ({
     term: db.term,
     traces: telemetry.isTracing,
     behindProxy: config.behindProxy,
-    sourceOf: createSourceOf(config.behindProxy),
+    sourceOf: createSourceAddressReader(config.behindProxy),
     forOlderAgents: toLegacyCommand,
     clock,
     log,

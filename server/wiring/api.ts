@@ -1,7 +1,7 @@
 // Wires the endpoints for clients, and the part of the GraphQL context that all requests share.
 import type { Clock } from '../../shared/clock.ts';
 import type { Access } from '../access/open.ts';
-import { createSourceOf } from '../api/listen.ts';
+import { createSourceAddressReader } from '../api/listen.ts';
 import type { SlowReaderLimits } from '../api/live/slow-readers.ts';
 import { createTransports } from '../api/transports.ts';
 import type { Config } from '../config/config.ts';
@@ -66,7 +66,7 @@ export const wireApi = ({
     version,
     consoleUrl: () => urls().console,
     agentUrl: () => urls().agent,
-    sourceOf: createSourceOf(config.behindProxy),
+    sourceOf: createSourceAddressReader(config.behindProxy),
     counts: telemetry.requestCounts,
     requests: telemetry.requestTrace,
 
@@ -115,7 +115,7 @@ export const wireApi = ({
     deliveries: features.deliveries,
   };
   return createTransports({
-    parts: sharedContext,
+    deps: sharedContext,
     config,
     audit,
     scrape: telemetry.createScrape({ clusters, hosts, declarations, operations, heads, usage, problems }),

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { computePin } from '../../shared/certificate-pin.ts';
 import type { Clock } from '../../shared/clock.ts';
-import { certificateNames, openCertificate } from '../api/certificate.ts';
-import { publicNames } from '../api/public-urls.ts';
+import { getCertificateNames, openCertificate } from '../api/certificate.ts';
+import { getPublicNames } from '../api/public-urls.ts';
 import { createStandby } from '../api/standby.ts';
 import type { Config } from '../config/config.ts';
 import { openServerIdentity, validateKeyFile } from '../hosts/agents/server-identity.ts';
@@ -33,8 +33,8 @@ export const openStorage = async ({
   log: Log;
 }) => {
   const openTls = () =>
-    openCertificate(config.tls, config.dataDir, certificateNames(config), publicNames(config));
-  const standby = createStandby({ config, openTls, changed: onStandby, log });
+    openCertificate(config.tls, config.dataDir, getCertificateNames(config), getPublicNames(config));
+  const standby = createStandby({ config, openTls, onStandby, log });
   const keyFile = join(config.dataDir, 'server-key.pem');
   const isShared = config.database !== null;
   let isTakeover = false;
@@ -44,11 +44,11 @@ export const openStorage = async ({
     migrations,
     onWaiting: (state) => {
       isTakeover = true;
-      standby.waiting({ ...state, problem: state.problem ?? validateKeyFile(keyFile, state.publicKey) });
+      standby.update({ ...state, problem: state.problem ?? validateKeyFile(keyFile, state.publicKey) });
     },
     onLeaseLost,
     log,
-  }).finally(standby.end);
+  }).finally(standby.close);
   let certificate = await openTls();
   const dataGeneration = await openGeneration({
     db,

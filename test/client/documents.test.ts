@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import * as documents from '../../client/generated/documents.ts';
 import { createCursorReader } from '../../client/resumable.ts';
 import { createReadDocument } from '../../server/api/document.ts';
-import { costOf, maxCost } from '../../server/api/document-cost.ts';
+import { estimateCost, maxCost } from '../../server/api/document-cost.ts';
 import { schema } from '../../server/api/schema.ts';
 
 const read = createReadDocument(schema);
@@ -27,7 +27,7 @@ describe('the predefined documents', () => {
     expect(errors).toEqual([]);
     const operation = getOperationAST(document);
     if (!operation) throw new Error('no operation');
-    expect(costOf(schema, document, operation, { first: 100 })).toBeLessThanOrEqual(maxCost);
+    expect(estimateCost(schema, document, operation, { first: 100 })).toBeLessThanOrEqual(maxCost);
   });
 
   it.each(fieldsOf(schema.getMutationType()))('%s selects the outcome of its operation', (name) => {

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../lab/client.ts';
 import { readLog, reservePort, type ServerProcess, startServer } from '../../lab/processes.ts';
-import { machineAddress, publicUrls } from '../../server/api/public-urls.ts';
+import { getMachineAddress, getPublicUrls } from '../../server/api/public-urls.ts';
 import { runServerCommand } from '../support/server-command.ts';
 
 const program = fileURLToPath(new URL('../../dist/server.cjs', import.meta.url));
@@ -89,10 +89,10 @@ describe('the first start', () => {
 describe('the server’s public address', () => {
   const unset = { consoleUrl: null, agentUrl: null, behindProxy: false };
   it('is a real address when the server listens on all interfaces', () => {
-    const address = machineAddress();
+    const address = getMachineAddress();
     const host = address.includes(':') ? `[${address}]` : address;
     for (const all of ['0.0.0.0', '[::]'])
-      expect(publicUrls(unset, `https://${all}:4000/graphql`)).toEqual({
+      expect(getPublicUrls(unset, `https://${all}:4000/graphql`)).toEqual({
         console: `https://${host}:4000`,
         agent: `wss://${host}:4000/agent`,
       });
@@ -105,7 +105,7 @@ describe('the server’s public address', () => {
       agentUrl: 'wss://agents.example/agent',
       behindProxy: true,
     };
-    expect(publicUrls(set, 'https://0.0.0.0:4000/graphql')).toEqual({
+    expect(getPublicUrls(set, 'https://0.0.0.0:4000/graphql')).toEqual({
       console: 'https://skep.example',
       agent: 'wss://agents.example/agent',
     });

@@ -1,4 +1,4 @@
-// Answers queries about what is in memory before Yoga does: from the last answer, or compiled.
+// Serves queries about in-memory state without Yoga, from a cached response or with a compiled query.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type GraphQLSchema, getOperationAST } from 'graphql';
 import { LRUCache } from 'lru-cache';
@@ -10,15 +10,15 @@ import type { GraphqlRequest } from '../request-body.ts';
 import { maxBodyBytes } from '../request-limits.ts';
 import { type CompiledQuery, createCompileQuery } from './compile-query.ts';
 
-/** @returns false: Yoga has to answer, and nothing was done yet. */
-export type AnswerFromCache = (
+/** @returns false if Yoga has to handle the request, in which case nothing has been sent. */
+export type RespondFromCache = (
   graphql: GraphqlRequest,
   request: IncomingMessage,
   response: ServerResponse,
 ) => Promise<boolean>;
 
 /**
- * What Yoga answers with for these values of `Accept`. Yoga handles all others.
+ * Maps values of `Accept` to the media type that Yoga would respond with. Yoga handles all other values.
  * https://graphql.github.io/graphql-over-http/draft/#sec-Accept
  */
 const mediaTypes: ReadonlyMap<string, string> = new Map([
@@ -28,71 +28,71 @@ const mediaTypes: ReadonlyMap<string, string> = new Map([
   ['application/graphql-response+json, application/json', 'application/graphql-response+json'],
   ['application/json, application/graphql-response+json', 'application/json'],
 ]);
-/** Longer documents are parsed each time. */
-const longestQuery = 8_192;
-export const cacheLimits = { answers: 1_000, bytes: 33_554_432 } as const;
+/** Longer documents are not cached by the parser, so they are parsed on every request. */
+const maxQueryLength = 8_192;
+export const cacheLimits = { entries: 1_000, bytes: 33_554_432 } as const;
 
-type Query = CompiledQuery & { operation: GraphQLOperationRequest };
-/** `version`: of the state that it was written from. */
-type Answer = { query: Query; version: string; bytes: Buffer };
+type PreparedQuery = CompiledQuery & { operation: GraphQLOperationRequest };
+/** `version` identifies the state that the response was computed from. */
+type CachedResponse = { query: PreparedQuery; version: string; bytes: Buffer };
 
-export const createAnswerCache = ({
+export const createResponseCache = ({
   schema,
-  parts,
-  read,
+  deps,
+  readDocument,
   admit,
 }: {
   schema: GraphQLSchema;
-  parts: Deps;
-  read: ReadDocument;
+  deps: Deps;
+  readDocument: ReadDocument;
   admit: AdmitRequest;
-}): AnswerFromCache => {
-  const { clusters, events, principals } = parts;
+}): RespondFromCache => {
+  const { clusters, events, principals } = deps;
   const compile = createCompileQuery(schema);
-  const permissionsKey = createPermissionsKey(principals);
-  const answers = new LRUCache<string, Answer>({
-    max: cacheLimits.answers,
+  const getPermissionsKey = createPermissionsKey(principals);
+  const cache = new LRUCache<string, CachedResponse>({
+    max: cacheLimits.entries,
     maxSize: cacheLimits.bytes,
     sizeCalculation: ({ bytes }, key) => bytes.length + key.length,
   });
 
-  const queryOf = ({ params }: GraphqlRequest): Query | null => {
+  const prepareQuery = ({ params }: GraphqlRequest): PreparedQuery | null => {
     const { query, operationName, variables = {} } = params();
-    if (query.length > longestQuery) return null;
-    const { document, errors } = read(query);
+    if (query.length > maxQueryLength) return null;
+    const { document, errors } = readDocument(query);
     const operation = errors.length === 0 ? getOperationAST(document, operationName) : undefined;
     const compiled = operation ? compile(document, operation, variables) : null;
     return compiled && { ...compiled, operation: { document, operationName, variables } };
   };
 
-  const answerOf = async (graphql: GraphqlRequest): Promise<Buffer | null> => {
-    const { asker, body } = graphql;
-    // Making a key of the files of a stack would take longer than answering.
+  const getResponseBody = async (graphql: GraphqlRequest): Promise<Buffer | null> => {
+    const { caller, body } = graphql;
+    // Building a cache key from the files of a stack would take longer than executing the request.
     if (body.length > maxBodyBytes) return null;
-    // Each byte is one character, so two bodies never have the same key.
-    const key = `${permissionsKey(asker.viewer)}\n${body.toString('latin1')}`;
-    const known = answers.get(key);
-    const query = known?.query ?? queryOf(graphql);
+    // latin1 maps each byte to one character, so different bodies never have the same key.
+    const key = `${getPermissionsKey(caller.viewer)}\n${body.toString('latin1')}`;
+    const cached = cache.get(key);
+    const query = cached?.query ?? prepareQuery(graphql);
     if (!query) return null;
-    const admission = admit(query.operation, asker);
+    const admission = admit(query.operation, caller);
     if (admission) await admission;
     graphql.isAdmitted = true;
-    // Nothing waits from here on, so permissions and state are those of this moment.
-    if (!query.permissions.every((permission) => principals.authorize(asker.requester.actor, permission)))
+    // The rest is synchronous, so the permissions and the state cannot change in between.
+    if (!query.permissions.every((permission) => principals.authorize(caller.requester.actor, permission)))
       return null;
-    const version = `${clusters.version()} ${query.ofEvents ? events.head() : ''}`;
-    if (known?.version === version) return known.bytes;
-    const data = query.write({ ...parts, ...asker });
+    const version = `${clusters.version()} ${query.dependsOnEvents ? events.head() : ''}`;
+    if (cached?.version === version) return cached.bytes;
+    const data = query.write({ ...deps, ...caller });
     if (data === null) return null;
     const bytes = Buffer.from(`{"data":${data}}`);
-    if (!query.ofNow) answers.set(key, { query, version, bytes });
+    if (!query.isVolatile) cache.set(key, { query, version, bytes });
     return bytes;
   };
 
   return async (graphql, { headers: { accept = '*/*' } }, response) => {
     const mediaType = mediaTypes.get(accept);
-    // Yoga meets the same error and reports it.
-    const bytes = mediaType ? await answerOf(graphql).catch(() => null) : null;
+    // Errors are ignored here, because Yoga hits the same error and reports it.
+    const bytes = mediaType ? await getResponseBody(graphql).catch(() => null) : null;
     if (!bytes) return false;
     const headers = { 'content-type': `${mediaType}; charset=utf-8`, 'content-length': bytes.length };
     response.writeHead(200, headers).end(bytes);

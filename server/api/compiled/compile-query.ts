@@ -1,5 +1,5 @@
-// Compiles queries that only read what is in memory into functions that write their JSON. The text of a document
-// never becomes code: these are closures around the schema's own resolvers.
+// Compiles queries that read only in-memory state into functions that write their JSON response. The text of
+// a document never becomes code: the functions are closures around the schema's own resolvers.
 import {
   type DocumentNode,
   type FieldNode,
@@ -27,67 +27,79 @@ import type { Context } from '../../graphql/context.ts';
 import { dependencyOf, permissionOf } from '../../graphql/projection.ts';
 
 type Variables = { readonly [name: string]: unknown };
-type Run = { context: Context; variables: Variables };
-type Write = (value: unknown, run: Run) => string;
+type ExecutionContext = { context: Context; variables: Variables };
+type Writer = (value: unknown, execution: ExecutionContext) => string;
 
 export type CompiledQuery = {
-  /** Required by the root fields. */
+  /** The permissions that the root fields require. */
   permissions: readonly Permission[];
-  /** The answer also depends on the newest event. */
-  ofEvents: boolean;
-  /** The answer may be another one at any moment. */
-  ofNow: boolean;
-  /** All at once, so that everything is of one version. @returns null: only graphql's own execution can answer this. */
+  /** Whether the response also depends on the newest event. */
+  dependsOnEvents: boolean;
+  /** Whether the response can change at any moment, so that it cannot be cached. */
+  isVolatile: boolean;
+  /**
+   * Writes the result synchronously, so that all of it comes from one version of the state.
+   * @returns null if graphql's standard executor has to run the query.
+   */
   write(context: Context): string | null;
 };
 
 const noArguments = {};
 const noInfo = undefined as unknown as GraphQLResolveInfo;
 
-/** Thrown where graphql's own execution has to take over: errors, promises, fields of other state. Callers never see it. */
+/**
+ * Thrown where graphql's standard executor has to take over: on errors, promises, and fields that read other
+ * state. Clients never receive it.
+ */
 const unsupported = new Error('not supported by compiled queries');
-const giveUp = (): never => {
+const bailOut = (): never => {
   throw unsupported;
 };
-/** Reads of engines are left to graphql's own execution. Begun here too, each would run twice. */
-const inMemory = ({ services, ...context }: Context): Context => ({
+/** Engine reads are left to graphql's standard executor. If they also started here, each would run twice. */
+const toInMemoryContext = ({ services, ...context }: Context): Context => ({
   ...context,
-  services: { ...services, all: giveUp, one: giveUp },
+  services: { ...services, all: bailOut, one: bailOut },
 });
 
-/** As `Date.toISOString` writes it. */
-const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
-/** No control characters, quotes, backslashes or surrogates, which JSON escapes. */
-const plainText = /^[ !#-[\]-\ud7ff\ue000-\uffff]*$/;
+/** Matches the format of `Date.toISOString`. */
+const isoTimePattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
+/**
+ * Matches text without the characters that JSON escapes: control characters, quotes, backslashes and
+ * surrogates.
+ */
+const plainTextPattern = /^[ !#-[\]-\ud7ff\ue000-\uffff]*$/;
 const writeText = (value: unknown): string | false =>
   typeof value === 'string' &&
-  (value.length < 1_000 && plainText.test(value) ? `"${value}"` : JSON.stringify(value));
+  (value.length < 1_000 && plainTextPattern.test(value) ? `"${value}"` : JSON.stringify(value));
 
-/** False: the value needs the type's `serialize`. */
+/** A writer returns false if the value needs the type's `serialize`. */
 const fastWriters: Readonly<Record<string, (value: unknown) => string | false>> = {
   String: writeText,
   ID: writeText,
-  DateTime: (value) => typeof value === 'string' && isoTime.test(value) && `"${value}"`,
+  DateTime: (value) => typeof value === 'string' && isoTimePattern.test(value) && `"${value}"`,
   Int: (value) => typeof value === 'number' && value === (value | 0) && `${value}`,
   Float: (value) => Number.isFinite(value) && `${value}`,
   Boolean: (value) => typeof value === 'boolean' && `${value}`,
 };
 
-const writeLeaf = (type: GraphQLLeafType): Write => {
+const createLeafWriter = (type: GraphQLLeafType): Writer => {
   const serialize = (value: unknown): string => {
-    if (value instanceof Error || value instanceof Promise) return giveUp();
+    if (value instanceof Error || value instanceof Promise) return bailOut();
     const result = type.serialize(value);
-    return result == null ? giveUp() : (JSON.stringify(result) ?? giveUp());
+    return result == null ? bailOut() : (JSON.stringify(result) ?? bailOut());
   };
   if (isEnumType(type)) {
     const names = new Map<unknown, string>(type.getValues().map(({ name, value }) => [value, `"${name}"`]));
     return (value) => names.get(value) ?? serialize(value);
   }
-  const fast = fastWriters[type.name];
-  return fast ? (value) => fast(value) || serialize(value) : serialize;
+  const fastWriter = fastWriters[type.name];
+  return fastWriter ? (value) => fastWriter(value) || serialize(value) : serialize;
 };
 
-/** @param variables decide about @include and @skip. @throws {@link unsupported} */
+/**
+ * @param variables are used to evaluate `@include` and `@skip`.
+ * @throws {@link unsupported}
+ */
 const compile = (
   schema: GraphQLSchema,
   document: DocumentNode,
@@ -100,100 +112,113 @@ const compile = (
     ),
   );
   const permissions = new Set<Permission>();
-  let ofEvents = false;
-  let ofNow = false;
+  let dependsOnEvents = false;
+  let isVolatile = false;
 
-  const writeValue = (type: GraphQLOutputType, nodes: readonly FieldNode[]): Write => {
+  const createValueWriter = (type: GraphQLOutputType, nodes: readonly FieldNode[]): Writer => {
     if (isNonNullType(type)) {
-      const write = writeNonNull(type.ofType, nodes);
-      return (value, run) => (value == null ? giveUp() : write(value, run));
+      const write = createNonNullWriter(type.ofType, nodes);
+      return (value, execution) => (value == null ? bailOut() : write(value, execution));
     }
-    const write = writeNonNull(type, nodes);
-    return (value, run) => (value == null ? 'null' : write(value, run));
+    const write = createNonNullWriter(type, nodes);
+    return (value, execution) => (value == null ? 'null' : write(value, execution));
   };
 
-  const writeNonNull = (type: GraphQLOutputType, nodes: readonly FieldNode[]): Write => {
-    if (isLeafType(type)) return writeLeaf(type);
+  const createNonNullWriter = (type: GraphQLOutputType, nodes: readonly FieldNode[]): Writer => {
+    if (isLeafType(type)) return createLeafWriter(type);
     if (isListType(type)) {
-      const write = writeValue(type.ofType, nodes);
-      return (value, run) => {
-        if (!Array.isArray(value)) return giveUp();
+      const write = createValueWriter(type.ofType, nodes);
+      return (value, execution) => {
+        if (!Array.isArray(value)) return bailOut();
         let text = '';
-        for (const each of value) text += text === '' ? write(each, run) : `,${write(each, run)}`;
+        for (const item of value) text += text === '' ? write(item, execution) : `,${write(item, execution)}`;
         return `[${text}]`;
       };
     }
-    if (!isObjectType(type) || type.isTypeOf) return giveUp();
-    const write = writeFields(type, collectSubfields(schema, fragments, variables, type, nodes), false);
-    return (value, run) =>
+    if (!isObjectType(type) || type.isTypeOf) return bailOut();
+    const write = createObjectWriter(
+      type,
+      collectSubfields(schema, fragments, variables, type, nodes),
+      false,
+    );
+    return (value, execution) =>
       typeof value !== 'object' || value instanceof Error || value instanceof Promise
-        ? giveUp()
-        : write(value, run);
+        ? bailOut()
+        : write(value, execution);
   };
 
-  const writeField = (
+  const createFieldWriter = (
     parentType: GraphQLObjectType,
     key: string,
     fieldNodes: readonly FieldNode[],
     isRoot: boolean,
-  ): Write => {
+  ): Writer => {
     const [node] = fieldNodes;
     if (node?.name.value === TypeNameMetaFieldDef.name) return () => `"${parentType.name}"`;
     const field = node && parentType.getFields()[node.name.value];
     const dependency = field && dependencyOf(parentType, field);
-    if (!node || !field || !dependency) return giveUp();
+    if (!node || !field || !dependency) return bailOut();
     const permission = permissionOf(field);
-    // graphql reports a refused inner field with its path.
-    if (permission === 'unknown' || (permission !== null) !== isRoot) return giveUp();
+    // Inner fields with a permission are left to graphql, which reports a forbidden field with its path.
+    if (permission === 'unknown' || (permission !== null) !== isRoot) return bailOut();
     if (permission) permissions.add(permission);
-    ofEvents ||= dependency === 'events';
-    ofNow ||= dependency === 'now';
-    const write = writeValue(field.type, fieldNodes);
+    dependsOnEvents ||= dependency === 'events';
+    isVolatile ||= dependency === 'now';
+    const write = createValueWriter(field.type, fieldNodes);
     const { resolve, name, args, type: returnType } = field;
     if (!resolve)
-      return (source, run) => {
+      return (source, execution) => {
         const value = (source as Variables)[name];
-        return typeof value === 'function' ? giveUp() : write(value, run);
+        return typeof value === 'function' ? bailOut() : write(value, execution);
       };
-    // Only permission checks need the info, and only root fields have them.
+    // Only permission checks need `info`, and only root fields have them.
     if (!isRoot && args.length === 0)
-      return (source, run) => write(resolve(source, noArguments, run.context, noInfo), run);
+      return (source, execution) => write(resolve(source, noArguments, execution.context, noInfo), execution);
     const path = { prev: undefined, key, typename: parentType.name };
-    const fixed = { fieldName: name, fieldNodes, returnType, parentType, path, schema, fragments, operation };
-    return (source, run) => {
-      const info = { ...fixed, rootValue: undefined, variableValues: run.variables };
-      const given = getArgumentValues(field, node, run.variables);
-      return write(resolve(source, given, run.context, info), run);
+    const staticInfo = {
+      fieldName: name,
+      fieldNodes,
+      returnType,
+      parentType,
+      path,
+      schema,
+      fragments,
+      operation,
+    };
+    return (source, execution) => {
+      const info = { ...staticInfo, rootValue: undefined, variableValues: execution.variables };
+      const argumentValues = getArgumentValues(field, node, execution.variables);
+      return write(resolve(source, argumentValues, execution.context, info), execution);
     };
   };
 
-  const writeFields = (
+  const createObjectWriter = (
     type: GraphQLObjectType,
     fields: ReadonlyMap<string, readonly FieldNode[]>,
     isRoot: boolean,
-  ): Write => {
-    const written = [...fields].map(([key, nodes], index) => ({
-      before: `${index === 0 ? '' : ','}${JSON.stringify(key)}:`,
-      write: writeField(type, key, nodes, isRoot),
+  ): Writer => {
+    const fieldWriters = [...fields].map(([key, nodes], index) => ({
+      prefix: `${index === 0 ? '' : ','}${JSON.stringify(key)}:`,
+      write: createFieldWriter(type, key, nodes, isRoot),
     }));
-    return (value, run) => {
+    return (value, execution) => {
       let text = '{';
-      for (const { before, write } of written) text += before + write(value, run);
+      for (const { prefix, write } of fieldWriters) text += prefix + write(value, execution);
       return `${text}}`;
     };
   };
 
   const root = schema.getQueryType();
-  if (!root || operation.operation !== OperationTypeNode.QUERY) return giveUp();
+  if (!root || operation.operation !== OperationTypeNode.QUERY) return bailOut();
   const fields = collectFields(schema, fragments, variables, root, operation.selectionSet);
-  const write = writeFields(root, fields, true);
-  return { permissions: [...permissions], ofEvents, ofNow, write };
+  const write = createObjectWriter(root, fields, true);
+  return { permissions: [...permissions], dependsOnEvents, isVolatile, write };
 };
 
-/** Compiled queries that are kept for one document. */
+/** The maximum number of compiled queries that are cached for one document. */
 const maxPerDocument = 8;
 
-/** @returns null: graphql's own execution has to answer it. */
+/** @returns null if graphql's standard executor has to run the query. */
 export type CompileQuery = (
   document: DocumentNode,
   operation: OperationDefinitionNode,
@@ -201,7 +226,7 @@ export type CompileQuery = (
 ) => CompiledQuery | null;
 
 export const createCompileQuery = (schema: GraphQLSchema): CompileQuery => {
-  const known = new WeakMap<DocumentNode, Map<string, ReturnType<typeof compile> | null>>();
+  const cache = new WeakMap<DocumentNode, Map<string, ReturnType<typeof compile> | null>>();
   const compileOrNull = (...query: Parameters<typeof compile>) => {
     try {
       return compile(...query);
@@ -210,18 +235,22 @@ export const createCompileQuery = (schema: GraphQLSchema): CompileQuery => {
       throw error;
     }
   };
-  return (document, operation, given) => {
-    const { coerced: variables } = getVariableValues(schema, operation.variableDefinitions ?? [], given);
+  return (document, operation, rawVariables) => {
+    const { coerced: variables } = getVariableValues(
+      schema,
+      operation.variableDefinitions ?? [],
+      rawVariables,
+    );
     if (!variables) return null;
-    const ofDocument = known.get(document) ?? new Map<string, ReturnType<typeof compile> | null>();
-    known.set(document, ofDocument);
-    // @include and @skip take booleans.
+    const documentCache = cache.get(document) ?? new Map<string, ReturnType<typeof compile> | null>();
+    cache.set(document, documentCache);
+    // Only boolean variables can affect compilation, through `@include` and `@skip`.
     const booleans = Object.entries(variables).filter(([, value]) => typeof value === 'boolean');
     const key = JSON.stringify([operation.name?.value, booleans]);
-    let compiled = ofDocument.get(key);
+    let compiled = documentCache.get(key);
     if (compiled === undefined) {
       compiled = compileOrNull(schema, document, operation, variables);
-      if (ofDocument.size < maxPerDocument) ofDocument.set(key, compiled);
+      if (documentCache.size < maxPerDocument) documentCache.set(key, compiled);
     }
     if (!compiled) return null;
     const { write } = compiled;
@@ -229,9 +258,9 @@ export const createCompileQuery = (schema: GraphQLSchema): CompileQuery => {
       ...compiled,
       write: (context) => {
         try {
-          return write(undefined, { context: inMemory(context), variables });
+          return write(undefined, { context: toInMemoryContext(context), variables });
         } catch {
-          // graphql's own execution meets the same error and reports it with its path.
+          // graphql's standard executor hits the same error and reports it with its path.
           return null;
         }
       },

@@ -1,18 +1,19 @@
-// A message size limit that differs between WebSockets. `ws` has one for all, fixed before a caller has sent its key.
+// Enforces a message size limit per WebSocket. `ws` has only one limit for all sockets, which is fixed before
+// a client has sent its key.
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 
 export const messageTooBig = 1009;
 const policyViolation = 1008;
 
-/** Room for the headers of a message's frames. */
+/** The allowance for the headers of a message's frames. */
 const headerBytes = 16_384;
 /** Each buffered chunk costs memory, however small it is. A TCP segment carries more than a kilobyte. */
-export const maxChunksFor = (bytes: number): number => Math.max(1_024, bytes / 1_024);
+export const getMaxChunks = (bytes: number): number => Math.max(1_024, bytes / 1_024);
 
 /**
- * Closes the socket as soon as an incomplete message is larger than `maxBytes()`, and reads no more of it. The size of
- * complete messages is for their receiver to check.
+ * Closes the socket and stops reading as soon as an incomplete message exceeds `maxBytes()`. The receiver has
+ * to check the size of complete messages.
  */
 export const limitIncompleteMessages = (socket: WebSocket, stream: Duplex, maxBytes: () => number): void => {
   let pendingBytes = 0;
@@ -25,7 +26,8 @@ export const limitIncompleteMessages = (socket: WebSocket, stream: Duplex, maxBy
   socket.on('message', () => {
     pendingBytes = 0;
   });
-  // The listener of `ws` runs between these two, and emits the messages that a chunk completes.
+  // The `data` listener of `ws` runs between these two listeners, and emits the messages that a chunk
+  // completes.
   stream.prependListener('data', ({ length }: Buffer) => {
     pendingChunks = pendingBytes === 0 ? 1 : pendingChunks + 1;
     pendingBytes += length;
@@ -34,7 +36,7 @@ export const limitIncompleteMessages = (socket: WebSocket, stream: Duplex, maxBy
     if (pendingBytes === 0) return;
     const limit = maxBytes();
     if (pendingBytes > limit + headerBytes) socket.close(messageTooBig);
-    else if (pendingChunks > maxChunksFor(limit)) socket.close(policyViolation);
+    else if (pendingChunks > getMaxChunks(limit)) socket.close(policyViolation);
     else return;
     socket.pause();
   });

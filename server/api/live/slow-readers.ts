@@ -1,44 +1,51 @@
-// Disconnects clients that do not read what they asked for, so that it does not fill the memory.
+// Disconnects clients that do not read their responses, so that unsent data does not fill the memory.
 
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
 export type SlowReaderLimits = {
-  /** More unsent bytes are too many, even if the client reads a little. @default 1,000,000 */
-  mostBytes: number;
-  /** How long that may last, or the client may read nothing. @default 30 */
+  /**
+   * A client with more unsent bytes than this counts as slow, even if it still reads a little.
+   * @default 1,000,000
+   */
+  maxBytes: number;
+  /**
+   * How long a client may exceed `maxBytes` or read nothing.
+   * @default 30
+   */
   seconds: number;
 };
 
-export const slowReaderLimits: SlowReaderLimits = { mostBytes: 1_000_000, seconds: 30 };
+export const slowReaderLimits: SlowReaderLimits = { maxBytes: 1_000_000, seconds: 30 };
 
 export type SlowReaders = ReturnType<typeof createSlowReaders>;
 
-/** A subscriber can continue from its cursor afterwards. */
-export const createSlowReaders = ({ mostBytes, seconds }: SlowReaderLimits = slowReaderLimits) => {
-  /** When each client last read enough, and how much it had read by then. */
-  const watched = new Map<Socket, { well: number; taken: number }>();
-  const look = (): void => {
+/** A disconnected subscriber can resume from its cursor. */
+export const createSlowReaders = ({ maxBytes, seconds }: SlowReaderLimits = slowReaderLimits) => {
+  /** Records when each client last kept up, and how much it had read by then. */
+  const watched = new Map<Socket, { lastProgressAt: number; flushedBytes: number }>();
+  const checkSockets = (): void => {
     const now = performance.now();
-    for (const [socket, seen] of watched) {
-      // Checked here, because a listener for each socket would take memory.
+    for (const [socket, progress] of watched) {
+      // Closed sockets are detected here, because a listener for each socket would use memory.
       if (socket.destroyed) {
         watched.delete(socket);
         continue;
       }
-      const waiting = socket.writableLength;
-      const taken = socket.bytesWritten - waiting;
-      const reads = waiting === 0 || (taken > seen.taken && waiting <= mostBytes);
-      if (reads) Object.assign(seen, { well: now, taken });
-      else if (now - seen.well > seconds * 1_000) socket.destroy();
+      const bufferedBytes = socket.writableLength;
+      const flushedBytes = socket.bytesWritten - bufferedBytes;
+      const isKeepingUp =
+        bufferedBytes === 0 || (flushedBytes > progress.flushedBytes && bufferedBytes <= maxBytes);
+      if (isKeepingUp) Object.assign(progress, { lastProgressAt: now, flushedBytes });
+      else if (now - progress.lastProgressAt > seconds * 1_000) socket.destroy();
     }
   };
-  const timer = setInterval(look, Math.min(1_000, seconds * 250)).unref();
+  const timer = setInterval(checkSockets, Math.min(1_000, seconds * 250)).unref();
   return {
-    /** Until it closes. Watching a socket again changes nothing. */
+    /** Watches a socket until it closes. Watching it again has no effect. */
     watch: (socket: Duplex): void => {
       if (!(socket instanceof Socket) || watched.has(socket)) return;
-      watched.set(socket, { well: performance.now(), taken: 0 });
+      watched.set(socket, { lastProgressAt: performance.now(), flushedBytes: 0 });
     },
     stop: (): void => clearInterval(timer),
   };

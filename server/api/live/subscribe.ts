@@ -1,4 +1,5 @@
-// Runs subscriptions. Identical ones, with the same document, variables and permissions, share one execution per event.
+// Runs subscriptions. Subscriptions with the same document, variables and permissions share one execution per
+// event.
 import {
   createSourceEventStream,
   type DocumentNode,
@@ -13,12 +14,18 @@ import type { Principals } from '../../access/holders.ts';
 import type { Context } from '../../graphql/context.ts';
 import { createPermissionsKey } from '../permissions-key.ts';
 
-/** `send`: sends the JSON of a result at once. False: the connection is busy. */
+/** `send` sends the JSON of a result immediately, and returns false if the connection is busy. */
 export type SubscribeArgs = ExecutionArgs & { send?: (payload: string) => boolean };
 export type Subscribe = (args: SubscribeArgs) => Promise<AsyncIterable<ExecutionResult> | ExecutionResult>;
 
-/** Variables that only say where a subscription starts: passed to `after` of its field and used nowhere else. */
-const cursorVariables = (document: DocumentNode, operationName: string | null | undefined): Set<string> => {
+/**
+ * Finds the variables that only set where a subscription starts: they are passed to `after` of its field and
+ * used nowhere else.
+ */
+const findCursorVariables = (
+  document: DocumentNode,
+  operationName: string | null | undefined,
+): Set<string> => {
   const uses = new Map<string, number>();
   visit(document, {
     VariableDefinition: () => false,
@@ -34,60 +41,66 @@ const cursorVariables = (document: DocumentNode, operationName: string | null | 
 };
 
 /** Subscriptions with the same key get the same result for an event. */
-const keyOf = ({ document, operationName, variableValues }: ExecutionArgs, permissions: string): string => {
-  const cursors = cursorVariables(document, operationName);
+const getSubscriptionKey = (
+  { document, operationName, variableValues }: ExecutionArgs,
+  permissions: string,
+): string => {
+  const cursors = findCursorVariables(document, operationName);
   const variables = Object.entries(variableValues ?? {}).filter(([name]) => !cursors.has(name));
   return JSON.stringify([document.loc?.source.body, operationName, variables, permissions]);
 };
 
-type Shared = { result: Promise<ExecutionResult> | ExecutionResult; text: string | null };
+type SharedResult = { result: Promise<ExecutionResult> | ExecutionResult; text: string | null };
 
-/** @param mask what callers see of the errors in a result. */
+/** @param mask converts the errors in a result to what clients may see. */
 export const createSubscribe = (
   principals: Pick<Principals, 'getPermissions'>,
   mask: (result: ExecutionResult) => ExecutionResult,
 ): Subscribe => {
-  const permissionsKey = createPermissionsKey(principals);
-  /** By event and key. They are kept for one turn of the event loop: fields may also show the current state. */
-  const results = new Map<unknown, Map<string, Shared>>();
+  const getPermissionsKey = createPermissionsKey(principals);
+  /**
+   * Caches results by event and key, for only one turn of the event loop, because fields may also return the
+   * current state.
+   */
+  const results = new Map<unknown, Map<string, SharedResult>>();
 
-  const resultFor = (event: unknown, key: string, args: ExecutionArgs): Shared => {
+  const getSharedResult = (event: unknown, key: string, args: ExecutionArgs): SharedResult => {
     if (results.size === 0) setImmediate(() => results.clear());
-    const ofEvent = results.get(event) ?? new Map<string, Shared>();
-    results.set(event, ofEvent);
-    const known = ofEvent.get(key);
-    if (known) return known;
+    const eventResults = results.get(event) ?? new Map<string, SharedResult>();
+    results.set(event, eventResults);
+    const cached = eventResults.get(key);
+    if (cached) return cached;
     const executed = execute({ ...args, rootValue: event });
     const result = executed instanceof Promise ? executed.then(mask) : mask(executed);
     const shared = { result, text: result instanceof Promise ? null : JSON.stringify(result) };
-    ofEvent.set(key, shared);
+    eventResults.set(key, shared);
     return shared;
   };
 
   return async ({ send, ...args }) => {
     const context = args.contextValue as Context;
-    const key = keyOf(args, permissionsKey(context.viewer));
+    const key = getSubscriptionKey(args, getPermissionsKey(context.viewer));
     if (send)
       context.sendNow = (event) => {
-        const { text } = resultFor(event, key, args);
+        const { text } = getSharedResult(event, key, args);
         return text !== null && send(text);
       };
     const events = await createSourceEventStream(args);
     if (!(Symbol.asyncIterator in events)) return mask(events);
     const source = events[Symbol.asyncIterator]();
-    const answers: AsyncIterableIterator<ExecutionResult> = {
+    const iterator: AsyncIterableIterator<ExecutionResult> = {
       next: async () => {
         const { value, done } = await source.next();
         return done
           ? { value: undefined, done }
-          : { value: await resultFor(value, key, args).result, done: false };
+          : { value: await getSharedResult(value, key, args).result, done: false };
       },
       return: async () => {
         await source.return?.();
         return { value: undefined, done: true };
       },
-      [Symbol.asyncIterator]: () => answers,
+      [Symbol.asyncIterator]: () => iterator,
     };
-    return answers;
+    return iterator;
   };
 };

@@ -1,4 +1,5 @@
-// GraphQL over WebSocket. graphql-ws speaks the protocol; here are the limits, the keys and the connection.
+// Serves GraphQL over WebSocket. graphql-ws implements the protocol, and this file adds limits,
+// authentication and connection handling.
 
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -12,88 +13,99 @@ import { Failure } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { encodeTextFrame } from '../../platform/text-frame.ts';
 import type { Credentials } from '../authenticate.ts';
-import { createMaskError, withoutHttp } from '../errors.ts';
-import { readParams } from '../request-body.ts';
+import { createMaskError, omitHttpExtension } from '../errors.ts';
+import { validateParams } from '../request-body.ts';
 import {
-  bodyLimitsOf,
+  getBodyLimits,
   isMostlyStrings,
   isStackRequest,
   maxBodyBytes,
   maxStackBodyBytes,
 } from '../request-limits.ts';
 import { schema } from '../schema.ts';
-import type { Transport } from '../transport.ts';
-import { limitIncompleteMessages, maxChunksFor, messageTooBig } from './message-limit.ts';
+import type { TransportDeps } from '../transport.ts';
+import { getMaxChunks, limitIncompleteMessages, messageTooBig } from './message-limit.ts';
 import { createSubscribe, type SubscribeArgs } from './subscribe.ts';
 
 export type SocketEndpoint = {
-  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
+  upgrade(request: IncomingMessage, socket: Duplex, messagePrefix: Buffer): void;
   close(): Promise<void>;
 };
 
-/** Limits that are not settings. `operations`: open at the same time on one socket. */
-export const callerLimits = { unidentified: 40, operations: 50 } as const;
+/**
+ * These limits are not configurable. `operations` is the maximum number of concurrent operations on one
+ * socket.
+ */
+export const clientSocketLimits = { unidentified: 40, operations: 50 } as const;
 
 const keepAliveMs = 12_000;
 
-/** One connection. `credentials`: at first the cookie of the request, then the key of the first message. */
+/**
+ * The state of one connection. `credentials` starts as the cookie of the upgrade request, and is replaced by
+ * a key in the first message.
+ */
 type Connection = {
   socket: WebSocket;
-  /** Below the socket. ws writes each of its frames at once, so our own can be written in between. */
+  /**
+   * The stream underneath the socket. `ws` writes each frame in one go, so Skep can write its own frames in
+   * between.
+   */
   stream: Duplex;
   sourceAddress: string | null;
   credentials: Credentials;
-  /** Null until the caller is authenticated. */
+  /** This is null until the caller is authenticated. */
   requester: Requester | null;
-  /** Of the message that is being handled. */
+  /** The size of the message that is being handled. */
   messageBytes: number;
 };
 
 export const createSocketEndpoint = ({
-  parts,
-  credentialsOf,
+  deps,
+  readCredentials,
   authenticate,
-  read,
+  readDocument,
   admit,
   origins,
   slowReaders,
   limits,
   log,
-}: Transport & { limits: SocketLimits & { operations: number } }): SocketEndpoint => {
+}: TransportDeps & { limits: SocketLimits & { operations: number } }): SocketEndpoint => {
   const sockets = new WebSocketServer({
     noServer: true,
     handleProtocols,
-    // These are for the callers who may send the most. `serve` holds each socket to the limit of its own caller.
+    // These limits fit the callers who may send the most. `serve` enforces the limit of each socket's own
+    // caller.
     maxPayload: maxStackBodyBytes,
     perMessageDeflate: false,
     maxFragments: 512,
-    maxBufferedChunks: maxChunksFor(maxStackBodyBytes),
-    // For a client that does not answer the close. The types do not have it yet.
+    maxBufferedChunks: getMaxChunks(maxStackBodyBytes),
+    // This timeout applies to a client that does not respond to the close frame. The type definitions do not
+    // have the option yet.
     ...{ closeTimeout: 2_000 },
   });
   const admission = createSocketAdmission(limits);
   const keepAlive = createKeepAlive(keepAliveMs);
-  const maskError = createMaskError(log, parts.counts.error);
-  const mask = (error: unknown): GraphQLError => withoutHttp(maskError(error));
+  const maskError = createMaskError(log, deps.counts.error);
+  const mask = (error: unknown): GraphQLError => omitHttpExtension(maskError(error));
   const maskResult = (result: ExecutionResult): ExecutionResult =>
     result.errors ? { ...result, errors: result.errors.map(mask) } : result;
 
   const server = makeServer<Record<string, unknown>, Connection>({
     connectionInitWaitTimeout: 5_000,
     execute: async (args) => maskResult(await execute(args)),
-    subscribe: createSubscribe(parts.principals, maskResult),
+    subscribe: createSubscribe(deps.principals, maskResult),
     onConnect: async ({ connectionParams, extra }) => {
       const { socket, sourceAddress } = extra;
       const authorization = connectionParams?.authorization ?? connectionParams?.Authorization ?? null;
       if (authorization !== null) extra.credentials = { authorization };
       try {
-        const asker = await authenticate(extra.credentials, sourceAddress);
+        const caller = await authenticate(extra.credentials, sourceAddress);
         if (socket.readyState !== socket.OPEN) return false;
         admission.identified(socket);
-        extra.requester = asker.requester;
+        extra.requester = caller.requester;
         socket.once(
           'close',
-          onAccessEnd(parts, asker, () => socket.close(CloseCode.Forbidden, 'Forbidden')),
+          onAccessEnd(deps, caller, () => socket.close(CloseCode.Forbidden, 'Forbidden')),
         );
         return true;
       } catch (error) {
@@ -114,30 +126,30 @@ export const createSocketEndpoint = ({
             'complete some of them first',
             { retryAfterSeconds: 1 },
           );
-        const asker = await authenticate(extra.credentials, extra.sourceAddress);
-        const { query, operationName, variables } = readParams(payload);
-        const tooLarge = (): Failure =>
+        const caller = await authenticate(extra.credentials, extra.sourceAddress);
+        const { query, operationName, variables } = validateParams(payload);
+        const createTooLargeFailure = (): Failure =>
           new Failure(
             'BAD_USER_INPUT',
             `the message is larger than ${maxBodyBytes} bytes`,
             'send it with POST; only the files of a stack, as variables, can be larger',
           );
-        if (query.length > maxBodyBytes) throw tooLarge();
-        const { document, errors } = read(query);
-        if (isLarge && !isStackRequest(document, operationName)) throw tooLarge();
+        if (query.length > maxBodyBytes) throw createTooLargeFailure();
+        const { document, errors } = readDocument(query);
+        if (isLarge && !isStackRequest(document, operationName)) throw createTooLargeFailure();
         if (errors.length > 0) return errors.map(mask);
-        await admit({ document, operationName, variables }, asker);
+        await admit({ document, operationName, variables }, caller);
         const { socket, stream } = extra;
-        const head = `{"id":${JSON.stringify(id)},"type":"next","payload":`;
+        const messagePrefix = `{"id":${JSON.stringify(id)},"type":"next","payload":`;
         const args: SubscribeArgs = {
           schema,
           document,
           operationName,
           variableValues: variables,
-          contextValue: { ...parts, ...asker },
+          contextValue: { ...deps, ...caller },
           send: (payload) => {
             if (stream.writableNeedDrain || socket.readyState !== socket.OPEN) return false;
-            stream.write(encodeTextFrame(`${head}${payload}}`));
+            stream.write(encodeTextFrame(`${messagePrefix}${payload}}`));
             return true;
           },
         };
@@ -150,10 +162,10 @@ export const createSocketEndpoint = ({
   });
 
   const serve = (socket: WebSocket, stream: Duplex, request: IncomingMessage): void => {
-    const sourceAddress = parts.sourceOf(request);
+    const sourceAddress = deps.sourceOf(request);
     admission.opened(socket, sourceAddress);
     keepAlive.watch(socket);
-    const credentials = credentialsOf(request);
+    const credentials = readCredentials(request);
     const connection: Connection = {
       socket,
       stream,
@@ -163,27 +175,28 @@ export const createSocketEndpoint = ({
       messageBytes: 0,
     };
     const maxBytes = (): number =>
-      connection.requester ? bodyLimitsOf(parts.principals, connection.requester).stack : maxBodyBytes;
+      connection.requester ? getBodyLimits(deps.principals, connection.requester).stack : maxBodyBytes;
     limitIncompleteMessages(socket, stream, maxBytes);
-    /** A close frame has room for 123 bytes, and the reason may have a client's own id. */
+    /** A close frame has room for 123 bytes, and the reason may contain an id chosen by the client. */
     const close = (code?: number, reason = ''): void =>
       socket.close(code, Buffer.from(reason).subarray(0, 120).toString());
-    const closed = server.opened(
+    const onClosed = server.opened(
       {
         protocol: socket.protocol,
-        // Ends when the client's connection has taken it, so a slow client only holds up itself.
+        // The promise resolves once the connection has accepted the data, so a slow client delays only
+        // itself.
         send: async (text) => {
           if (socket.readyState === socket.OPEN)
             await new Promise<void>((resolve) => stream.write(encodeTextFrame(text), () => resolve()));
         },
         close,
-        onMessage: (take) =>
+        onMessage: (handleMessage) =>
           socket.on('message', (data: Buffer) => {
             if (data.length > maxBodyBytes && (data.length > maxBytes() || !isMostlyStrings(data)))
               return close(messageTooBig);
             connection.messageBytes = data.length;
-            parts.requests
-              .during({}, () => take(String(data)))
+            deps.requests
+              .during({}, () => handleMessage(String(data)))
               .catch((error: unknown) => {
                 if (socket.readyState !== socket.OPEN) return;
                 // graphql-ws throws this for the messages that only a server sends.
@@ -198,17 +211,15 @@ export const createSocketEndpoint = ({
     );
     socket
       .on('error', (error) => log.debug({ err: error }, 'a socket failed'))
-      .once('close', (code, reason) => void closed(code, String(reason)));
+      .once('close', (code, reason) => void onClosed(code, String(reason)));
   };
 
   return {
-    upgrade: (request, socket, head) => {
-      const status = origins.mayConnect(request)
-        ? admission.getRejectionStatus(parts.sourceOf(request))
-        : 403;
+    upgrade: (request, socket, messagePrefix) => {
+      const status = origins.mayConnect(request) ? admission.getRejectionStatus(deps.sourceOf(request)) : 403;
       if (status !== null) return refuseUpgrade(socket, status);
       slowReaders.watch(socket);
-      sockets.handleUpgrade(request, socket, head, (opened) => serve(opened, socket, request));
+      sockets.handleUpgrade(request, socket, messagePrefix, (opened) => serve(opened, socket, request));
     },
     close: async () => {
       keepAlive.stop();

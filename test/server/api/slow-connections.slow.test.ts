@@ -84,7 +84,7 @@ describe('a response that is never read', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   let server: ServerProcess;
   beforeAll(async () => {
-    server = await startInProcessServer({ dir, slowReaderLimits: { mostBytes: 100_000, seconds: 2 } });
+    server = await startInProcessServer({ dir, slowReaderLimits: { maxBytes: 100_000, seconds: 2 } });
   });
   afterAll(async () => {
     await server.stop();
