@@ -39,7 +39,7 @@ const run = async (context: MeasureContext) => {
     (started) => started.close(),
   );
   const ids = Array.from({ length: containerCount }, (_, index) => String(index).padStart(64, '0'));
-  for (const id of ids) host.container(id, { used: gib, cache: gib });
+  for (const id of ids) host.addContainer(id, { used: gib, cache: gib });
   engine.responses['GET /info'] = { body: { ...inactiveInfo, DockerRootDir: '/var/lib/docker' } };
   engine.responses['GET /containers/json'] = {
     body: ids.map((Id) => ({

@@ -46,7 +46,7 @@ type Deps = {
   users: Users;
   sessions: Sessions;
   denials: Denials;
-  sourceOf: (request: IncomingMessage) => string | null;
+  getSourceAddress: (request: IncomingMessage) => string | null;
   /** How long a session lasts. */
   hours: number;
   clock: Clock;
@@ -120,7 +120,7 @@ export const createOidcEndpoint = ({
   consoleUrl: () => string;
   log: Log;
 }): OidcEndpoint => {
-  const { provider, denials, sourceOf, clock } = deps;
+  const { provider, denials, getSourceAddress, clock } = deps;
   const pendingSignIns = createOneTimeSecrets<PendingSignIn>(signInSeconds);
   /** Needed to sign out at the provider, which asks for confirmation if the ID token is missing. */
   const idTokens = createOneTimeSecrets<{ idToken: string }>();
@@ -132,7 +132,7 @@ export const createOidcEndpoint = ({
   });
 
   const start = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    await limitSignIns(toSourceKey(sourceOf(request)));
+    await limitSignIns(toSourceKey(getSourceAddress(request)));
     const requested = new URL(request.url ?? '/', 'http://localhost').searchParams.get('return');
     const redirectUri = `${consoleUrl()}/session/callback`;
     const { url, checks } = await provider.startSignIn(redirectUri);
@@ -157,7 +157,7 @@ export const createOidcEndpoint = ({
       new URL(`${pending.redirectUri}${search}`),
       pending.checks,
     );
-    const { session, secret } = await signIn(identity, sourceOf(request));
+    const { session, secret } = await signIn(identity, getSourceAddress(request));
     const seconds = Math.floor((session.expiresAt.getTime() - clock.now().getTime()) / 1_000);
     response
       .writeHead(303, {
@@ -188,7 +188,7 @@ export const createOidcEndpoint = ({
         actor: anonymousActor,
         failure: error,
         requestId: uuidv7(),
-        sourceAddress: sourceOf(request),
+        sourceAddress: getSourceAddress(request),
       });
     response.writeHead(303, { location: `/#sign-in=${toFailureInfo(error).code}` }).end();
   };

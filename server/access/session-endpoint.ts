@@ -36,7 +36,7 @@ export const createSessionEndpoint = ({
   cookie,
   authenticate,
   isSameOrigin,
-  sourceOf,
+  getSourceAddress,
   providerName,
   signInWithPassword,
   accounts,
@@ -47,7 +47,7 @@ export const createSessionEndpoint = ({
   authenticate: AuthenticateSignIn;
   /** Whether the request comes from the console's own page. */
   isSameOrigin: (request: IncomingMessage) => boolean;
-  sourceOf: (request: IncomingMessage) => string | null;
+  getSourceAddress: (request: IncomingMessage) => string | null;
   /** The name of the OpenID provider, or null if there is none. */
   providerName: string | null;
   signInWithPassword: SignInWithPassword;
@@ -72,8 +72,8 @@ export const createSessionEndpoint = ({
       );
     const { data } = parsed;
     const { session, secret: sessionSecret } = await ('password' in data
-      ? signInWithPassword(data, sourceOf(request))
-      : signInWithToken(data, sourceOf(request)));
+      ? signInWithPassword(data, getSourceAddress(request))
+      : signInWithToken(data, getSourceAddress(request)));
     const { createdAt, expiresAt } = session;
     const seconds = Math.floor((expiresAt.getTime() - createdAt.getTime()) / 1_000);
     response
@@ -91,7 +91,7 @@ export const createSessionEndpoint = ({
       await sessions.signOut(found.session, {
         actor: toActor(found.holder),
         requestId: uuidv7(),
-        sourceAddress: sourceOf(request),
+        sourceAddress: getSourceAddress(request),
       });
     }
     response.writeHead(204, { 'set-cookie': cookie.clear() }).end();

@@ -8,7 +8,7 @@ import {
   OperationTypeNode,
 } from 'graphql';
 import { createRateLimiter } from '../access/attempts.ts';
-import type { Asker, Deps } from '../graphql/context.ts';
+import type { Caller, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { estimateCost, maxCost } from './document-cost.ts';
 import { checkStackFields } from './stack-fields.ts';
@@ -19,7 +19,7 @@ export type RateLimits = { mutationsPerMinute: number; revealsPerHour: number };
  * @returns undefined if there is nothing to await.
  * @throws Failure BAD_USER_INPUT or RATE_LIMITED, synchronously or through the promise
  */
-export type AdmitRequest = (request: GraphQLOperationRequest, caller: Asker) => Promise<void> | undefined;
+export type AdmitRequest = (request: GraphQLOperationRequest, caller: Caller) => Promise<void> | undefined;
 
 export type GraphQLOperationRequest = {
   document: DocumentNode;
@@ -57,7 +57,7 @@ export const createAdmit = (
     return cost;
   };
 
-  const applyRateLimits = async (action: string, requester: Asker['requester']): Promise<void> => {
+  const applyRateLimits = async (action: string, requester: Caller['requester']): Promise<void> => {
     const { id } = requester.actor;
     try {
       await takeMutation(id);

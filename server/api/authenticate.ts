@@ -7,7 +7,7 @@ import type { SessionCookie } from '../access/session-cookie.ts';
 import type { Actor } from '../audit/actor.ts';
 import { anonymousActor } from '../audit/denials.ts';
 import { onAccessEnd } from '../graphql/access-end.ts';
-import type { Asker, Deps } from '../graphql/context.ts';
+import type { Caller, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { OriginPolicy } from './origins.ts';
@@ -31,7 +31,7 @@ export const createCredentialsReader =
   };
 
 /** @throws Failure UNAUTHENTICATED, RATE_LIMITED, FORBIDDEN */
-export type Authenticate = (credentials: Credentials, sourceAddress: string | null) => Promise<Asker>;
+export type Authenticate = (credentials: Credentials, sourceAddress: string | null) => Promise<Caller>;
 
 /**
  * A valid key is always accepted, so an attacker cannot lock it out by sending wrong ones.
@@ -80,7 +80,7 @@ export const createAuthenticate = (
   };
 
   return async (credentials, sourceAddress) => {
-    const toCaller = (viewer: Principal, session: string | null = null): Asker => ({
+    const toCaller = (viewer: Principal, session: string | null = null): Caller => ({
       viewer,
       session,
       requester: { actor: toActor(viewer), requestId: uuidv7(), sourceAddress },
@@ -133,7 +133,7 @@ export const createAuthenticate = (
 /** Authenticates a request to an endpoint outside GraphQL, and checks one permission. */
 export const createEndpointGuard =
   (
-    deps: Pick<Deps, 'apiKeys' | 'principals' | 'sessions' | 'denials' | 'sourceOf'>,
+    deps: Pick<Deps, 'apiKeys' | 'principals' | 'sessions' | 'denials' | 'getSourceAddress'>,
     readCredentials: ReadCredentials,
     authenticate: Authenticate,
   ) =>
@@ -141,7 +141,7 @@ export const createEndpointGuard =
   (permission: Permission, action: string) =>
   /** @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED */
   async (request: IncomingMessage) => {
-    const caller = await authenticate(readCredentials(request), deps.sourceOf(request));
+    const caller = await authenticate(readCredentials(request), deps.getSourceAddress(request));
     const { requester } = caller;
     if (!deps.principals.authorize(requester.actor, permission)) {
       const message = `${action} requires the permission ${permission}`;

@@ -96,7 +96,7 @@ export const createHttpEndpoint = ({
 
   /** The body is read only after the caller is authenticated. */
   const readRequest = async (request: IncomingMessage): Promise<GraphqlRequest> => {
-    const caller = await authenticate(readCredentials(request), deps.sourceOf(request));
+    const caller = await authenticate(readCredentials(request), deps.getSourceAddress(request));
     if (request.method !== 'POST')
       throw createHttpError(405, 'use POST for GraphQL requests', { allow: 'POST' });
     const limits = getBodyLimits(deps.principals, caller.requester);

@@ -5,7 +5,7 @@ import { GraphQLError } from 'graphql';
 import type { GraphQLParams } from 'graphql-yoga';
 import * as z from 'zod';
 import { stackLimits } from '../../stack-file/limits.ts';
-import type { Asker } from '../graphql/context.ts';
+import type { Caller } from '../graphql/context.ts';
 import { readBodyBytes } from '../platform/read-bytes.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
 import type { ReadDocument } from './document.ts';
@@ -50,7 +50,7 @@ export type RequestParams = GraphQLParams & { query: string };
 
 /** A request from an authenticated caller. */
 export type GraphqlRequest = {
-  caller: Asker;
+  caller: Caller;
   body: Buffer;
   /** @throws GraphQLError with a status */
   params: () => RequestParams;

@@ -42,8 +42,18 @@ export const createTransports = ({
   openShell: OpenShell;
   slowReaderLimits: SlowReaderLimits | undefined;
 }) => {
-  const { db, events, accounts, checkPassword, users, sessions, denials, auditLogLock, sourceOf, clock } =
-    deps;
+  const {
+    db,
+    events,
+    accounts,
+    checkPassword,
+    users,
+    sessions,
+    denials,
+    auditLogLock,
+    getSourceAddress,
+    clock,
+  } = deps;
   const slowReaders = createSlowReaders(slowReaderLimits);
   const secure = config.tls !== null || config.behindProxy;
   const cookie = createSessionCookie(secure);
@@ -76,7 +86,7 @@ export const createTransports = ({
   const shellEndpoint = createShellEndpoint({
     admit: requirePermission('task:exec', 'exec'),
     mayConnect: origins.mayConnect,
-    sourceOf,
+    getSourceAddress,
     openShell,
     log,
   });
@@ -86,7 +96,7 @@ export const createTransports = ({
       users,
       sessions,
       denials,
-      sourceOf,
+      getSourceAddress,
       consoleUrl: deps.consoleUrl,
       clock,
       provider: createOidcProvider(config.oidc.client, { clock, log }),
@@ -115,7 +125,7 @@ export const createTransports = ({
         createSessionEndpoint({
           sessions,
           accounts,
-          sourceOf,
+          getSourceAddress,
           authenticate: transportDeps.authenticate,
           isSameOrigin: origins.isSameOrigin,
           log,

@@ -6,13 +6,13 @@ import { DateTimeISOResolver, JSONResolver } from 'graphql-scalars';
 import type { Permission } from '../access/permissions.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Context } from './context.ts';
-import { ofProjection } from './projection.ts';
+import { projectionFields } from './projection.ts';
 
 export const builder = new SchemaBuilder<{
   Context: Context;
   Scalars: {
     ID: { Input: string; Output: string };
-    /** A string is a time as Docker writes it. */
+    /** A string output is a timestamp in Docker's format. */
     DateTime: { Input: Date; Output: Date | string };
     JSON: { Input: unknown; Output: unknown };
     NodeRef: { Input: string; Output: string };
@@ -35,7 +35,8 @@ export const builder = new SchemaBuilder<{
         `you lack the permission for ${info.fieldName}`,
         'the field’s description names the permission',
       );
-      // Inner fields are refused in every answer to clients that select everything.
+      // Only denials of root fields are recorded. A client that selects every field would otherwise cause a
+      // record for a nested field in each response.
       const isRoot = info.path.prev === undefined;
       if (isRoot) denials.note({ ...requester, action: info.fieldName, failure });
       return failure;
@@ -46,7 +47,7 @@ export const builder = new SchemaBuilder<{
     cursorType: 'String',
     nodeQueryOptions: false,
     nodesQueryOptions: false,
-    pageInfoTypeOptions: ofProjection({
+    pageInfoTypeOptions: projectionFields({
       itself: ['startCursor', 'endCursor', 'hasNextPage', 'hasPreviousPage'],
     }),
     edgesFieldOptions: { nullable: false },
@@ -79,21 +80,26 @@ builder.subscriptionType({
     'Every event has a cursor. Pass it as `after` to get the events since then first. CURSOR_TOO_OLD: those events are gone.',
 });
 
-/** Options of a field that requires a permission. The description names it. */
-export const guarded = (permission: Permission, description: string) =>
+/**
+ * Returns the options of a field that requires a permission, and appends that permission to its description.
+ */
+export const withPermission = (permission: Permission, description: string) =>
   ({ authScopes: { permission }, description: `${description} Permission: ${permission}.` }) as const;
 
-/** The values of an enum, by what each means. */
-export const described = <Name extends string>(meanings: Readonly<Record<Name, string>>) =>
+/** Converts a map from enum value to description into the `values` option of an enum type. */
+export const toEnumValues = <Name extends string>(descriptions: Readonly<Record<Name, string>>) =>
   Object.fromEntries(
-    Object.entries(meanings).map(([name, description]) => [name, { description }]),
+    Object.entries(descriptions).map(([name, description]) => [name, { description }]),
   ) as Record<Name, { description: string }>;
 
-export type Arg = ArgBuilder<typeof builder.$inferSchemaTypes>;
-/** What `pageOfSorted` is asked with. */
-export const pageArgs = (arg: Arg) => ({ first: arg.int({ defaultValue: 50 }), after: arg.string() });
-/** What `keysetPage` is asked with. */
-export const keysetArgs = (arg: Arg) => ({
+export type FieldArgBuilder = ArgBuilder<typeof builder.$inferSchemaTypes>;
+/** Defines the field arguments for {@link paginateSorted}. */
+export const pageArgs = (arg: FieldArgBuilder) => ({
+  first: arg.int({ defaultValue: 50 }),
+  after: arg.string(),
+});
+/** Defines the field arguments for {@link paginateByKeyset}. */
+export const keysetArgs = (arg: FieldArgBuilder) => ({
   first: arg.int(),
   after: arg.string(),
   last: arg.int(),

@@ -1,4 +1,4 @@
-// What every resolver is given: who asks, and the parts of the server.
+// The context that every resolver receives: the caller and the server's dependencies.
 
 import type { IncomingMessage } from 'node:http';
 import type { Principal } from '../access/holders.ts';
@@ -20,7 +20,7 @@ import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import type { Swarm } from '../swarm/open.ts';
 import type { RequestCounts } from './request-counts.ts';
 
-/** The parts of the server that resolvers use. */
+/** The server dependencies that resolvers use. */
 export type Deps = Access &
   Pick<Features, 'readLogs' | 'recordAccess' | 'parseStack'> &
   Pick<
@@ -46,30 +46,35 @@ export type Deps = Access &
     requests: RequestTrace;
     heads: HeadSigner;
     witnesses: Witnesses;
-    /** Reads the whole history, and asks the connected agents which heads they keep. */
+    /**
+     * Verifies the entire audit log, and queries the connected agents for the heads that they have stored.
+     */
     verifyAudit: () => Promise<FullVerification>;
-    /** Of this server. */
+    /** The version of this server. */
     version: string;
-    /** What agents dial, for the enrolment's command. */
+    /** Returns the URL that agents connect to. It is used in the enrolment command. */
     agentUrl: () => string;
     agentInstall: AgentInstall;
-    /** Where the console is, without a slash at its end. */
+    /** Returns the URL of the console, without a trailing slash. */
     consoleUrl: () => string;
-    /** Where a request came from. */
-    sourceOf: (request: IncomingMessage) => string | null;
+    /** Returns the client address of a request. */
+    getSourceAddress: (request: IncomingMessage) => string | null;
   };
 
-/** Who asks. */
-export type Asker = {
+/** The authenticated caller of a request. */
+export type Caller = {
   requester: Requester;
   viewer: Principal;
-  /** The id of the session that it asks by; null: by the key itself. */
+  /** The id of the caller's session, or null if the caller sent an API key directly. */
   session: string | null;
 };
 
-/** One request, or one operation of a socket. */
+/** The context of one HTTP request, or of one operation on a WebSocket. */
 export type Context = Deps &
-  Asker & {
-    /** Only in subscriptions over a WebSocket: sends an event at once. False: the connection is busy. */
+  Caller & {
+    /**
+     * Sends an event immediately. It is set only for subscriptions over a WebSocket.
+     * @returns false if the connection is busy.
+     */
     sendNow?: (event: StoredEvent) => boolean;
   };

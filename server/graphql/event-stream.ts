@@ -1,4 +1,5 @@
-// What subscription fields subscribe to: the events after a cursor that the caller may see and the filter matches.
+// The event stream behind subscription fields. It yields the events after a cursor that match a filter and
+// are visible to the caller.
 import type { Permission } from '../access/permissions.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { StoredEvent, Topic } from '../platform/events/event.ts';
@@ -10,11 +11,12 @@ import type { Context } from './context.ts';
 export type EventOrFailure = StoredEvent | Failure;
 
 /**
- * Ends with UNAUTHENTICATED when the key or session ends.
+ * Creates the stream. It ends with UNAUTHENTICATED when the caller's key or session ends.
  * @param matches is called with the values before and after the change. One match is enough.
- * @throws Failure CURSOR_TOO_OLD, BAD_USER_INPUT at once. Later failures are the last item.
+ * @throws Failure CURSOR_TOO_OLD or BAD_USER_INPUT, synchronously. A later failure is yielded as the last
+ * item.
  */
-export const changeStream = <Scalars>(
+export const createChangeStream = <Scalars>(
   context: Context,
   {
     topic,
@@ -30,60 +32,60 @@ export const changeStream = <Scalars>(
 ): AsyncIterableIterator<EventOrFailure> => {
   const { events, principals, requester, counts, sendNow } = context;
   events.assertValidCursor(after);
-  const count = (event: StoredEvent): StoredEvent => {
+  const countEvent = (event: StoredEvent): StoredEvent => {
     counts.sentEvent(topic);
     return event;
   };
-  /** A key for stacks hears of its own operations. */
-  const isSeen = ({ after: now }: StoredEvent): boolean =>
+  /** A key that is limited to stacks receives only the events of its own operations. */
+  const isVisible = ({ after: current }: StoredEvent): boolean =>
     principals.getStackScope(requester.actor) === null ||
-    (topic === 'OPERATION' && (now as Operation).actor.id === requester.actor.id);
-  const followed = events.follow({
+    (topic === 'OPERATION' && (current as Operation).actor.id === requester.actor.id);
+  const follower = events.follow({
     topic,
     after,
     matches: (event) =>
-      isSeen(event) &&
+      isVisible(event) &&
       principals.authorize(requester.actor, permission, event.clusterId) &&
       (matches(event.after as Scalars) || (event.before !== null && matches(event.before as Scalars))),
-    offer: sendNow && ((event) => sendNow(event) && count(event) !== null),
+    offer: sendNow && ((event) => sendNow(event) && countEvent(event) !== null),
   });
-  let last: Failure | null = null;
+  let finalFailure: Failure | null = null;
   let state: 'new' | 'open' | 'closed' = 'new';
-  let forget = (): void => undefined;
+  let removeAccessListener = (): void => undefined;
   const open = (): void => {
     state = 'open';
     counts.subscribed(topic);
-    forget = onAccessEnd(context, context, () => {
-      last =
+    removeAccessListener = onAccessEnd(context, context, () => {
+      finalFailure =
         context.session === null
           ? new Failure('UNAUTHENTICATED', 'the key is no longer valid', 'use another key')
           : new Failure('UNAUTHENTICATED', 'the session has ended', 'sign in again');
-      followed.stop();
+      follower.stop();
     });
   };
   const close = (): void => {
     if (state === 'open') counts.unsubscribed(topic);
     state = 'closed';
-    forget();
-    followed.stop();
+    removeAccessListener();
+    follower.stop();
   };
   const next = async (): Promise<IteratorResult<EventOrFailure, undefined>> => {
     if (state === 'new') open();
     if (state === 'closed') return { value: undefined, done: true };
     try {
-      const event = await followed.next();
-      if (event) return { value: count(event), done: false };
+      const event = await follower.next();
+      if (event) return { value: countEvent(event), done: false };
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      last = error;
+      finalFailure = error;
     }
     close();
-    return last ? { value: last, done: false } : { value: undefined, done: true };
+    return finalFailure ? { value: finalFailure, done: false } : { value: undefined, done: true };
   };
   const stream = {
     next,
     return: async () => {
-      last = null;
+      finalFailure = null;
       close();
       return { value: undefined, done: true } as const;
     },
@@ -92,8 +94,11 @@ export const changeStream = <Scalars>(
   return stream;
 };
 
-/** The event of a stream's item. @throws the Failure that ended it. */
-export const eventOf = (item: EventOrFailure): StoredEvent => {
+/**
+ * Returns the event in a stream item.
+ * @throws the Failure that ended the stream.
+ */
+export const unwrapEvent = (item: EventOrFailure): StoredEvent => {
   if (item instanceof Failure) throw item;
   return item;
 };

@@ -1,4 +1,4 @@
-// Pages of Relay connections. A page size outside the limits is an error; it is never changed silently.
+// Pagination for Relay connections. A page size outside the limits is an error and is never clamped. See
 // https://relay.dev/graphql/connections.htm
 import { Failure } from '../platform/failure.ts';
 import { createComparator, type Order } from '../platform/order.ts';
@@ -15,44 +15,44 @@ export type Page<T> = {
   };
 };
 
-/** @throws Failure BAD_USER_INPUT outside 1 to `most`. */
-export const pageSize = (name: 'first' | 'last', size: number, most: number): number => {
-  if (size < 1 || size > most)
+/** @throws Failure BAD_USER_INPUT if the size is not between 1 and `maxSize`. */
+export const validatePageSize = (name: 'first' | 'last', size: number, maxSize: number): number => {
+  if (size < 1 || size > maxSize)
     throw new Failure(
       'BAD_USER_INPUT',
-      `${name} is ${size}, but must be between 1 and ${most}`,
+      `${name} is ${size}, but must be between 1 and ${maxSize}`,
       'request more pages instead',
     );
   return size;
 };
 
-const otherCursor = (): Failure =>
+const invalidCursorError = (): Failure =>
   new Failure(
     'BAD_USER_INPUT',
     'this cursor does not belong to this list',
     'use endCursor or startCursor from a page',
   );
-const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
-const decode = (cursor: string): unknown => {
+const encodeCursor = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
+const decodeCursor = (cursor: string): unknown => {
   try {
     return JSON.parse(Buffer.from(cursor, 'base64url').toString());
   } catch {
-    throw otherCursor();
+    throw invalidCursorError();
   }
 };
 
-export const pageOf = <T>(
+export const createPage = <T>(
   items: readonly T[],
-  cursorOf: (item: T) => string,
-  more: { next: boolean; previous: boolean },
+  getCursor: (item: T) => string,
+  hasMore: { next: boolean; previous: boolean },
 ): Page<T> => {
-  // Computed only when selected: most queries do not.
-  const ofEdge = {
+  // Cursors are computed lazily, because most queries do not select them.
+  const edgePrototype = {
     get cursor() {
-      return cursorOf((this as Edge<T>).node);
+      return getCursor((this as Edge<T>).node);
     },
   };
-  const edges = items.map((node): Edge<T> => Object.assign(Object.create(ofEdge), { node }));
+  const edges = items.map((node): Edge<T> => Object.assign(Object.create(edgePrototype), { node }));
   return {
     edges,
     pageInfo: {
@@ -62,48 +62,52 @@ export const pageOf = <T>(
       get endCursor() {
         return edges.at(-1)?.cursor ?? null;
       },
-      hasNextPage: more.next,
-      hasPreviousPage: more.previous,
+      hasNextPage: hasMore.next,
+      hasPreviousPage: hasMore.previous,
     },
   };
 };
 
-/** The field `totalCount` of a connection whose pages {@link pageOfSorted} makes. */
-export const counted = {
+/** Options for the `totalCount` field of a connection that uses {@link paginateSorted}. */
+export const totalCountField = {
   description: 'Number of all matches.',
   resolve: (page: unknown): number => (page as { totalCount: number }).totalCount,
 };
-/** The field `eventCursor` of a connection whose pages have one. */
-export const followed = {
+/** Options for the `eventCursor` field of a connection whose pages include an event cursor. */
+export const eventCursorField = {
   description: 'Subscribe with this cursor to get every change after this answer, none missed or repeated.',
   resolve: (page: unknown): string => (page as { eventCursor: string }).eventCursor,
 };
 
-/** What a page of a list in memory is asked for with. */
+/** The pagination arguments for an in-memory list. */
 export type PageArgs = { first?: number | null | undefined; after?: string | null | undefined };
 
 /**
- * A page of a sorted list in memory, with the number of all. The cursor is key and id.
- * @throws Failure BAD_USER_INPUT when `first` is outside 1 to 1,000.
+ * Returns a page of a sorted in-memory list, with the total count. A cursor encodes the sort key and the id.
+ * @throws Failure BAD_USER_INPUT if `first` is not between 1 and 1,000.
  */
-export const pageOfSorted = <T extends { id: string }>(
+export const paginateSorted = <T extends { id: string }>(
   sorted: readonly T[],
   { getKey, descending }: Order<T>,
   { first, after }: PageArgs,
 ): Page<T> & { totalCount: number } => {
-  const size = pageSize('first', first ?? 50, 1_000);
+  const size = validatePageSize('first', first ?? 50, 1_000);
   const compare = createComparator(descending);
   let start = 0;
   if (after != null) {
-    const at = decode(after);
-    if (!Array.isArray(at) || at.length !== 2) throw otherCursor();
-    start = sorted.findIndex((item) => compare(getKey(item), item.id, at[0], at[1]) > 0);
+    const position = decodeCursor(after);
+    if (!Array.isArray(position) || position.length !== 2) throw invalidCursorError();
+    start = sorted.findIndex((item) => compare(getKey(item), item.id, position[0], position[1]) > 0);
     if (start === -1) start = sorted.length;
   }
-  const page = pageOf(sorted.slice(start, start + size), (item) => encode([getKey(item), item.id]), {
-    next: start + size < sorted.length,
-    previous: start > 0,
-  });
+  const page = createPage(
+    sorted.slice(start, start + size),
+    (item) => encodeCursor([getKey(item), item.id]),
+    {
+      next: start + size < sorted.length,
+      previous: start > 0,
+    },
+  );
   return { ...page, totalCount: sorted.length };
 };
 
@@ -115,13 +119,13 @@ export type KeysetArgs = {
 };
 
 /**
- * A page of a table in descending order of a key.
- * @param read rows with keys between the bounds (exclusive), in the given order, at most `take`.
+ * Returns a page of a table in descending key order.
+ * @param read returns at most `take` rows with keys between the exclusive bounds, in the requested order.
  */
-export const keysetPage = async <T, Key extends string | number>(
+export const paginateByKeyset = async <T, Key extends string | number>(
   { first, after, last, before }: KeysetArgs,
-  most: number,
-  keyOf: (item: T) => Key,
+  maxSize: number,
+  getKey: (item: T) => Key,
   isKey: (value: unknown) => value is Key,
   read: (range: {
     above: Key | null;
@@ -132,22 +136,22 @@ export const keysetPage = async <T, Key extends string | number>(
 ): Promise<Page<T>> => {
   if (first != null && last != null)
     throw new Failure('BAD_USER_INPUT', 'first and last cannot be used together', 'leave one out');
-  const key = (cursor: string | null | undefined): Key | null => {
+  const decodeKey = (cursor: string | null | undefined): Key | null => {
     if (cursor == null) return null;
-    const value = decode(cursor);
-    if (!isKey(value)) throw otherCursor();
+    const value = decodeCursor(cursor);
+    if (!isKey(value)) throw invalidCursorError();
     return value;
   };
   const backwards = last != null;
-  const size = pageSize(backwards ? 'last' : 'first', last ?? first ?? 50, most);
-  // Newest first: rows after a cursor have smaller keys.
-  const range = { below: key(after), above: key(before) };
+  const size = validatePageSize(backwards ? 'last' : 'first', last ?? first ?? 50, maxSize);
+  // The newest rows come first, so the rows after a cursor have smaller keys.
+  const range = { below: decodeKey(after), above: decodeKey(before) };
   const rows = await read({ ...range, order: backwards ? 'asc' : 'desc', take: size + 1 });
-  const more = rows.length > size;
+  const hasMore = rows.length > size;
   const items = rows.slice(0, size);
   if (backwards) items.reverse();
-  return pageOf(items, (item) => encode(keyOf(item)), {
-    next: backwards ? before != null : more,
-    previous: backwards ? more : after != null,
+  return createPage(items, (item) => encodeCursor(getKey(item)), {
+    next: backwards ? before != null : hasMore,
+    previous: backwards ? hasMore : after != null,
   });
 };

@@ -1,16 +1,22 @@
-// Which fields only read what is in memory, so compiled queries can answer them. Each type lists its own.
+// Marks the fields that only read in-memory state, so that compiled queries can resolve them. Each type lists
+// its own fields.
 import type { GraphQLField, GraphQLObjectType } from 'graphql';
 import { isPermission, type Permission } from '../access/permissions.ts';
 
 /**
- * What a field depends on, besides its arguments and the caller's permissions: its object, the known state of clusters
- * (`Clusters.version`), the newest event, or `now`: anything else in memory, so that no answer with it is kept. Fields that
- * need an engine or the database cannot be listed.
+ * What a field depends on, apart from its arguments and the caller's permissions:
+ * - `itself`: its parent object.
+ * - `clusters`: the observed state of the clusters (`Clusters.version`).
+ * - `events`: the newest event.
+ * - `now`: any other in-memory state. A response with such a field is never cached.
+ * A field that needs an engine or the database must not be listed.
  */
-export type Dependency = 'itself' | 'clusters' | 'events' | 'now';
+export type FieldDependency = 'itself' | 'clusters' | 'events' | 'now';
 
-/** Options of an object type: its fields that only read what is in memory, by what they depend on. */
-export const ofProjection = (fields: Partial<Record<Dependency, readonly string[]>>) => ({
+/**
+ * Returns object type options that list the fields which only read in-memory state, grouped by dependency.
+ */
+export const projectionFields = (fields: Partial<Record<FieldDependency, readonly string[]>>) => ({
   extensions: {
     projection: Object.fromEntries(
       Object.entries(fields).flatMap(([dependency, names]) => names.map((name) => [name, dependency])),
@@ -18,27 +24,35 @@ export const ofProjection = (fields: Partial<Record<Dependency, readonly string[
   },
 });
 
-/** The same for one field, such as one that another slice adds. */
-export const dependsOn = (projection: Dependency) => ({ extensions: { projection } });
+/** Declares the dependency of a single field, such as one that another slice adds to a type. */
+export const dependsOn = (projection: FieldDependency) => ({ extensions: { projection } });
 
-const dependencies: ReadonlySet<unknown> = new Set<Dependency>(['itself', 'clusters', 'events', 'now']);
-const isDependency = (value: unknown): value is Dependency => dependencies.has(value);
+const dependencies: ReadonlySet<unknown> = new Set<FieldDependency>(['itself', 'clusters', 'events', 'now']);
+const isDependency = (value: unknown): value is FieldDependency => dependencies.has(value);
 
-/** Null: not listed. */
-export const dependencyOf = (
+/** Returns the dependency of a field, or null if the field is not listed. */
+export const getFieldDependency = (
   type: GraphQLObjectType,
   field: GraphQLField<unknown, unknown>,
-): Dependency | null => {
-  const own: unknown = field.extensions.projection;
-  if (isDependency(own)) return own;
-  const list: unknown = type.extensions.projection;
-  if (list === null || typeof list !== 'object' || !Object.hasOwn(list, field.name)) return null;
-  const listed = new Map<string, unknown>(Object.entries(list)).get(field.name);
+): FieldDependency | null => {
+  const fieldDependency: unknown = field.extensions.projection;
+  if (isDependency(fieldDependency)) return fieldDependency;
+  const typeDependencies: unknown = type.extensions.projection;
+  if (
+    typeDependencies === null ||
+    typeof typeDependencies !== 'object' ||
+    !Object.hasOwn(typeDependencies, field.name)
+  )
+    return null;
+  const listed = new Map<string, unknown>(Object.entries(typeDependencies)).get(field.name);
   return isDependency(listed) ? listed : null;
 };
 
-/** Null: none. `unknown`: it has another kind of check. */
-export const permissionOf = (field: GraphQLField<unknown, unknown>): Permission | 'unknown' | null => {
+/**
+ * Returns the permission that a field requires, null if it requires none, or `unknown` if it has another kind
+ * of check.
+ */
+export const getFieldPermission = (field: GraphQLField<unknown, unknown>): Permission | 'unknown' | null => {
   const options = field.extensions.pothosOptions as { authScopes?: unknown } | undefined;
   const scopes = options?.authScopes;
   if (scopes === undefined || scopes === null) return null;

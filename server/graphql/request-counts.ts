@@ -1,11 +1,11 @@
-// What is counted for /metrics while requests are answered.
+// The counters for /metrics that are updated while requests are handled.
 import type { OperationTypeNode } from 'graphql';
 import type { Topic } from '../platform/events/event.ts';
 
 export type RequestCounts = {
-  /** From a caller with a valid key. */
+  /** Counts a request from a caller with a valid key. */
   request(kind: OperationTypeNode): void;
-  /** Sent to a caller, by its code. */
+  /** Counts an error that was sent to a caller, by error code. */
   error(code: string): void;
   subscribed(topic: Topic): void;
   unsubscribed(topic: Topic): void;

@@ -69,7 +69,7 @@ export const wireAgentEndpoint = ({
     term: db.term,
     traces: telemetry.isTracing,
     behindProxy: config.behindProxy,
-    sourceOf: createSourceAddressReader(config.behindProxy),
+    getSourceAddress: createSourceAddressReader(config.behindProxy),
     forOlderAgents: toLegacyCommand,
     clock,
     log,

@@ -66,7 +66,7 @@ export const wireApi = ({
     version,
     consoleUrl: () => urls().console,
     agentUrl: () => urls().agent,
-    sourceOf: createSourceAddressReader(config.behindProxy),
+    getSourceAddress: createSourceAddressReader(config.behindProxy),
     counts: telemetry.requestCounts,
     requests: telemetry.requestTrace,
 

@@ -29,7 +29,7 @@ it('reports a task whose control group exists before the engine lists it as runn
   const addTask = (id: string, State: string): void => {
     const Labels = { 'com.docker.swarm.task.id': id, 'com.docker.swarm.service.id': 'web' };
     containers.push({ Id: id.repeat(64), State, Labels });
-    root.container(id.repeat(64), { used: gib, cache: 0 });
+    root.addContainer(id.repeat(64), { used: gib, cache: 0 });
   };
   engine.responses['GET /containers/json'] = ({ query }, response) =>
     response.end(JSON.stringify(containers.filter(({ State }) => query.has('all') || State === 'running')));

@@ -152,7 +152,7 @@ describe('skep maintenance, on SIMULATED engines', () => {
       `${second}\n${third}\n`,
     );
     expect(hook.calls.map(({ body }) => body.node.hostname).sort()).toEqual([second, third].sort());
-    hook.answer(500);
+    hook.respondWith(500);
     const { code, err } = await skep(`maintenance roll ${second} --hook reboot`);
     expect(code).toBe(1);
     expect(err).toContain('HOOK_FAILED');

@@ -6,9 +6,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmKinds } from '../../cli/commands/webhook.ts';
 import {
   type Receiver,
-  secretOfAddress,
   startReceiver,
-  verified,
+  urlSecret,
+  verifyWebhook,
 } from '../server/features/webhooks/receiver.ts';
 import { createPerform } from '../support/perform.ts';
 import { type CliRunner, createAdminCli } from '../support/skep.ts';
@@ -27,7 +27,7 @@ describe('skep webhook, on SIMULATED engines', () => {
   const type = async (line: string, options: Parameters<CliRunner>[1] = {}): Promise<string> => {
     const { code, out, err } = await skep(line, options);
     expect({ line, code, err: code === 0 ? '' : err }).toEqual({ line, code: 0, err: '' });
-    expect(out + err).not.toContain(secretOfAddress);
+    expect(out + err).not.toContain(urlSecret);
     return out;
   };
   const webhooks = async (): Promise<Record<string, any>[]> =>
@@ -64,11 +64,11 @@ describe('skep webhook, on SIMULATED engines', () => {
     );
     expect({ code, out }).toEqual({ code: 2, out: '' });
     expect(err).toContain('--url-file takes a file');
-    expect(err).not.toContain(secretOfAddress);
+    expect(err).not.toContain(urlSecret);
     for (const [line, input] of [
       ['create pager --url-file nosuch --alarm node-down', ''],
       ['create pager --url-file - --alarm node-down', ''],
-      ['create pager --url-file - --alarm node-down', `http://receiver.example/${secretOfAddress}`],
+      ['create pager --url-file - --alarm node-down', `http://receiver.example/${urlSecret}`],
       ['create pager --url-file - --alarm earthquake', receiver.url],
       ['create pager --url-file -', receiver.url],
       ['create pager --alarm node-down', receiver.url],
@@ -78,7 +78,7 @@ describe('skep webhook, on SIMULATED engines', () => {
     ] as const) {
       const told = await skep(`webhook ${line}`, { input });
       expect({ line, ...told }).toMatchObject({ line, code: 2, out: '' });
-      expect(told.err).not.toContain(secretOfAddress);
+      expect(told.err).not.toContain(urlSecret);
     }
     expect(await webhooks()).toEqual([]);
   });
@@ -99,7 +99,7 @@ describe('skep webhook, on SIMULATED engines', () => {
     const made = await skep(`${line} --output pager.secret --reason 'the night shift'`);
     expect(made).toMatchObject({ code: 0, out: '' });
     expect(made.err).toContain('sends to 127.0.0.1');
-    expect(made.err).not.toMatch(new RegExp(`whsec_|${secretOfAddress}`));
+    expect(made.err).not.toMatch(new RegExp(`whsec_|${urlSecret}`));
     expect(statSync(secretFile()).mode & 0o777).toBe(0o600);
     expect(readFileSync(secretFile(), 'utf8')).toMatch(/^whsec_\S+\n$/);
     expect(await webhooks()).toMatchObject([
@@ -126,8 +126,10 @@ describe('skep webhook, on SIMULATED engines', () => {
   it('a test delivery is signed with the secret; a rejected one fails', async () => {
     expect(await type('webhook test pager')).toMatch(/^Delivered: 204 after \d+ ms\.\n$/);
     const secret = readFileSync(secretFile(), 'utf8').trim();
-    expect(verified(secret, await receiver.of('webhook.test'))).toMatchObject({ type: 'webhook.test' });
-    receiver.answer(500, 1);
+    expect(verifyWebhook(secret, await receiver.waitFor('webhook.test'))).toMatchObject({
+      type: 'webhook.test',
+    });
+    receiver.respondWith(500, 1);
     const { code, out, err } = await skep('webhook test pager');
     expect({ code, out }).toEqual({ code: 1, out: '' });
     expect(err).toContain('DELIVERY_FAILED');
@@ -162,14 +164,14 @@ describe('skep webhook, on SIMULATED engines', () => {
     expect(secretsUntil).toHaveLength(1);
     receiver.received.length = 0;
     await type('webhook test pager');
-    const message = await receiver.of('webhook.test');
-    for (const one of [before, secret]) expect(verified(one, message)).toBeDefined();
+    const message = await receiver.waitFor('webhook.test');
+    for (const one of [before, secret]) expect(verifyWebhook(one, message)).toBeDefined();
     const last = await skep('webhook rotate pager --overlap 0 -q');
     expect(last).toMatchObject({ code: 0, err: '' });
     receiver.received.length = 0;
     await type('webhook test pager');
-    expect(() => verified(secret, receiver.received[0] as never)).toThrow();
-    expect(verified(last.out.trim(), await receiver.of('webhook.test'))).toBeDefined();
+    expect(() => verifyWebhook(secret, receiver.received[0] as never)).toThrow();
+    expect(verifyWebhook(last.out.trim(), await receiver.waitFor('webhook.test'))).toBeDefined();
   });
 
   it('is narrowed, widened, moved to another address, disabled and enabled', async () => {

@@ -1,4 +1,5 @@
-// `npm run promises`: breaks the code behind each promise in a copy of the checkout, and looks whether its test notices.
+// `npm run promises`: breaks the code behind each promise in a copy of the checkout, and checks that its test
+// fails.
 import { spawn, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +17,10 @@ const reportSchema = z.object({
   ),
 });
 
-/** Tracked files and new ones, as they are now. @returns the copy's folder */
+/**
+ * Copies the tracked and untracked files in their current state.
+ * @returns the folder of the copy.
+ */
 const copyCheckout = (): string => {
   const copy = mkdtempSync(join(tmpdir(), 'skep-broken-'));
   const listed = spawnSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
@@ -32,8 +36,12 @@ const copyCheckout = (): string => {
   return copy;
 };
 
-/** `passed`, `failed`, or `not run` (a title that does not exist, or a file that cannot be loaded). */
-const resultOf = async (copy: string, { test, name }: Shown): Promise<string> => {
+/**
+ * Builds the copy and runs a test.
+ * @returns `passed`, `failed`, `not built`, or `not run` if the title does not exist or the file cannot be
+ * loaded.
+ */
+const runTest = async (copy: string, { test, name }: Shown): Promise<string> => {
   const run = (...args: string[]): Promise<number | null> =>
     new Promise((resolve) => {
       const env = { ...process.env, SKEP_ENGINES: 'simulated', CI: '' };
@@ -44,12 +52,12 @@ const resultOf = async (copy: string, { test, name }: Shown): Promise<string> =>
   const report = join(copy, 'report.json');
   rmSync(report, { force: true });
   if ((await run('scripts/build.mjs')) !== 0) return 'not built';
-  // The whole file: many tests need those before them.
+  // The entire file runs, because many tests depend on the ones before them.
   await run('node_modules/vitest/vitest.mjs', 'run', test, '--reporter=json', `--outputFile=${report}`);
   try {
     const { testResults } = reportSchema.parse(JSON.parse(readFileSync(report, 'utf8')));
-    const found = testResults.flatMap(({ assertionResults }) => assertionResults);
-    return found.find(({ fullName }) => fullName.endsWith(name))?.status ?? 'not run';
+    const assertions = testResults.flatMap(({ assertionResults }) => assertionResults);
+    return assertions.find(({ fullName }) => fullName.endsWith(name))?.status ?? 'not run';
   } catch {
     return 'not run';
   }
@@ -57,53 +65,53 @@ const resultOf = async (copy: string, { test, name }: Shown): Promise<string> =>
 
 const { values } = parseArgs({
   options: {
-    /** Numbers of promises, such as `3,b1`. */
+    /** Selects promises by number, such as `3,b1`. */
     only: { type: 'string' },
     /** Selects the breaks whose test title, test file or broken file contains this text. */
     name: { type: 'string', default: '' },
     unbroken: { type: 'boolean', default: false },
-    /** Breaks that are tried at the same time. */
+    /** The number of breaks to test in parallel. */
     jobs: { type: 'string', default: '2' },
   },
 });
 const only = values.only?.split(',');
-const todo = [
-  ...pledges.map(({ number, shown }) => ({ what: `promise ${number}`, key: String(number), shown })),
-  ...beside.map(({ shown }, index) => ({ what: `beside ${index + 1}`, key: `b${index + 1}`, shown })),
+const queue = [
+  ...pledges.map(({ number, shown }) => ({ label: `promise ${number}`, key: String(number), shown })),
+  ...beside.map(({ shown }, index) => ({ label: `beside ${index + 1}`, key: `b${index + 1}`, shown })),
 ]
   .filter(({ key }) => only === undefined || only.includes(key))
-  .flatMap(({ what, shown }) => shown.map((testCase) => ({ what, testCase })))
+  .flatMap(({ label, shown }) => shown.map((testCase) => ({ label, testCase })))
   .filter(({ testCase }) =>
     [testCase.name, testCase.test, testCase.broken.file].some((text) => text.includes(values.name)),
   );
-if (todo.length === 0) {
+if (queue.length === 0) {
   console.error('No break matches --only and --name. The breaks are listed in test/promises/list.ts.');
   process.exit(64);
 }
 
-let made = 0;
-let wrong = 0;
-const work = async (): Promise<void> => {
+let total = 0;
+let undetected = 0;
+const runWorker = async (): Promise<void> => {
   const copy = copyCheckout();
   try {
-    for (let next = todo.shift(); next; next = todo.shift()) {
-      const { what, testCase } = next;
+    for (let next = queue.shift(); next; next = queue.shift()) {
+      const { label, testCase } = next;
       const { file, find, replace } = testCase.broken;
       const path = join(copy, file);
       const text = readFileSync(path, 'utf8');
-      const before = values.unbroken ? await resultOf(copy, testCase) : null;
-      // A function: nothing in the replacement is a pattern.
+      const before = values.unbroken ? await runTest(copy, testCase) : null;
+      // A replacer function keeps `$` patterns in the replacement from being expanded.
       writeFileSync(
         path,
         text.replace(find, () => replace),
       );
-      const after = await resultOf(copy, testCase);
+      const after = await runTest(copy, testCase);
       writeFileSync(path, text);
-      const isNoticed = after === 'failed' && (before === null || before === 'passed');
-      made += 1;
-      if (!isNoticed) wrong += 1;
+      const isDetected = after === 'failed' && (before === null || before === 'passed');
+      total += 1;
+      if (!isDetected) undetected += 1;
       console.log(
-        `${what}: ${file} broken, ${before === null ? '' : `${before} before, `}${after} after${isNoticed ? '' : '  ← NOT NOTICED'}  (${testCase.test})`,
+        `${label}: ${file} broken, ${before === null ? '' : `${before} before, `}${after} after${isDetected ? '' : '  ← NOT NOTICED'}  (${testCase.test})`,
       );
     }
   } finally {
@@ -111,6 +119,6 @@ const work = async (): Promise<void> => {
   }
 };
 
-await Promise.all(Array.from({ length: Math.min(Number(values.jobs), todo.length) }, work));
-console.log(`\n${made - wrong} of ${made} breaks noticed`);
-process.exitCode = wrong === 0 ? 0 : 1;
+await Promise.all(Array.from({ length: Math.min(Number(values.jobs), queue.length) }, runWorker));
+console.log(`\n${total - undetected} of ${total} breaks noticed`);
+process.exitCode = undetected === 0 ? 0 : 1;

@@ -27,19 +27,19 @@ export const createSimulatedUsage = (index: number): SimulatedUsage => {
     for (const id of containerLoads.keys()) {
       if (containers.some(({ Id }) => Id === id)) continue;
       containerLoads.delete(id);
-      root.end(id);
+      root.removeContainer(id);
     }
     for (const { Id } of containers) {
       if (containerLoads.has(Id)) continue;
       const seed = toSeed(Id);
       containerLoads.set(Id, pickInRange(seed, 2, 40));
-      root.container(Id, { used: (pickInRange(seed, 40, 900) / 1_024) * gib, cache: 1_000, limit: gib });
+      root.addContainer(Id, { used: (pickInRange(seed, 40, 900) / 1_024) * gib, cache: 1_000, limit: gib });
     }
   };
   return {
     path: root.path,
     tick: (host) => {
-      root.pass(10, {
+      root.advance(10, {
         busyPercent: pickInRange(index, 12, 67),
         receivedBytes: 4e6 * (1 + (index % 7)),
         tasks: Object.fromEntries(containerLoads),

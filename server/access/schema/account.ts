@@ -1,5 +1,5 @@
 // The GraphQL schema for accounts, which sign in with a name and a password.
-import { builder, guarded } from '../../graphql/builder.ts';
+import { builder, withPermission } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
 import type { Account } from '../accounts.ts';
 import { isWithinScope } from '../rights.ts';
@@ -26,7 +26,7 @@ const AccountRef = builder.objectRef<Account>('Account').implement({
 builder.queryField('accounts', (t) =>
   t.field({
     type: [AccountRef],
-    ...guarded(
+    ...withPermission(
       'key:admin',
       'All accounts, sorted by name. A key limited to clusters sees only accounts for those.',
     ),

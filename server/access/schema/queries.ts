@@ -1,5 +1,5 @@
 // The queries for the viewer, permissions and API keys.
-import { builder, guarded } from '../../graphql/builder.ts';
+import { builder, withPermission } from '../../graphql/builder.ts';
 import { isPermission, permissions } from '../permissions.ts';
 import { isWithinScope } from '../rights.ts';
 import { ApiKeyRef, PermissionRef, Viewer } from './api-key.ts';
@@ -21,7 +21,7 @@ builder.queryFields((t) => ({
   }),
   apiKeys: t.field({
     type: [ApiKeyRef],
-    ...guarded(
+    ...withPermission(
       'key:admin',
       'All keys, including revoked ones. A key limited to clusters sees only keys for those.',
     ),

@@ -24,7 +24,7 @@ import {
 import { collectFields, collectSubfields } from 'graphql/execution/collectFields.js';
 import type { Permission } from '../../access/permissions.ts';
 import type { Context } from '../../graphql/context.ts';
-import { dependencyOf, permissionOf } from '../../graphql/projection.ts';
+import { getFieldDependency, getFieldPermission } from '../../graphql/projection.ts';
 
 type Variables = { readonly [name: string]: unknown };
 type ExecutionContext = { context: Context; variables: Variables };
@@ -156,9 +156,9 @@ const compile = (
     const [node] = fieldNodes;
     if (node?.name.value === TypeNameMetaFieldDef.name) return () => `"${parentType.name}"`;
     const field = node && parentType.getFields()[node.name.value];
-    const dependency = field && dependencyOf(parentType, field);
+    const dependency = field && getFieldDependency(parentType, field);
     if (!node || !field || !dependency) return bailOut();
-    const permission = permissionOf(field);
+    const permission = getFieldPermission(field);
     // Inner fields with a permission are left to graphql, which reports a forbidden field with its path.
     if (permission === 'unknown' || (permission !== null) !== isRoot) return bailOut();
     if (permission) permissions.add(permission);

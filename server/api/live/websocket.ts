@@ -162,7 +162,7 @@ export const createSocketEndpoint = ({
   });
 
   const serve = (socket: WebSocket, stream: Duplex, request: IncomingMessage): void => {
-    const sourceAddress = deps.sourceOf(request);
+    const sourceAddress = deps.getSourceAddress(request);
     admission.opened(socket, sourceAddress);
     keepAlive.watch(socket);
     const credentials = readCredentials(request);
@@ -216,7 +216,9 @@ export const createSocketEndpoint = ({
 
   return {
     upgrade: (request, socket, messagePrefix) => {
-      const status = origins.mayConnect(request) ? admission.getRejectionStatus(deps.sourceOf(request)) : 403;
+      const status = origins.mayConnect(request)
+        ? admission.getRejectionStatus(deps.getSourceAddress(request))
+        : 403;
       if (status !== null) return refuseUpgrade(socket, status);
       slowReaders.watch(socket);
       sockets.handleUpgrade(request, socket, messagePrefix, (opened) => serve(opened, socket, request));

@@ -1,7 +1,7 @@
 // The queries for the audit log.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
-import { builder, guarded, keysetArgs } from '../../graphql/builder.ts';
-import { keysetPage } from '../../graphql/pagination.ts';
+import { builder, keysetArgs, withPermission } from '../../graphql/builder.ts';
+import { paginateByKeyset } from '../../graphql/pagination.ts';
 import { readRecords } from '../read-records.ts';
 import { AuditFilter } from './filter.ts';
 import { SignedHeadRef } from './head.ts';
@@ -18,7 +18,7 @@ const isSeq = (value: unknown): value is number => typeof value === 'number' && 
 builder.queryFields((t) => ({
   auditLog: t.field({
     type: AuditRecordConnection,
-    ...guarded(
+    ...withPermission(
       'audit:read',
       'The audit log, newest first. `first` or `last`: 1 to 100, default 50. There is no total count.',
     ),
@@ -28,7 +28,7 @@ builder.queryFields((t) => ({
     },
     resolve: (_, { filter, ...page }, { db, scopeOf, requester }) => {
       const scope = scopeOf(requester);
-      return keysetPage(
+      return paginateByKeyset(
         page,
         100,
         ({ seq }: Row) => seq,
@@ -39,7 +39,7 @@ builder.queryFields((t) => ({
   }),
   verifyAudit: t.field({
     type: VerificationRef,
-    ...guarded(
+    ...withPermission(
       'audit:read',
       'Checks the whole audit log: every link of its hash chain, every signed head, and the heads that connected agents have saved.',
     ),
@@ -59,11 +59,17 @@ builder.queryFields((t) => ({
   auditHead: t.field({
     type: SignedHeadRef,
     nullable: true,
-    ...guarded('audit:read', 'The latest signed head; save it outside the server. Null if the log is empty.'),
+    ...withPermission(
+      'audit:read',
+      'The latest signed head; save it outside the server. Null if the log is empty.',
+    ),
     resolve: (_, __, { heads }) => heads.newest(),
   }),
   eventCursor: t.string({
-    ...guarded('operation:read', 'The current position in the event stream. Subscribe with it as `after`.'),
+    ...withPermission(
+      'operation:read',
+      'The current position in the event stream. Subscribe with it as `after`.',
+    ),
     resolve: (_, __, { events }) => events.head(),
   }),
 }));

@@ -3,7 +3,7 @@ import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
-import { pageSize } from '../../graphql/pagination.ts';
+import { validatePageSize } from '../../graphql/pagination.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';
@@ -150,6 +150,6 @@ export const readTargetAuditRecords = (
         ? byTarget
         : { OR: [byTarget, { operationId: { in: openOperationIds } }] },
     orderBy: { seq: 'desc' },
-    take: pageSize('first', first ?? 20, 100),
+    take: validatePageSize('first', first ?? 20, 100),
   });
 };

@@ -111,13 +111,13 @@ const closeWithTimeout = (socket: WebSocket, code: number, reason: string): void
 export const createShellEndpoint = ({
   admit,
   mayConnect,
-  sourceOf,
+  getSourceAddress,
   openShell,
   log,
 }: {
   admit: AuthorizeShell;
   mayConnect: (request: IncomingMessage) => boolean;
-  sourceOf: (request: IncomingMessage) => string | null;
+  getSourceAddress: (request: IncomingMessage) => string | null;
   openShell: OpenShell;
   log: Log;
 }): ShellEndpoint => {
@@ -166,7 +166,7 @@ export const createShellEndpoint = ({
   };
 
   const onConnection = (socket: WebSocket, request: IncomingMessage): void => {
-    admission.opened(socket, sourceOf(request));
+    admission.opened(socket, getSourceAddress(request));
     socket.on('error', (error) => log.debug({ err: error }, 'a socket of a shell failed'));
     serve(socket, request)
       .catch((error: unknown) => {
@@ -182,7 +182,7 @@ export const createShellEndpoint = ({
 
   return {
     upgrade: (request, socket, head) => {
-      const status = mayConnect(request) ? admission.getRejectionStatus(sourceOf(request)) : 403;
+      const status = mayConnect(request) ? admission.getRejectionStatus(getSourceAddress(request)) : 403;
       if (status !== null) refuseUpgrade(socket, status);
       else {
         if (socket instanceof Socket) socket.setKeepAlive(true, pingIntervalMs);

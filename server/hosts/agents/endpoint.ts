@@ -26,11 +26,11 @@ const maxMessageBytes = 16 * 1_024 * 1_024;
 const ignoreError = (): void => undefined;
 
 export const createAgentEndpoint = ({
-  sourceOf,
+  getSourceAddress,
   forOlderAgents,
   ...deps
 }: Omit<AgentSessionDeps, 'admission'> & {
-  sourceOf: (request: IncomingMessage) => string | null;
+  getSourceAddress: (request: IncomingMessage) => string | null;
   /** Converts a command to the format of agents up to 0.1.0. */
   forOlderAgents: (body: CommandBody) => object;
 }) => {
@@ -99,7 +99,7 @@ export const createAgentEndpoint = ({
       log.warn({ err: error }, 'a socket of an agent failed');
       socket.close(1011, 'Internal server error');
     };
-    const session = openSession(socket, request.socket, sourceOf(request));
+    const session = openSession(socket, request.socket, getSourceAddress(request));
     const transport = createTransport(socket, onError);
     const onClose =
       socket.protocol === protocolName
@@ -116,7 +116,7 @@ export const createAgentEndpoint = ({
 
   return {
     upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
-      const source = sourceOf(request);
+      const source = getSourceAddress(request);
       // The socket has no other error listener until its task runs.
       socket.on('error', ignoreError);
       taskQueue.notifyNewConnection();

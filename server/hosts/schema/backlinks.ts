@@ -1,5 +1,5 @@
 // Adds the field that links an operation's target to its host.
-import { builder, guarded } from '../../graphql/builder.ts';
+import { builder, withPermission } from '../../graphql/builder.ts';
 import { OperationTargetRef } from '../../operations/schema/operation.ts';
 import { isHostInScope } from '../actions.ts';
 import { HostRef } from './host.ts';
@@ -8,7 +8,10 @@ builder.objectField(OperationTargetRef, 'host', (t) =>
   t.field({
     type: HostRef,
     nullable: true,
-    ...guarded('host:read', 'The target’s host. Null if the target is not a host or the host was forgotten.'),
+    ...withPermission(
+      'host:read',
+      'The target’s host. Null if the target is not a host or the host was forgotten.',
+    ),
     resolve: ({ kind, id }, _, { hosts, scopeOf, requester }) => {
       const host = kind === 'HOST' && id !== null ? hosts.find(id) : null;
       return host && isHostInScope(host, scopeOf(requester)) ? host : null;

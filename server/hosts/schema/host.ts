@@ -3,7 +3,7 @@
 import type { HostReport } from '../../../protocol/report.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
-import { counted, followed } from '../../graphql/pagination.ts';
+import { eventCursorField, totalCountField } from '../../graphql/pagination.ts';
 import { isHostInScope } from '../actions.ts';
 import type { Host, Quarantine } from '../host.ts';
 import { getKernelFeatureState, kernelFeatures, missingFeatureMessages } from '../kernel.ts';
@@ -162,8 +162,8 @@ export const HostConnection = builder.connectionObject({
   type: HostRef,
   name: 'HostConnection',
   fields: (t) => ({
-    totalCount: t.int(counted),
-    eventCursor: t.string(followed),
+    totalCount: t.int(totalCountField),
+    eventCursor: t.string(eventCursorField),
   }),
 });
 

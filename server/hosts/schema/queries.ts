@@ -1,6 +1,6 @@
 // The queries for hosts and enrolments.
-import { builder, guarded, pageArgs } from '../../graphql/builder.ts';
-import { pageOfSorted } from '../../graphql/pagination.ts';
+import { builder, pageArgs, withPermission } from '../../graphql/builder.ts';
+import { paginateSorted } from '../../graphql/pagination.ts';
 import { byName } from '../../platform/order.ts';
 import { isHostInScope } from '../actions.ts';
 import { toHostScalars } from '../host.ts';
@@ -12,7 +12,7 @@ import { RejectedAgentRef } from './rejected-agent.ts';
 builder.queryFields((t) => ({
   hosts: t.field({
     type: HostConnection,
-    ...guarded('host:read', 'Hosts, sorted by name. `first`: 1 to 1,000.'),
+    ...withPermission('host:read', 'Hosts, sorted by name. `first`: 1 to 1,000.'),
     args: {
       filter: t.arg({ type: HostFilter }),
       ...pageArgs(t.arg),
@@ -24,13 +24,13 @@ builder.queryFields((t) => ({
         .filter(
           (host) => isHostInScope(host, scope) && (!filter || matchesHostFilter(filter, toHostScalars(host))),
         );
-      return { ...pageOfSorted(found, byName, page), eventCursor: events.head() };
+      return { ...paginateSorted(found, byName, page), eventCursor: events.head() };
     },
   }),
   host: t.field({
     type: HostRef,
     nullable: true,
-    ...guarded('host:read', 'One host. Null if it does not exist or you may not see it.'),
+    ...withPermission('host:read', 'One host. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
     resolve: (_, { id }, { hosts, scopeOf, requester }) => {
       const host = hosts.find(id);
@@ -39,7 +39,7 @@ builder.queryFields((t) => ({
   }),
   rejectedAgents: t.field({
     type: [RejectedAgentRef],
-    ...guarded(
+    ...withPermission(
       'host:read',
       'Agents that were rejected in the last 24 hours, newest first, at most 100. A restart of the server clears the list. Empty for a key limited to clusters.',
     ),
@@ -48,7 +48,7 @@ builder.queryFields((t) => ({
   }),
   enrolments: t.field({
     type: [EnrolmentRef],
-    ...guarded('host:enrol', 'Enrolments, newest first, at most 1,000.'),
+    ...withPermission('host:enrol', 'Enrolments, newest first, at most 1,000.'),
     resolve: (_, __, { enrolments, scopeOf, requester }) =>
       scopeOf(requester) === null ? enrolments.list() : [],
   }),

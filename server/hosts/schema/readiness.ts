@@ -1,6 +1,6 @@
 // The GraphQL types for preflight results: hosts, the links between them, and findings.
 
-import { builder, guarded } from '../../graphql/builder.ts';
+import { builder, withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { OperationRef } from '../../operations/schema/operation.ts';
 import { probeResults } from '../preflight/probe-ports.ts';
@@ -158,7 +158,7 @@ builder.objectField(OperationRef, 'readiness', (t) =>
   t.field({
     type: ReadinessRef,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'host:read',
       'Result of a preflight. Null for other operations, and until the result is there.',
     ),

@@ -1,7 +1,7 @@
 // The GraphQL types for a host's agent as a witness of the audit log.
 
 import { SignedHeadRef } from '../../audit/schema/head.ts';
-import { builder, guarded } from '../../graphql/builder.ts';
+import { builder, withPermission } from '../../graphql/builder.ts';
 import type { Contradiction, Witness } from '../agents/history-witness.ts';
 import { HostRef } from './host.ts';
 
@@ -33,7 +33,7 @@ builder.objectField(HostRef, 'auditWitness', (t) =>
   t.field({
     type: AuditWitnessRef,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'audit:read',
       'The audit log heads that its agent has saved. Null if you lack the permission.',
     ),

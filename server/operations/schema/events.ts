@@ -3,9 +3,9 @@
 import type { ArgBuilder, InputFieldMap, InputShapeFromFields, ObjectRef } from '@pothos/core';
 import { redact } from '../../../shared/redact.ts';
 import { ChangeRef } from '../../audit/schema/record.ts';
-import { builder, guarded } from '../../graphql/builder.ts';
+import { builder, withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
-import { changeStream, type EventOrFailure, eventOf } from '../../graphql/event-stream.ts';
+import { createChangeStream, type EventOrFailure, unwrapEvent } from '../../graphql/event-stream.ts';
 import type { Change, EventKind, Topic } from '../../platform/events/event.ts';
 import type { Operation } from '../operation.ts';
 import { EventKindEnum } from './enums.ts';
@@ -31,7 +31,7 @@ export const ChangeEventRef = builder.interfaceRef<ChangeEvent>('Event').impleme
     operation: t.field({
       type: OperationRef,
       nullable: true,
-      ...guarded('operation:read', 'The operation that caused the change. Null if none did.'),
+      ...withPermission('operation:read', 'The operation that caused the change. Null if none did.'),
       resolve: ({ operationId }, _, { operations }) =>
         operationId === null ? null : operations.find(operationId),
     }),
@@ -46,7 +46,7 @@ export const toChangeEvent = <Subject>(
   item: EventOrFailure,
   { events }: Context,
 ): ChangeEvent & { subjectId: string; clusterId: string | null; of: Subject } => {
-  const { seq, at, kind, subjectId, clusterId, after, changes, operationId } = eventOf(item);
+  const { seq, at, kind, subjectId, clusterId, after, changes, operationId } = unwrapEvent(item);
   return {
     cursor: events.toCursor(seq),
     at,
@@ -78,7 +78,7 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
   }: {
     type: ObjectRef<Types, ChangeEvent & { of: Scalars }>;
     topic: Topic;
-    permission: Parameters<typeof guarded>[0];
+    permission: Parameters<typeof withPermission>[0];
     description: string;
     args: (arg: ArgBuilder<Types>) => Args;
     matches: (scalars: Scalars, args: InputShapeFromFields<Args>) => boolean;
@@ -89,10 +89,10 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
   builder.subscriptionField(name, (t) =>
     t.field({
       type,
-      ...guarded(permission, description),
+      ...withPermission(permission, description),
       args: { ...args(t.arg), after: t.arg.string() },
       subscribe: (_: unknown, { after, ...filterArgs }: { after?: string | null }, context: Context) =>
-        changeStream(context, {
+        createChangeStream(context, {
           topic,
           permission,
           after,

@@ -1,7 +1,7 @@
 // Helpers that expose an action as a GraphQL mutation.
 
 import type { FieldMap } from '@pothos/core';
-import { builder, type guarded } from '../../graphql/builder.ts';
+import { builder, type withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import type { Operation } from '../operation.ts';
 import { GuardEnum } from './enums.ts';
@@ -9,7 +9,7 @@ import { asOwnResponse, OperationRef } from './operation.ts';
 
 type Types = typeof builder.$inferSchemaTypes;
 export type InputFields = PothosSchemaTypes.InputFieldBuilder<Types, 'InputObject'>;
-type Permission = Parameters<typeof guarded>[0];
+type Permission = Parameters<typeof withPermission>[0];
 
 /**
  * The result of a mutation. `secret` is the action's return value. It is null until the operation succeeds,

@@ -2,7 +2,7 @@
 
 import { redact } from '../../../shared/redact.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
-import { builder, guarded } from '../../graphql/builder.ts';
+import { builder, withPermission } from '../../graphql/builder.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
@@ -134,7 +134,7 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
     }),
     auditRecords: t.field({
       type: [AuditRecordRef],
-      ...guarded('audit:read', 'Its audit records.'),
+      ...withPermission('audit:read', 'Its audit records.'),
       resolve: ({ id }, _, { db }) =>
         db.read.auditRecord.findMany({ where: { operationId: id }, orderBy: { seq: 'asc' }, take: 100 }),
     }),

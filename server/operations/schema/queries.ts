@@ -1,8 +1,8 @@
 // The `operations` and `operation` queries.
 import type { Operation as Row } from '../../../prisma/generated/client.ts';
 import { finalStates, openStates } from '../../../shared/operation-states.ts';
-import { builder, guarded, keysetArgs } from '../../graphql/builder.ts';
-import { keysetPage } from '../../graphql/pagination.ts';
+import { builder, keysetArgs, withPermission } from '../../graphql/builder.ts';
+import { paginateByKeyset } from '../../graphql/pagination.ts';
 import { fromOperationRow, type Operation } from '../operation.ts';
 import { OperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';
@@ -13,7 +13,7 @@ const isId = (value: unknown): value is string => typeof value === 'string' && v
 builder.queryFields((t) => ({
   operations: t.field({
     type: OperationConnection,
-    ...guarded(
+    ...withPermission(
       'operation:read',
       'Operations, newest first. `first` or `last`: 1 to 100, default 50. There is no total count.',
     ),
@@ -24,7 +24,7 @@ builder.queryFields((t) => ({
     resolve: (_, { filter, ...page }, { db, scopeOf, requester, principals }) => {
       const scope = scopeOf(requester);
       const states = filter?.open == null ? null : filter.open ? [...openStates] : [...finalStates];
-      return keysetPage(
+      return paginateByKeyset(
         page,
         100,
         ({ id }: Operation) => id,
@@ -59,7 +59,7 @@ builder.queryFields((t) => ({
   operation: t.field({
     type: OperationRef,
     nullable: true,
-    ...guarded('operation:read', 'One operation. Null if it does not exist or you may not see it.'),
+    ...withPermission('operation:read', 'One operation. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
     resolve: async (_, { id }, { operations, principals, requester }) => {
       const operation = await operations.find(id);

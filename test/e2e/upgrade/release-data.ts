@@ -178,7 +178,7 @@ export const testReleaseData = (
       const { id, secret, delivery } = release.webhook;
       await perform('updateWebhook', { id, url: receiver.url, enabled: true });
       await perform('redeliver', { delivery });
-      const received = await receiver.of('operation.failed');
+      const received = await receiver.waitFor('operation.failed');
       expect(received.id).toBe(delivery);
       const at = new Date(Number(received.headers['webhook-timestamp']) * 1_000);
       expect(received.headers['webhook-signature']).toBe(

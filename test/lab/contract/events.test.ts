@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
 import type { EventStream } from './engine-client.ts';
-import { change, idOf, init, join, promote, until } from './swarm-steps.ts';
+import { getNodeId, initSwarm, joinSwarm, promoteNode, until, updateNodeSpec } from './swarm-steps.ts';
 
 const attributesOf = (stream: EventStream, id: string) =>
   stream.events.filter((event) => event.Actor.ID === id).map((event) => event.Actor.Attributes);
@@ -10,9 +10,9 @@ const attributesOf = (stream: EventStream, id: string) =>
 describeContract('events', (lab) => {
   test('reports a join, with the hostname last', async () => {
     const manager = lab.member(1);
-    await init(manager);
+    await initSwarm(manager);
     const stream = await manager.api.watchNodes();
-    const id = await join(lab.member(2), manager, 'Worker');
+    const id = await joinSwarm(lab.member(2), manager, 'Worker');
     await until(() => {
       expect(attributesOf(stream, id).at(-1)).toEqual({
         name: 'ct2',
@@ -22,17 +22,17 @@ describeContract('events', (lab) => {
     });
     const own = stream.events.filter((event) => event.Actor.ID === id);
     expect(own[0]).toMatchObject({ Action: 'create', Actor: { Attributes: { name: '' } } });
-    await join(lab.member(3), manager, 'Worker');
+    await joinSwarm(lab.member(3), manager, 'Worker');
     stream.close();
   });
 
   test('reports the old and new availability, but for labels only that something changed', async () => {
     const manager = lab.member(1);
-    const id = await idOf(lab.member(2));
+    const id = await getNodeId(lab.member(2));
     const stream = await manager.api.watchNodes();
-    await change(manager, id, { Labels: { zone: 'a' } });
+    await updateNodeSpec(manager, id, { Labels: { zone: 'a' } });
     await until(() => expect(attributesOf(stream, id)).toContainEqual({ name: 'ct2' }));
-    await change(manager, id, { Availability: 'pause', Labels: { zone: 'b' } });
+    await updateNodeSpec(manager, id, { Availability: 'pause', Labels: { zone: 'b' } });
     await until(() => {
       expect(attributesOf(stream, id)).toContainEqual({
         name: 'ct2',
@@ -40,19 +40,19 @@ describeContract('events', (lab) => {
         'availability.old': 'active',
       });
     });
-    await change(manager, id, { Availability: 'active', Name: 'nick' });
+    await updateNodeSpec(manager, id, { Availability: 'active', Name: 'nick' });
     await until(() => expect(attributesOf(stream, id).at(-1)).toMatchObject({ name: 'nick' }));
-    await change(manager, id, { Name: '' });
+    await updateNodeSpec(manager, id, { Name: '' });
     stream.close();
   });
 
   test('has the same timestamp on every manager, and comes from no worker', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
-    await promote(first, second);
+    await promoteNode(first, second);
     const streams = await Promise.all([first, second, third].map(({ api }) => api.watchNodes()));
     const [onFirst, onSecond, onThird] = streams;
-    const id = await idOf(third);
-    for (const zone of ['a', 'b', 'c']) await change(second, id, { Labels: { zone } });
+    const id = await getNodeId(third);
+    for (const zone of ['a', 'b', 'c']) await updateNodeSpec(second, id, { Labels: { zone } });
     const keys = (stream: EventStream | undefined) =>
       stream?.events.filter((event) => event.Actor.ID === id).map((event) => event.timeNano);
     await until(() => {
@@ -65,10 +65,10 @@ describeContract('events', (lab) => {
 
   test('goes silent on a demoted manager, without closing', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
-    const id = await idOf(second);
+    const id = await getNodeId(second);
     const onFirst = await first.api.watchNodes();
     const onSecond = await second.api.watchNodes();
-    await change(first, id, { Role: 'worker' });
+    await updateNodeSpec(first, id, { Role: 'worker' });
     await until(() => {
       expect(attributesOf(onFirst, id)).toContainEqual({
         name: 'ct2',
@@ -78,8 +78,8 @@ describeContract('events', (lab) => {
     });
     await until(async () => expect((await second.api.info()).Swarm.ControlAvailable).toBe(false));
     const heard = onSecond.events.length;
-    const target = await idOf(lab.member(3));
-    await change(first, target, { Labels: { after: 'demotion' } });
+    const target = await getNodeId(lab.member(3));
+    await updateNodeSpec(first, target, { Labels: { after: 'demotion' } });
     await until(() => expect(attributesOf(onFirst, target)).not.toEqual([]));
     expect(attributesOf(onSecond, target)).toEqual([]);
     expect(onSecond.events.length).toBe(heard);
@@ -90,9 +90,9 @@ describeContract('events', (lab) => {
 
   test('replays the events that the daemon retains since a time, and continues after a restart', async () => {
     const manager = lab.member(1);
-    const id = await idOf(lab.member(3));
+    const id = await getNodeId(lab.member(3));
     const live = await manager.api.watchNodes();
-    await change(manager, id, { Labels: { replay: 'me' } });
+    await updateNodeSpec(manager, id, { Labels: { replay: 'me' } });
     const event = await until(() => {
       const [found] = live.events.filter(({ Actor }) => Actor.ID === id);
       expect(found).toBeDefined();
@@ -107,7 +107,7 @@ describeContract('events', (lab) => {
     await manager.host.start();
     await until(async () => expect((await manager.api.call('GET', '/nodes')).status).toBe(200));
     const afterRestart = await manager.api.watchNodes('since=1');
-    await change(manager, id, { Labels: {}, Availability: 'pause' });
+    await updateNodeSpec(manager, id, { Labels: {}, Availability: 'pause' });
     // Not the last: other nodes come back to the restarted manager and are told of too.
     await until(() =>
       expect(attributesOf(afterRestart, id)).toContainEqual(
@@ -119,7 +119,7 @@ describeContract('events', (lab) => {
 
   test('reports a removal', async () => {
     const manager = lab.member(1);
-    const id = await idOf(lab.member(3));
+    const id = await getNodeId(lab.member(3));
     const stream = await manager.api.watchNodes();
     expect((await manager.api.call('DELETE', `/nodes/${id}?force=1`)).status).toBe(200);
     await until(() => {

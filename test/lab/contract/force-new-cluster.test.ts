@@ -1,7 +1,7 @@
 // POST /swarm/init with ForceNewCluster: what a swarm loses, and what prevents the loss.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
-import { idOf, init, LISTEN, remoteOf, until } from './swarm-steps.ts';
+import { getNodeId, getRemoteAddress, initSwarm, LISTEN, until } from './swarm-steps.ts';
 
 describeContract('a new beginning', (lab) => {
   const beginAnew = (parts: object = {}) =>
@@ -20,7 +20,7 @@ describeContract('a new beginning', (lab) => {
     });
 
   test('renews the root certificate, unless the request passes the forced rotation count', async () => {
-    await init(lab.member(1));
+    await initSwarm(lab.member(1));
     const { Spec } = await lab.member(1).api.swarm();
     await update({ CAConfig: { ...Spec.CAConfig, ForceRotate: 3 } });
     const before = await rotated();
@@ -41,10 +41,10 @@ describeContract('a new beginning', (lab) => {
   test('listens on the requested address, but still advertises the previous one', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
     expect((await beginAnew({ ListenAddr: '0.0.0.0:2378' })).status).toBe(200);
-    const { ManagerStatus } = await first.api.node(await idOf(first));
-    expect(ManagerStatus?.Addr).toBe(remoteOf(first));
+    const { ManagerStatus } = await first.api.node(await getNodeId(first));
+    expect(ManagerStatus?.Addr).toBe(getRemoteAddress(first));
     const { JoinTokens } = await first.api.swarm();
-    const body = { ...LISTEN, RemoteAddrs: [remoteOf(first)], JoinToken: JoinTokens.Worker };
+    const body = { ...LISTEN, RemoteAddrs: [getRemoteAddress(first)], JoinToken: JoinTokens.Worker };
     expect(await second.api.call('POST', '/swarm/join', body)).toMatchObject({
       status: 503,
       message: expect.stringContaining('connection refused'),
@@ -53,7 +53,7 @@ describeContract('a new beginning', (lab) => {
 
   test('ends the swarm of an engine with autolock on, until the engine starts again', async () => {
     const { api, host } = lab.member(1);
-    const id = await idOf(lab.member(1));
+    const id = await getNodeId(lab.member(1));
     await update({ EncryptionConfig: { AutoLockManagers: true } });
     const { UnlockKey } = JSON.parse((await api.call('GET', '/swarm/unlockkey')).text);
     // A real engine may still hold the key of before: then it answers 500, and says that the password is wrong.

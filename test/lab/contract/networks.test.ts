@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { describeContract, type Member } from './describe-contract.ts';
-import { init, until } from './swarm-steps.ts';
+import { initSwarm, until } from './swarm-steps.ts';
 
 const networkShape = z.object({
   Id: z.string().regex(/^[0-9a-z]{25}$/),
@@ -41,7 +41,7 @@ describeContract('networks', (lab) => {
 
   test('start with the ingress network', async () => {
     const member = lab.member(1);
-    await init(member);
+    await initSwarm(member);
     await until(async () => {
       expect(await networksOf(member)).toMatchObject([
         { Name: 'ingress', Driver: 'overlay', Ingress: true, IPAM: { Config: [{ Subnet: '10.0.0.0/24' }] } },

@@ -1,14 +1,14 @@
 // Nodes as objects: the list, what an update replaces, versions, references, filters, removal.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
-import { change, idOf, init, join, until, untilState } from './swarm-steps.ts';
+import { getNodeId, initSwarm, joinSwarm, until, updateNodeSpec, waitForNodeState } from './swarm-steps.ts';
 
 describeContract('nodes', (lab) => {
   test('lists every member, by id', async () => {
     const manager = lab.member(1);
-    const first = await init(manager);
-    await join(lab.member(2), manager, 'Worker');
-    await join(lab.member(3), manager, 'Worker', { Availability: 'drain' });
+    const first = await initSwarm(manager);
+    await joinSwarm(lab.member(2), manager, 'Worker');
+    await joinSwarm(lab.member(3), manager, 'Worker', { Availability: 'drain' });
     const nodes = await until(async () => {
       const list = await manager.api.nodes();
       expect(list.map((node) => node.Status.State)).toEqual(['ready', 'ready', 'ready']);
@@ -38,7 +38,7 @@ describeContract('nodes', (lab) => {
     for (const path of [
       '/nodes',
       '/swarm',
-      `/nodes/${await idOf(lab.member(2))}`,
+      `/nodes/${await getNodeId(lab.member(2))}`,
       '/tasks',
       '/swarm/unlockkey',
     ]) {
@@ -53,7 +53,7 @@ describeContract('nodes', (lab) => {
 
   test('replaces the whole spec: what is left out is gone', async () => {
     const { api } = lab.member(1);
-    const id = await idOf(lab.member(2));
+    const id = await getNodeId(lab.member(2));
     const base = { Role: 'worker', Availability: 'active' };
     const before = await api.node(id);
     expect(await api.updateNode(id, { ...base, Labels: { zone: 'a', disk: 'ssd' } })).toMatchObject({
@@ -72,7 +72,7 @@ describeContract('nodes', (lab) => {
 
   test('requires role and availability, in any letter case', async () => {
     const { api } = lab.member(1);
-    const id = await idOf(lab.member(2));
+    const id = await getNodeId(lab.member(2));
     const cases: [Record<string, unknown>, string][] = [
       [{ Availability: 'active' }, 'invalid Role: ""'],
       [{ Role: 'worker' }, 'invalid Availability: ""'],
@@ -84,12 +84,12 @@ describeContract('nodes', (lab) => {
     }
     expect((await api.updateNode(id, { Role: 'Worker', Availability: 'PAUSE' })).status).toBe(200);
     expect((await api.node(id)).Spec).toMatchObject({ Role: 'worker', Availability: 'pause' });
-    await change(lab.member(1), id, { Availability: 'active' });
+    await updateNodeSpec(lab.member(1), id, { Availability: 'active' });
   });
 
   test('refuses a version that is not the latest; of many writes with one version one wins', async () => {
     const { api } = lab.member(1);
-    const id = await idOf(lab.member(2));
+    const id = await getNodeId(lab.member(2));
     const { Spec, Version } = await api.node(id);
     const stale = { status: 500, message: 'rpc error: code = Unknown desc = update out of sequence' };
     expect(await api.updateNode(id, Spec, Version.Index - 1)).toMatchObject(stale);
@@ -112,7 +112,7 @@ describeContract('nodes', (lab) => {
   test('keeps any label key, and refuses a value that is not a string', async () => {
     const member = lab.member(1);
     const { api } = member;
-    const id = await idOf(lab.member(2));
+    const id = await getNodeId(lab.member(2));
     const odd = {
       '': 'empty',
       'a b': 'space',
@@ -121,9 +121,9 @@ describeContract('nodes', (lab) => {
       UPPER: 'x',
       'line\nbreak': 'y',
     };
-    await change(member, id, { Labels: odd });
+    await updateNodeSpec(member, id, { Labels: odd });
     expect((await api.node(id)).Spec.Labels).toEqual(odd);
-    await change(member, id, { Labels: { nothing: null } });
+    await updateNodeSpec(member, id, { Labels: { nothing: null } });
     expect((await api.node(id)).Spec.Labels).toEqual({ nothing: '' });
     const refused = await api.updateNode(id, { Role: 'worker', Availability: 'active', Labels: { n: 1 } });
     const message =
@@ -143,12 +143,12 @@ describeContract('nodes', (lab) => {
       status: 500,
       message: expect.stringContaining("raft: raft message is too large and can't be sent"),
     });
-    await change(member, id, { Labels: {} });
+    await updateNodeSpec(member, id, { Labels: {} });
   });
 
   test('finds a node by id, hostname and unique prefix, and by nothing else', async () => {
     const { api } = lab.member(1);
-    const id = await idOf(lab.member(2));
+    const id = await getNodeId(lab.member(2));
     expect((await api.node('ct2')).ID).toBe(id);
     expect((await api.node(id.slice(0, 12))).ID).toBe(id);
     // Ids are random: one of 1,296 begins with these two letters.
@@ -164,8 +164,8 @@ describeContract('nodes', (lab) => {
   test('filters by prefix of name and id, role and node label', async () => {
     const member = lab.member(1);
     const { api } = member;
-    const id = await idOf(lab.member(2));
-    await change(member, id, { Labels: { zone: 'a' } });
+    const id = await getNodeId(lab.member(2));
+    await updateNodeSpec(member, id, { Labels: { zone: 'a' } });
     const names = async (filters: Record<string, readonly string[]>) =>
       (await api.nodes(filters)).map((node) => node.Description.Hostname).sort();
     expect(await names({ name: ['ct'] })).toEqual(['ct1', 'ct2', 'ct3']);
@@ -201,7 +201,7 @@ describeContract('nodes', (lab) => {
 
   test('removes neither a manager nor a node that is ready, unless forced', async () => {
     const { api } = lab.member(1);
-    const [manager, worker] = [await idOf(lab.member(1)), await idOf(lab.member(3))];
+    const [manager, worker] = [await getNodeId(lab.member(1)), await getNodeId(lab.member(3))];
     for (const force of ['', '?force=true']) {
       expect(await api.call('DELETE', `/nodes/${manager}${force}`)).toMatchObject({
         status: 400,
@@ -229,9 +229,9 @@ describeContract('nodes', (lab) => {
   test('refuses a name that two nodes have', async () => {
     const manager = lab.member(1);
     const { api } = manager;
-    const old = await idOf(lab.member(2));
+    const old = await getNodeId(lab.member(2));
     expect((await lab.member(2).api.call('POST', '/swarm/leave')).status).toBe(200);
-    const fresh = await join(lab.member(2), manager, 'Worker');
+    const fresh = await joinSwarm(lab.member(2), manager, 'Worker');
     expect(fresh).not.toBe(old);
     await until(async () => expect((await api.node(fresh)).Description.Hostname).toBe('ct2'));
     const ambiguous = { status: 400, message: 'node ct2 is ambiguous (2 matches found)' };
@@ -239,7 +239,7 @@ describeContract('nodes', (lab) => {
     expect(await api.call('GET', '/nodes/ct2')).toMatchObject(ambiguous);
     expect(await api.call('POST', '/nodes/ct2/update?version=1', spec)).toMatchObject(ambiguous);
     expect(await api.call('DELETE', '/nodes/ct2')).toMatchObject(ambiguous);
-    await untilState(manager, old, 'down');
+    await waitForNodeState(manager, old, 'down');
     expect((await api.call('DELETE', `/nodes/${old}`)).status).toBe(200);
     expect((await api.node('ct2')).ID).toBe(fresh);
   });

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { toEngineFailure } from '../../../agent/engine/engine-failures.ts';
 import { describeContract } from './describe-contract.ts';
-import { idOf, init, join, until } from './swarm-steps.ts';
+import { getNodeId, initSwarm, joinSwarm, until } from './swarm-steps.ts';
 
 const LIMIT_MS = 180_000;
 /** Less than a test has: what it waited for is then told. */
@@ -13,10 +13,10 @@ const NO_LEADER =
 describeContract('quorum', (lab) => {
   test('shows a follower that dies as unreachable, then Down, then back', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
-    await init(first);
-    await join(second, first, 'Manager');
-    await join(third, first, 'Manager');
-    const id = await idOf(third);
+    await initSwarm(first);
+    await joinSwarm(second, first, 'Manager');
+    await joinSwarm(third, first, 'Manager');
+    const id = await getNodeId(third);
     await third.host.kill9();
     await until(async () => {
       expect((await first.api.node(id)).ManagerStatus?.Reachability).toBe('unreachable');
@@ -33,7 +33,7 @@ describeContract('quorum', (lab) => {
 
   test('elects a new leader when the leader dies', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
-    const old = await idOf(first);
+    const old = await getNodeId(first);
     await first.host.kill9();
     await until(async () => {
       const nodes = await second.api.nodes();
@@ -54,7 +54,7 @@ describeContract('quorum', (lab) => {
 
   test('blocks a call, then reports that there is no leader', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
-    const id = await idOf(third);
+    const id = await getNodeId(third);
     await Promise.all([first.host.kill9(), second.host.kill9()]);
     let toldAfterMs = 0;
     const told = until(async () => {
@@ -94,7 +94,7 @@ describeContract('quorum', (lab) => {
 
   test('reinitializes from one manager, keeping its id and tokens', async () => {
     const [first, , third] = [lab.member(1), lab.member(2), lab.member(3)];
-    const id = await idOf(third);
+    const id = await getNodeId(third);
     const body = { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true };
     const answer = await third.api.call('POST', '/swarm/init', body);
     expect(answer).toMatchObject({ status: 200, text: `${JSON.stringify(id)}\n` });
@@ -112,7 +112,7 @@ describeContract('quorum', (lab) => {
     }
     await first.host.start();
     expect((await first.api.call('POST', '/swarm/leave?force=1')).status).toBe(200);
-    const again = await join(first, third, 'Manager');
+    const again = await joinSwarm(first, third, 'Manager');
     await until(async () => {
       expect((await third.api.node(again)).ManagerStatus?.Reachability).toBe('reachable');
     });

@@ -1,7 +1,7 @@
 // What an engine refuses before and during a membership, and with which messages.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
-import { init, LISTEN, remoteOf, until } from './swarm-steps.ts';
+import { getRemoteAddress, initSwarm, LISTEN, until } from './swarm-steps.ts';
 
 const NOT_IN_SWARM =
   'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.';
@@ -127,7 +127,11 @@ describeContract('refusals', (lab) => {
     const cases: [Record<string, unknown>, number, string][] = [
       [{ RemoteAddrs: ['127.0.0.1:2377'] }, 400, 'invalid ListenAddr "": invalid empty address'],
       [{ ...LISTEN, RemoteAddrs: [] }, 400, 'at least 1 RemoteAddr is required to join'],
-      [{ ...LISTEN, RemoteAddrs: [remoteOf(lab.member(1))], JoinToken: 'hello' }, 500, 'invalid join token'],
+      [
+        { ...LISTEN, RemoteAddrs: [getRemoteAddress(lab.member(1))], JoinToken: 'hello' },
+        500,
+        'invalid join token',
+      ],
     ];
     for (const [body, status, message] of cases) {
       expect(await api.call('POST', '/swarm/join', body), message).toMatchObject({ status, message });
@@ -137,7 +141,7 @@ describeContract('refusals', (lab) => {
 
   test('refuses a second membership, and a manager that would leave', async () => {
     const engine = lab.member(1);
-    await init(engine);
+    await initSwarm(engine);
     const { api } = engine;
     expect(await api.call('POST', '/swarm/init', LISTEN)).toMatchObject({
       status: 503,
@@ -159,7 +163,7 @@ describeContract('refusals', (lab) => {
     const manager = lab.member(1);
     const { JoinTokens } = await manager.api.swarm();
     const wrongSecret = `${JoinTokens.Worker.slice(0, -25)}${'0'.repeat(25)}`;
-    const join = (JoinToken: string, remote = remoteOf(manager)) =>
+    const join = (JoinToken: string, remote = getRemoteAddress(manager)) =>
       member.api.call('POST', '/swarm/join', { ...LISTEN, RemoteAddrs: [remote], JoinToken });
     expect(await join(wrongSecret)).toMatchObject({
       status: 400,
@@ -183,7 +187,7 @@ describeContract('refusals', (lab) => {
     const member = lab.member(2);
     const manager = lab.member(1);
     const { JoinTokens } = await manager.api.swarm();
-    const body = { ...LISTEN, RemoteAddrs: [remoteOf(manager)], JoinToken: JoinTokens.Worker };
+    const body = { ...LISTEN, RemoteAddrs: [getRemoteAddress(manager)], JoinToken: JoinTokens.Worker };
     await member.host.cut();
     expect(await member.api.call('POST', '/swarm/join', body)).toMatchObject({
       status: 503,
@@ -192,7 +196,7 @@ describeContract('refusals', (lab) => {
     expect((await member.api.info()).Swarm).toMatchObject({
       LocalNodeState: 'pending',
       NodeID: '',
-      RemoteManagers: [{ NodeID: '', Addr: remoteOf(manager) }],
+      RemoteManagers: [{ NodeID: '', Addr: getRemoteAddress(manager) }],
     });
     expect(await member.api.call('POST', '/swarm/join', body)).toMatchObject({
       status: 503,

@@ -1,14 +1,22 @@
 // Promotion and demotion: the order of the state changes, and what the Raft group does not allow.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
-import { change, idOf, init, join, promote, until, untilBack } from './swarm-steps.ts';
+import {
+  getNodeId,
+  initSwarm,
+  joinSwarm,
+  promoteNode,
+  until,
+  updateNodeSpec,
+  waitForRestartedNode,
+} from './swarm-steps.ts';
 
 describeContract('roles', (lab) => {
   test('does not demote the only manager', async () => {
     const manager = lab.member(1);
-    const id = await init(manager);
-    await join(lab.member(2), manager, 'Worker');
-    await join(lab.member(3), manager, 'Worker');
+    const id = await initSwarm(manager);
+    await joinSwarm(lab.member(2), manager, 'Worker');
+    await joinSwarm(lab.member(3), manager, 'Worker');
     const { Spec } = await manager.api.node(id);
     expect(await manager.api.updateNode(id, { ...Spec, Role: 'worker' })).toMatchObject({
       status: 400,
@@ -20,7 +28,7 @@ describeContract('roles', (lab) => {
   test('promotes in steps: the desired role, then the Raft group, then its own socket', async () => {
     const manager = lab.member(1);
     const member = lab.member(2);
-    const id = await idOf(member);
+    const id = await getNodeId(member);
     const { Spec, Version } = await manager.api.node(id);
     await lab.whileHolding('promotion', async () => {
       expect((await manager.api.updateNode(id, { ...Spec, Role: 'manager' }, Version.Index)).status).toBe(
@@ -45,10 +53,10 @@ describeContract('roles', (lab) => {
 
   test('lets every manager write, and each sees it at once', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
-    const id = await idOf(lab.member(3));
-    await change(second, id, { Labels: { by: 'second' } });
+    const id = await getNodeId(lab.member(3));
+    await updateNodeSpec(second, id, { Labels: { by: 'second' } });
     expect((await first.api.node(id)).Spec.Labels).toEqual({ by: 'second' });
-    await change(first, id, { Labels: {} });
+    await updateNodeSpec(first, id, { Labels: {} });
     const strip = (nodes: { ManagerStatus?: unknown }[]) =>
       nodes.map((node) => ({ ...node, ManagerStatus: null }));
     expect(strip(await second.api.nodes())).toEqual(strip(await first.api.nodes()));
@@ -65,9 +73,9 @@ describeContract('roles', (lab) => {
 
   test('does not demote a healthy manager while that would lose the quorum', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
-    await promote(first, third);
-    const dead = await idOf(third);
-    const healthy = await idOf(second);
+    await promoteNode(first, third);
+    const dead = await getNodeId(third);
+    const healthy = await getNodeId(second);
     await third.host.kill9();
     await until(async () => {
       expect((await first.api.node(dead)).ManagerStatus?.Reachability).toBe('unreachable');
@@ -79,10 +87,10 @@ describeContract('roles', (lab) => {
         "rpc error: code = FailedPrecondition desc = can't remove member from the raft: this would result in a loss of quorum",
     });
     // The dead one itself may go, and comes back as a worker.
-    await change(first, dead, { Role: 'worker' });
+    await updateNodeSpec(first, dead, { Role: 'worker' });
     await until(async () => expect((await first.api.node(dead)).ManagerStatus).toBeUndefined());
     await third.host.start();
-    await untilBack(first, third, dead);
+    await waitForRestartedNode(first, third, dead);
     await until(async () => {
       expect((await third.api.info()).Swarm).toMatchObject({
         LocalNodeState: 'active',
@@ -93,9 +101,9 @@ describeContract('roles', (lab) => {
 
   test('transfers leadership when the leader is demoted', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
-    const old = await idOf(first);
-    const next = await idOf(second);
-    await change(second, old, { Role: 'worker' });
+    const old = await getNodeId(first);
+    const next = await getNodeId(second);
+    await updateNodeSpec(second, old, { Role: 'worker' });
     await until(async () => {
       expect((await second.api.node(next)).ManagerStatus).toMatchObject({ Leader: true });
       expect((await second.api.node(old)).ManagerStatus).toBeUndefined();

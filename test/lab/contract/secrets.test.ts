@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { describeContract } from './describe-contract.ts';
-import { init } from './swarm-steps.ts';
+import { initSwarm } from './swarm-steps.ts';
 
 const keptShape = z.object({
   ID: z.string().regex(/^[0-9a-z]{25}$/),
@@ -17,7 +17,7 @@ describeContract('secrets and configs', (lab) => {
   test('need a manager', async () => {
     const { api } = lab.member(1);
     expect(await api.call('GET', '/secrets')).toMatchObject({ status: 503 });
-    await init(lab.member(1));
+    await initSwarm(lab.member(1));
     expect(await api.call('GET', '/secrets')).toMatchObject({ status: 200, text: '[]\n' });
   });
 

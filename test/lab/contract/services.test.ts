@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { gracefulCommand } from '../../support/services.ts';
 import { describeContract, type Member } from './describe-contract.ts';
 import { containerSchema, serviceSchema, taskSchema } from './engine-shapes.ts';
-import { change, idOf, init, join, until } from './swarm-steps.ts';
+import { getNodeId, initSwarm, joinSwarm, until, updateNodeSpec } from './swarm-steps.ts';
 
 const FINAL = ['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned'];
 
@@ -29,18 +29,18 @@ describeContract('services', (lab) => {
 
   test('spreads the tasks of a service', async () => {
     const manager = lab.member(1);
-    await init(manager);
-    await join(lab.member(2), manager, 'Worker');
-    await join(lab.member(3), manager, 'Worker');
+    await initSwarm(manager);
+    await joinSwarm(lab.member(2), manager, 'Worker');
+    await joinSwarm(lab.member(3), manager, 'Worker');
     await Promise.all(
       [1, 2, 3].map((index) => lab.member(index === 1 ? 1 : index === 2 ? 2 : 3).host.importImage?.()),
     );
-    await change(manager, await idOf(manager), { Availability: 'drain' });
+    await updateNodeSpec(manager, await getNodeId(manager), { Availability: 'drain' });
     const web = service('web', gracefulCommand);
     expect((await manager.api.call('POST', '/services/create', web)).status).toBe(201);
     await until(async () => expect(await running({ service: ['web'] })).toHaveLength(2));
     for (const index of [2, 3] as const) {
-      expect(await running({ node: [await idOf(lab.member(index))] })).toHaveLength(1);
+      expect(await running({ node: [await getNodeId(lab.member(index))] })).toHaveLength(1);
     }
     expect(await manager.api.call('POST', '/services/create', web)).toMatchObject({
       status: 409,
@@ -116,7 +116,7 @@ describeContract('services', (lab) => {
       const answer = await member.api.call('GET', '/containers/json');
       expect(answer.status).toBe(200);
       const containers = containerSchema.array().parse(JSON.parse(answer.text));
-      const tasks = (await tasksOf(lab.member(1), { node: [await idOf(member)] })).filter(
+      const tasks = (await tasksOf(lab.member(1), { node: [await getNodeId(member)] })).filter(
         (task) => task.Status.State === 'running',
       );
       expect(tasks).toHaveLength(index - 1);
@@ -192,14 +192,14 @@ describeContract('services', (lab) => {
 
   test('moves the tasks of a node that is drained, the new one after the old one', async () => {
     const manager = lab.member(1);
-    const [drained, other] = [await idOf(lab.member(2)), await idOf(lab.member(3))];
-    await change(manager, drained, { Availability: 'drain' });
+    const [drained, other] = [await getNodeId(lab.member(2)), await getNodeId(lab.member(3))];
+    await updateNodeSpec(manager, drained, { Availability: 'drain' });
     await until(async () => {
       const states = (await tasksOf(manager, { node: [drained] })).map((task) => task.Status.State);
       expect(states.filter((state) => !FINAL.includes(state))).toEqual([]);
       expect(await running({ node: [other] })).toHaveLength(2);
     });
-    await change(manager, drained, { Availability: 'active' });
+    await updateNodeSpec(manager, drained, { Availability: 'active' });
     expect(await running({ node: [drained] })).toEqual([]);
   });
 
@@ -213,7 +213,7 @@ describeContract('services', (lab) => {
       expect(ended).toBeDefined();
       return ended;
     });
-    const index = task?.NodeID === (await idOf(lab.member(2))) ? 2 : 3;
+    const index = task?.NodeID === (await getNodeId(lab.member(2))) ? 2 : 3;
     const { api } = lab.member(index);
     const filters = encodeURIComponent(JSON.stringify({ label: [`com.docker.swarm.task.id=${task?.ID}`] }));
     const listed = await api.call('GET', `/containers/json?all=true&filters=${filters}`);
@@ -239,8 +239,8 @@ describeContract('services', (lab) => {
         });
       }
     });
-    const id = await idOf(lab.member(2));
-    await change(manager, id, { Labels: { disk: 'ssd' } });
+    const id = await getNodeId(lab.member(2));
+    await updateNodeSpec(manager, id, { Labels: { disk: 'ssd' } });
     await until(async () => expect(await running({ service: ['picky'], node: [id] })).toHaveLength(2));
     for (const name of ['picky', 'web']) {
       expect((await manager.api.call('DELETE', `/services/${name}`)).status).toBe(200);

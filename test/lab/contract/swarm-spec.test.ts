@@ -1,7 +1,16 @@
 // The swarm's own object: tokens, their rotation, the spec, autolock, CA rotation.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
-import { idOf, init, join, LISTEN, promote, remoteOf, until, untilState } from './swarm-steps.ts';
+import {
+  getNodeId,
+  getRemoteAddress,
+  initSwarm,
+  joinSwarm,
+  LISTEN,
+  promoteNode,
+  until,
+  waitForNodeState,
+} from './swarm-steps.ts';
 
 describeContract('the swarm spec', (lab) => {
   const update = async (query: string, parts: Record<string, unknown> = {}) => {
@@ -12,7 +21,7 @@ describeContract('the swarm spec', (lab) => {
 
   test('changes one token at a rotation, and refuses the old one', async () => {
     const manager = lab.member(1);
-    await init(manager);
+    await initSwarm(manager);
     const before = (await manager.api.swarm()).JoinTokens;
     expect(before.Worker.slice(0, 59)).toBe(before.Manager.slice(0, 59));
     expect(await update('&rotateWorkerToken=true')).toMatchObject({ status: 200, text: '' });
@@ -22,7 +31,7 @@ describeContract('the swarm spec', (lab) => {
     expect((await update('&rotateManagerToken=1')).status).toBe(200);
     expect((await manager.api.swarm()).JoinTokens).toMatchObject({ Worker: after.Worker });
     expect((await manager.api.swarm()).JoinTokens.Manager).not.toBe(before.Manager);
-    const old = { ...LISTEN, RemoteAddrs: [remoteOf(manager)], JoinToken: before.Worker };
+    const old = { ...LISTEN, RemoteAddrs: [getRemoteAddress(manager)], JoinToken: before.Worker };
     expect(await lab.member(2).api.call('POST', '/swarm/join', old)).toMatchObject({
       status: 400,
       message:
@@ -76,7 +85,7 @@ describeContract('the swarm spec', (lab) => {
 
   test('renews the root certificate and then the tokens', async () => {
     const manager = lab.member(1);
-    await join(lab.member(2), manager, 'Worker');
+    await joinSwarm(lab.member(2), manager, 'Worker');
     const before = await manager.api.swarm();
     const caConfig = { ...before.Spec.CAConfig, ForceRotate: (before.Spec.CAConfig.ForceRotate ?? 0) + 1 };
     await lab.whileHolding('caRotation', async () => {
@@ -98,15 +107,15 @@ describeContract('the swarm spec', (lab) => {
 
   test('announces the new root, and waits with it for a node that is Down', async () => {
     const manager = lab.member(1);
-    const gone = await idOf(lab.member(2));
+    const gone = await getNodeId(lab.member(2));
     await lab.member(2).host.kill9();
-    await untilState(manager, gone, 'down');
+    await waitForNodeState(manager, gone, 'down');
     const before = await manager.api.swarm();
     const caConfig = { ...before.Spec.CAConfig, ForceRotate: (before.Spec.CAConfig.ForceRotate ?? 0) + 1 };
     expect((await update('', { CAConfig: caConfig })).status).toBe(200);
     const issuerOf = async (id: string) =>
       (await manager.api.node(id)).Description.TLSInfo.CertIssuerPublicKey;
-    const self = await idOf(manager);
+    const self = await getNodeId(manager);
     const { TLSInfo } = await manager.api.swarm();
     expect(TLSInfo.TrustRoot).toBe(before.TLSInfo.TrustRoot);
     expect(TLSInfo.CertIssuerPublicKey).not.toBe(before.TLSInfo.CertIssuerPublicKey);
@@ -126,14 +135,14 @@ describeContract('the swarm spec', (lab) => {
 
   test('locks a manager that starts again, until it gets the key', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
-    await join(lab.member(3), first, 'Manager');
-    await promote(first, second);
+    await joinSwarm(lab.member(3), first, 'Manager');
+    await promoteNode(first, second);
     const keyOf = async () => (await first.api.call('GET', '/swarm/unlockkey')).text;
     expect(JSON.parse(await keyOf())).toEqual({ UnlockKey: '' });
     expect((await update('', { EncryptionConfig: { AutoLockManagers: true } })).status).toBe(200);
     const { UnlockKey } = JSON.parse(await keyOf());
     expect(UnlockKey).toMatch(/^SWMKEY-1-[A-Za-z0-9+/]{43}$/);
-    const id = await idOf(second);
+    const id = await getNodeId(second);
     await second.host.stop();
     await second.host.start();
     await until(async () => expect((await second.api.info()).Swarm.LocalNodeState).toBe('locked'));
@@ -173,7 +182,7 @@ describeContract('the swarm spec', (lab) => {
     const [first, second] = [lab.member(1), lab.member(2)];
     const keyOf = async (): Promise<string> =>
       JSON.parse((await first.api.call('GET', '/swarm/unlockkey')).text).UnlockKey;
-    const id = await idOf(second);
+    const id = await getNodeId(second);
     await until(async () => {
       expect((await first.api.node(id)).ManagerStatus?.Reachability).toBe('reachable');
     });
@@ -191,7 +200,7 @@ describeContract('the swarm spec', (lab) => {
   test('is pending after an unlock without a leader, until others are unlocked too', async () => {
     const all = [lab.member(1), lab.member(2), lab.member(3)] as const;
     const [first] = all;
-    const ids = await Promise.all(all.map(idOf));
+    const ids = await Promise.all(all.map(getNodeId));
     const { UnlockKey: key } = JSON.parse((await first.api.call('GET', '/swarm/unlockkey')).text);
     for (const id of ids)
       await until(async () => {

@@ -1,50 +1,55 @@
-// The steps that tests of the contract share: forming a swarm, joining it, waiting for what the swarm shows.
+// Steps that the contract tests share: creating a swarm, joining it, and waiting for its state to change.
 import { expect, vi } from 'vitest';
 import type { Member } from './describe-contract.ts';
 import type { EngineNode } from './engine-shapes.ts';
 
-/** The port of a manager and the address to listen on. */
+/** The address and port on which a manager listens. */
 export const LISTEN = { ListenAddr: '0.0.0.0:2377' } as const;
 
-/** Longest wait for something that real engines take up to a minute for. */
+/** The timeout for changes that take real engines up to a minute. */
 export const SLOW_MS = 90_000;
 
 /** Waits until the check stops throwing. */
 export const until = <T>(check: () => Promise<T> | T, timeoutMs = SLOW_MS): Promise<T> =>
   vi.waitFor(check, { timeout: timeoutMs, interval: 25 });
 
-/** `address:port` of a manager. */
-export const remoteOf = ({ host }: Member): string => `${host.address}:2377`;
+/** Returns the `address:port` of a manager. */
+export const getRemoteAddress = ({ host }: Member): string => `${host.address}:2377`;
 
-/** The node id that an engine has now. */
-export const idOf = async ({ api }: Member): Promise<string> => (await api.info()).Swarm.NodeID;
+/** Returns the current node id of an engine. */
+export const getNodeId = async ({ api }: Member): Promise<string> => (await api.info()).Swarm.NodeID;
 
 /** Joins with the token of the role and returns the node id. */
-export const join = async (
+export const joinSwarm = async (
   member: Member,
   manager: Member,
   role: 'Worker' | 'Manager',
   options: { Availability?: string } = {},
 ): Promise<string> => {
   const { JoinTokens } = await manager.api.swarm();
-  const body = { ...LISTEN, RemoteAddrs: [remoteOf(manager)], JoinToken: JoinTokens[role], ...options };
-  const answer = await member.api.call('POST', '/swarm/join', body);
-  expect(answer).toMatchObject({ status: 200, text: '' });
-  return idOf(member);
+  const body = {
+    ...LISTEN,
+    RemoteAddrs: [getRemoteAddress(manager)],
+    JoinToken: JoinTokens[role],
+    ...options,
+  };
+  const response = await member.api.call('POST', '/swarm/join', body);
+  expect(response).toMatchObject({ status: 200, text: '' });
+  return getNodeId(member);
 };
 
-/** Begins a swarm whose silent nodes are Down within seconds, and returns the node id. */
-export const init = async ({ api }: Member): Promise<string> => {
-  const answer = await api.call('POST', '/swarm/init', LISTEN);
-  expect(answer.status).toBe(200);
+/** Creates a swarm that marks unresponsive nodes as Down within seconds, and returns the node id. */
+export const initSwarm = async ({ api }: Member): Promise<string> => {
+  const response = await api.call('POST', '/swarm/init', LISTEN);
+  expect(response.status).toBe(200);
   const { Spec, Version } = await api.swarm();
   const spec = { ...Spec, Dispatcher: { HeartbeatPeriod: 1e9 } };
   expect((await api.call('POST', `/swarm/update?version=${Version.Index}`, spec)).status).toBe(200);
-  return JSON.parse(answer.text);
+  return JSON.parse(response.text);
 };
 
-/** Waits until a node is in a state, as this manager tells it. */
-export const untilState = (
+/** Waits until the manager reports that a node is in a state. */
+export const waitForNodeState = (
   manager: Member,
   id: string,
   state: string,
@@ -57,30 +62,36 @@ export const untilState = (
   }, timeoutMs);
 
 /**
- * Waits until a node whose engine was started is Ready. Real engines of every version now and then leave such a node Down
- * for minutes; what helps is what helps a person: to start its engine once more.
+ * Waits until a node is Ready after its engine was started. Real engines of every version occasionally leave
+ * such a node Down for minutes. The fix is the one an operator would use: restart the engine again.
  */
-export const untilBack = async (manager: Member, member: Member, id: string): Promise<void> => {
-  await untilState(manager, id, 'ready', SLOW_MS / 2).catch(async () => {
+export const waitForRestartedNode = async (manager: Member, member: Member, id: string): Promise<void> => {
+  await waitForNodeState(manager, id, 'ready', SLOW_MS / 2).catch(async () => {
     await member.host.stop();
     await member.host.start();
-    await untilState(manager, id, 'ready');
+    await waitForNodeState(manager, id, 'ready');
   });
 };
 
-/** Changes parts of a node's spec with the version just read; asks again when somebody else was faster. */
-export const change = async (manager: Member, id: string, parts: Record<string, unknown>): Promise<void> => {
+/** Updates fields of a node's spec at its current version, and retries after a concurrent update. */
+export const updateNodeSpec = async (
+  manager: Member,
+  id: string,
+  changes: Record<string, unknown>,
+): Promise<void> => {
   await until(async () => {
     const node = await manager.api.node(id);
-    const answer = await manager.api.updateNode(id, { ...node.Spec, ...parts }, node.Version.Index);
-    expect(answer).toMatchObject({ status: 200 });
+    const response = await manager.api.updateNode(id, { ...node.Spec, ...changes }, node.Version.Index);
+    expect(response).toMatchObject({ status: 200 });
   });
 };
 
-/** Promotes a node and waits until the raft group counts it and its own socket takes cluster calls. */
-export const promote = async (manager: Member, member: Member): Promise<void> => {
-  const id = await idOf(member);
-  await change(manager, id, { Role: 'manager' });
+/**
+ * Promotes a node, then waits until it is a reachable raft member and its own socket accepts cluster calls.
+ */
+export const promoteNode = async (manager: Member, member: Member): Promise<void> => {
+  const id = await getNodeId(member);
+  await updateNodeSpec(manager, id, { Role: 'manager' });
   await until(async () => {
     expect((await manager.api.node(id)).ManagerStatus?.Reachability).toBe('reachable');
     expect((await member.api.call('GET', '/nodes')).status).toBe(200);

@@ -12,7 +12,7 @@ import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
-import { temporaryDatabase } from '../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../platform/temporary-database.ts';
 
 describe(`open connections of a key that ends (${enginesLabel})`, () => {
   let system: System;
@@ -103,7 +103,7 @@ describe(`open connections of a key that ends (${enginesLabel})`, () => {
 });
 
 it('an expiry beyond the maximum timer delay is also detected', async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   let now = new Date('2030-01-01T00:00:00Z').getTime();
   const clock = { ...createClock(), now: () => new Date(now) };
   const events = await createEvents({ db, clock, generation: 'g' });

@@ -9,7 +9,7 @@ import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
-import { type Answered, type Call, overHttp, overWebSocket } from './call.ts';
+import { type Call, type CallResult, overHttp, overWebSocket } from './call.ts';
 import { callers, matrix } from './matrix.ts';
 
 const kinds = ['Query', 'Mutation', 'Subscription'] as const;
@@ -17,8 +17,10 @@ const entries = kinds.flatMap((kind) =>
   Object.entries(matrix[kind]).map(([field, entry]) => ({ kind, field, ...entry })),
 );
 type Row = (typeof entries)[number];
-const documentOf = ({ kind, ask }: Row): string =>
-  kind === 'Subscription' ? `subscription($after: String) { ${ask} }` : `${kind.toLowerCase()} { ${ask} }`;
+const documentOf = ({ kind, selection }: Row): string =>
+  kind === 'Subscription'
+    ? `subscription($after: String) { ${selection} }`
+    : `${kind.toLowerCase()} { ${selection} }`;
 
 describe('the permission table', () => {
   const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
@@ -79,7 +81,7 @@ describe(`permissions (${enginesLabel})`, () => {
   afterAll(() => system?.stop());
 
   const variablesOf = ({ kind }: Row) => (kind === 'Subscription' ? { after } : {});
-  const ask = (call: Call, caller: string, row: Row): Promise<Answered> =>
+  const ask = (call: Call, caller: string, row: Row): Promise<CallResult> =>
     call(system.server, keys.get(caller) ?? '', documentOf(row), variablesOf(row));
 
   describe.each([
@@ -88,9 +90,9 @@ describe(`permissions (${enginesLabel})`, () => {
   ])('over $way', ({ call }) => {
     it.each(callers)(
       '$caller may request what the table allows, and nothing else',
-      async ({ caller, holds }) => {
+      async ({ caller, effectivePermissions }) => {
         for (const row of entries) {
-          const may = row.permission === null || holds.includes(row.permission);
+          const may = row.permission === null || effectivePermissions.includes(row.permission);
           const { code, data } = await ask(call, caller, row);
           expect({ field: row.field, code }).toEqual({ field: row.field, code: may ? null : 'FORBIDDEN' });
           if (may) expect(data, row.field).toHaveProperty(row.field);
@@ -101,9 +103,9 @@ describe(`permissions (${enginesLabel})`, () => {
   });
 
   it('each refused field is recorded as DENIED with its caller, and nothing else is', async () => {
-    const expected = callers.flatMap(({ caller, holds }) =>
+    const expected = callers.flatMap(({ caller, effectivePermissions }) =>
       entries
-        .filter(({ permission }) => permission && !holds.includes(permission))
+        .filter(({ permission }) => permission && !effectivePermissions.includes(permission))
         .map(({ field }) => `${caller}: ${field}`),
     );
     const denied = await until(async () => {
@@ -171,12 +173,12 @@ describe(`permissions (${enginesLabel})`, () => {
   });
 
   it('the viewer can query its own identity', async () => {
-    for (const { caller, holds, key } of callers) {
+    for (const { caller, effectivePermissions, key } of callers) {
       const { viewer } = await system.as(keys.get(caller) ?? '')(
         '{ viewer { name role permissions clusters } }',
       );
       expect(viewer).toMatchObject({ name: caller, role: key.role });
-      expect([...viewer.permissions].sort()).toEqual([...holds].sort());
+      expect([...viewer.permissions].sort()).toEqual([...effectivePermissions].sort());
       expect(viewer.clusters).toEqual(
         key.scoped === 'ONE' ? [expect.any(String)] : key.scoped === 'NONE' ? [] : null,
       );

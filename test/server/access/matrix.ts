@@ -1,357 +1,375 @@
-// Who may ask what: every root field of the API with the permission that it needs, and every caller with what it holds.
-// Written out by hand, so that a change of rights is a change of this table.
+// The permission matrix: every root field of the API with the permission that it requires, and every caller
+// with its permissions. It is written by hand, so that any change to permissions must also change this table.
 
-export type Entry = {
-  /** Null: any valid key. */
+export type MatrixEntry = {
+  /** Null if any valid key is enough. */
   permission: string | null;
-  /** The field as it is asked for here; a mutation only judges, and names nothing that there is. */
-  ask: string;
+  /**
+   * The selection that the test sends. Mutations are dry runs and refer only to objects that do not exist.
+   */
+  selection: string;
 };
 
-const dry = 'dryRun: true';
+const dryRun = 'dryRun: true';
 const nodes = 'nodes: ["nosuch"], cluster: "nosuch"';
 const operation = '{ state failure { code } }';
 const stackFiles = 'files: [{ name: "a.yml", content: "services: {web: {image: x}}" }]';
 const payload = `{ operation ${operation} }`;
 
-export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string, Entry>> = {
+export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string, MatrixEntry>> = {
   Query: {
-    viewer: { permission: null, ask: 'viewer { id role permissions clusters }' },
-    serverVersion: { permission: null, ask: 'serverVersion' },
-    permissions: { permission: null, ask: 'permissions { name description roles }' },
-    clusters: { permission: 'cluster:read', ask: 'clusters { id }' },
-    cluster: { permission: 'cluster:read', ask: 'cluster(id: "nosuch") { id }' },
-    nodes: { permission: 'cluster:read', ask: 'nodes { totalCount }' },
-    node: { permission: 'cluster:read', ask: 'node(ref: "nosuch") { id }' },
-    hosts: { permission: 'host:read', ask: 'hosts { totalCount }' },
-    host: { permission: 'host:read', ask: 'host(id: "nosuch") { id }' },
-    rejectedAgents: { permission: 'host:read', ask: 'rejectedAgents { hostname }' },
-    secrets: { permission: 'cluster:read', ask: 'secrets(cluster: "nosuch") { totalCount }' },
-    configs: { permission: 'cluster:read', ask: 'configs(cluster: "nosuch") { totalCount }' },
-    networks: { permission: 'cluster:read', ask: 'networks(cluster: "nosuch") { totalCount }' },
-    network: { permission: 'cluster:read', ask: 'network(id: "nosuch", cluster: "nosuch") { id }' },
-    registryCredentials: { permission: 'cluster:read', ask: 'registryCredentials { registry }' },
-    operations: { permission: 'operation:read', ask: 'operations { edges { node { id } } }' },
-    operation: { permission: 'operation:read', ask: 'operation(id: "nosuch") { id }' },
-    auditLog: { permission: 'audit:read', ask: 'auditLog(first: 1) { edges { node { seq } } }' },
-    verifyAudit: { permission: 'audit:read', ask: 'verifyAudit { ok }' },
-    auditHead: { permission: 'audit:read', ask: 'auditHead { seq }' },
-    services: { permission: 'cluster:read', ask: 'services(cluster: "nosuch") { totalCount }' },
-    service: { permission: 'cluster:read', ask: 'service(id: "nosuch", cluster: "nosuch") { id }' },
-    logs: { permission: 'log:read', ask: 'logs(cluster: "nosuch", service: "x") { before }' },
-    problems: { permission: 'cluster:read', ask: 'problems { id }' },
-    stacks: { permission: 'cluster:read', ask: 'stacks(cluster: "nosuch") { name }' },
+    viewer: { permission: null, selection: 'viewer { id role permissions clusters }' },
+    serverVersion: { permission: null, selection: 'serverVersion' },
+    permissions: { permission: null, selection: 'permissions { name description roles }' },
+    clusters: { permission: 'cluster:read', selection: 'clusters { id }' },
+    cluster: { permission: 'cluster:read', selection: 'cluster(id: "nosuch") { id }' },
+    nodes: { permission: 'cluster:read', selection: 'nodes { totalCount }' },
+    node: { permission: 'cluster:read', selection: 'node(ref: "nosuch") { id }' },
+    hosts: { permission: 'host:read', selection: 'hosts { totalCount }' },
+    host: { permission: 'host:read', selection: 'host(id: "nosuch") { id }' },
+    rejectedAgents: { permission: 'host:read', selection: 'rejectedAgents { hostname }' },
+    secrets: { permission: 'cluster:read', selection: 'secrets(cluster: "nosuch") { totalCount }' },
+    configs: { permission: 'cluster:read', selection: 'configs(cluster: "nosuch") { totalCount }' },
+    networks: { permission: 'cluster:read', selection: 'networks(cluster: "nosuch") { totalCount }' },
+    network: { permission: 'cluster:read', selection: 'network(id: "nosuch", cluster: "nosuch") { id }' },
+    registryCredentials: { permission: 'cluster:read', selection: 'registryCredentials { registry }' },
+    operations: { permission: 'operation:read', selection: 'operations { edges { node { id } } }' },
+    operation: { permission: 'operation:read', selection: 'operation(id: "nosuch") { id }' },
+    auditLog: { permission: 'audit:read', selection: 'auditLog(first: 1) { edges { node { seq } } }' },
+    verifyAudit: { permission: 'audit:read', selection: 'verifyAudit { ok }' },
+    auditHead: { permission: 'audit:read', selection: 'auditHead { seq }' },
+    services: { permission: 'cluster:read', selection: 'services(cluster: "nosuch") { totalCount }' },
+    service: { permission: 'cluster:read', selection: 'service(id: "nosuch", cluster: "nosuch") { id }' },
+    logs: { permission: 'log:read', selection: 'logs(cluster: "nosuch", service: "x") { before }' },
+    problems: { permission: 'cluster:read', selection: 'problems { id }' },
+    stacks: { permission: 'cluster:read', selection: 'stacks(cluster: "nosuch") { name }' },
     planStack: {
       permission: 'service:write',
-      ask: `planStack(input: { cluster: "nosuch", stack: "x", ${stackFiles} }) { steps { name } }`,
+      selection: `planStack(input: { cluster: "nosuch", stack: "x", ${stackFiles} }) { steps { name } }`,
     },
     planFleet: {
       permission: 'cluster:read',
-      ask: 'planFleet(document: "{skepFleet: 1, cluster: nosuch, nodes: [{match: {name: nosuch}, role: manager}]}") { inSync }',
+      selection:
+        'planFleet(document: "{skepFleet: 1, cluster: nosuch, nodes: [{match: {name: nosuch}, role: manager}]}") { inSync }',
     },
-    eventCursor: { permission: 'operation:read', ask: 'eventCursor' },
-    maintenanceHooks: { permission: 'maintenance:run', ask: 'maintenanceHooks' },
-    webhooks: { permission: 'webhook:read', ask: 'webhooks { id }' },
-    webhook: { permission: 'webhook:read', ask: 'webhook(id: "nosuch") { id }' },
-    accounts: { permission: 'key:admin', ask: 'accounts { id }' },
-    apiKeys: { permission: 'key:admin', ask: 'apiKeys { id }' },
-    sessions: { permission: null, ask: 'sessions { id }' },
-    enrolments: { permission: 'host:enrol', ask: 'enrolments { id }' },
+    eventCursor: { permission: 'operation:read', selection: 'eventCursor' },
+    maintenanceHooks: { permission: 'maintenance:run', selection: 'maintenanceHooks' },
+    webhooks: { permission: 'webhook:read', selection: 'webhooks { id }' },
+    webhook: { permission: 'webhook:read', selection: 'webhook(id: "nosuch") { id }' },
+    accounts: { permission: 'key:admin', selection: 'accounts { id }' },
+    apiKeys: { permission: 'key:admin', selection: 'apiKeys { id }' },
+    sessions: { permission: null, selection: 'sessions { id }' },
+    enrolments: { permission: 'host:enrol', selection: 'enrolments { id }' },
   },
   Mutation: {
     createWebhook: {
       permission: 'webhook:write',
-      ask: `createWebhook(input: { name: "x", url: "https://receiver.example", alarms: [NODE_DOWN], clusters: ["nosuch"], ${dry} }) ${payload}`,
+      selection: `createWebhook(input: { name: "x", url: "https://receiver.example", alarms: [NODE_DOWN], clusters: ["nosuch"], ${dryRun} }) ${payload}`,
     },
     updateWebhook: {
       permission: 'webhook:write',
-      ask: `updateWebhook(input: { id: "nosuch", enabled: true, ${dry} }) ${operation}`,
+      selection: `updateWebhook(input: { id: "nosuch", enabled: true, ${dryRun} }) ${operation}`,
     },
     rotateWebhookSecret: {
       permission: 'webhook:write',
-      ask: `rotateWebhookSecret(input: { id: "nosuch", ${dry} }) ${payload}`,
+      selection: `rotateWebhookSecret(input: { id: "nosuch", ${dryRun} }) ${payload}`,
     },
     deleteWebhook: {
       permission: 'webhook:write',
-      ask: `deleteWebhook(input: { id: "nosuch", ${dry} }) ${operation}`,
+      selection: `deleteWebhook(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
     testWebhook: {
       permission: 'webhook:write',
-      ask: `testWebhook(input: { id: "nosuch", ${dry} }) ${payload}`,
+      selection: `testWebhook(input: { id: "nosuch", ${dryRun} }) ${payload}`,
     },
     redeliver: {
       permission: 'webhook:write',
-      ask: `redeliver(input: { delivery: "nosuch", ${dry} }) ${operation}`,
+      selection: `redeliver(input: { delivery: "nosuch", ${dryRun} }) ${operation}`,
     },
     adoptCluster: {
       permission: 'cluster:update',
-      ask: `adoptCluster(input: { cluster: "nosuch", ${dry} }) ${operation}`,
+      selection: `adoptCluster(input: { cluster: "nosuch", ${dryRun} }) ${operation}`,
     },
     cancelOperation: {
       permission: 'operation:cancel',
-      ask: `cancelOperation(input: { id: "nosuch", ${dry} }) ${operation}`,
+      selection: `cancelOperation(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
     undoOperation: {
       permission: 'operation:undo',
-      ask: `undoOperation(input: { id: "nosuch", ${dry} }) ${payload}`,
+      selection: `undoOperation(input: { id: "nosuch", ${dryRun} }) ${payload}`,
     },
     pruneHosts: {
       permission: 'host:prune',
-      ask: `pruneHosts(input: { hosts: ["nosuch"], ${dry} }) ${payload}`,
+      selection: `pruneHosts(input: { hosts: ["nosuch"], ${dryRun} }) ${payload}`,
     },
     createAccount: {
       permission: 'key:admin',
-      ask: `createAccount(input: { name: "x", password: "a long password", role: VIEWER, ${dry} }) ${operation}`,
+      selection: `createAccount(input: { name: "x", password: "a long password", role: VIEWER, ${dryRun} }) ${operation}`,
     },
     updateAccount: {
       permission: 'key:admin',
-      ask: `updateAccount(input: { account: "nosuch", disabled: true, ${dry} }) ${operation}`,
+      selection: `updateAccount(input: { account: "nosuch", disabled: true, ${dryRun} }) ${operation}`,
     },
     deleteAccount: {
       permission: 'key:admin',
-      ask: `deleteAccount(input: { account: "nosuch", ${dry} }) ${operation}`,
+      selection: `deleteAccount(input: { account: "nosuch", ${dryRun} }) ${operation}`,
     },
     setPassword: {
       permission: 'session:create',
-      ask: `setPassword(input: { account: "nosuch", password: "a long password", ${dry} }) ${operation}`,
+      selection: `setPassword(input: { account: "nosuch", password: "a long password", ${dryRun} }) ${operation}`,
     },
     createApiKey: {
       permission: 'key:admin',
-      ask: `createApiKey(input: { name: "x", role: VIEWER, ${dry} }) ${payload}`,
+      selection: `createApiKey(input: { name: "x", role: VIEWER, ${dryRun} }) ${payload}`,
     },
     createService: {
       permission: 'service:write',
-      ask: `createService(input: { cluster: "nosuch", name: "x", image: "x", ${dry} }) ${operation}`,
+      selection: `createService(input: { cluster: "nosuch", name: "x", image: "x", ${dryRun} }) ${operation}`,
     },
     deployStack: {
       permission: 'service:write',
-      ask: `deployStack(input: { cluster: "nosuch", stack: "x", ${stackFiles}, ${dry} }) ${operation}`,
+      selection: `deployStack(input: { cluster: "nosuch", stack: "x", ${stackFiles}, ${dryRun} }) ${operation}`,
     },
     rollbackStack: {
       permission: 'service:write',
-      ask: `rollbackStack(input: { cluster: "nosuch", stack: "x", ${dry} }) ${operation}`,
+      selection: `rollbackStack(input: { cluster: "nosuch", stack: "x", ${dryRun} }) ${operation}`,
     },
     removeStack: {
       permission: 'service:write',
-      ask: `removeStack(input: { cluster: "nosuch", stack: "x", ${dry} }) ${operation}`,
+      selection: `removeStack(input: { cluster: "nosuch", stack: "x", ${dryRun} }) ${operation}`,
     },
     removeService: {
       permission: 'service:write',
-      ask: `removeService(input: { cluster: "nosuch", service: "x", ${dry} }) ${operation}`,
+      selection: `removeService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
     },
     rollbackService: {
       permission: 'service:write',
-      ask: `rollbackService(input: { cluster: "nosuch", service: "x", ${dry} }) ${operation}`,
+      selection: `rollbackService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
     },
     scaleService: {
       permission: 'service:write',
-      ask: `scaleService(input: { cluster: "nosuch", services: [{ service: "x", replicas: 1 }], ${dry} }) ${operation}`,
+      selection: `scaleService(input: { cluster: "nosuch", services: [{ service: "x", replicas: 1 }], ${dryRun} }) ${operation}`,
     },
     updateService: {
       permission: 'service:write',
-      ask: `updateService(input: { cluster: "nosuch", service: "x", image: "x", ${dry} }) ${operation}`,
+      selection: `updateService(input: { cluster: "nosuch", service: "x", image: "x", ${dryRun} }) ${operation}`,
     },
-    createSignInLink: { permission: 'session:create', ask: `createSignInLink(input: { ${dry} }) ${payload}` },
-    createEnrolment: { permission: 'host:enrol', ask: `createEnrolment(input: { ${dry} }) ${payload}` },
+    createSignInLink: {
+      permission: 'session:create',
+      selection: `createSignInLink(input: { ${dryRun} }) ${payload}`,
+    },
+    createEnrolment: {
+      permission: 'host:enrol',
+      selection: `createEnrolment(input: { ${dryRun} }) ${payload}`,
+    },
     createConfig: {
       permission: 'config:write',
-      ask: `createConfig(input: { cluster: "nosuch", name: "x", value: "v", ${dry} }) ${operation}`,
+      selection: `createConfig(input: { cluster: "nosuch", name: "x", value: "v", ${dryRun} }) ${operation}`,
     },
     removeConfig: {
       permission: 'config:write',
-      ask: `removeConfig(input: { cluster: "nosuch", config: "x", ${dry} }) ${operation}`,
+      selection: `removeConfig(input: { cluster: "nosuch", config: "x", ${dryRun} }) ${operation}`,
     },
     createSecret: {
       permission: 'secret:write',
-      ask: `createSecret(input: { cluster: "nosuch", name: "x", value: "v", ${dry} }) ${operation}`,
+      selection: `createSecret(input: { cluster: "nosuch", name: "x", value: "v", ${dryRun} }) ${operation}`,
     },
     removeSecret: {
       permission: 'secret:write',
-      ask: `removeSecret(input: { cluster: "nosuch", secret: "x", ${dry} }) ${operation}`,
+      selection: `removeSecret(input: { cluster: "nosuch", secret: "x", ${dryRun} }) ${operation}`,
     },
     rotateConfig: {
       permission: 'config:write',
-      ask: `rotateConfig(input: { cluster: "nosuch", config: "x", value: "v", ${dry} }) ${operation}`,
+      selection: `rotateConfig(input: { cluster: "nosuch", config: "x", value: "v", ${dryRun} }) ${operation}`,
     },
     rotateSecret: {
       permission: 'secret:write',
-      ask: `rotateSecret(input: { cluster: "nosuch", secret: "x", value: "v", ${dry} }) ${operation}`,
+      selection: `rotateSecret(input: { cluster: "nosuch", secret: "x", value: "v", ${dryRun} }) ${operation}`,
     },
     applyFleet: {
       permission: 'fleet:apply',
-      ask: `applyFleet(input: { document: "{skepFleet: 1, cluster: nosuch, nodes: [{host: nosuch, role: manager}]}", ${dry} }) ${operation}`,
+      selection: `applyFleet(input: { document: "{skepFleet: 1, cluster: nosuch, nodes: [{host: nosuch, role: manager}]}", ${dryRun} }) ${operation}`,
     },
     forgetFleet: {
       permission: 'fleet:apply',
-      ask: `forgetFleet(input: { cluster: "nosuch", ${dry} }) ${operation}`,
+      selection: `forgetFleet(input: { cluster: "nosuch", ${dryRun} }) ${operation}`,
     },
     createNetwork: {
       permission: 'network:write',
-      ask: `createNetwork(input: { cluster: "nosuch", name: "x", ${dry} }) ${operation}`,
+      selection: `createNetwork(input: { cluster: "nosuch", name: "x", ${dryRun} }) ${operation}`,
     },
     removeNetwork: {
       permission: 'network:write',
-      ask: `removeNetwork(input: { cluster: "nosuch", network: "x", ${dry} }) ${operation}`,
+      selection: `removeNetwork(input: { cluster: "nosuch", network: "x", ${dryRun} }) ${operation}`,
     },
     saveRegistryCredentials: {
       permission: 'registry:write',
-      ask: `saveRegistryCredentials(input: { cluster: "nosuch", registry: "r.test", username: "x", password: "x", ${dry} }) ${operation}`,
+      selection: `saveRegistryCredentials(input: { cluster: "nosuch", registry: "r.test", username: "x", password: "x", ${dryRun} }) ${operation}`,
     },
     removeRegistryCredentials: {
       permission: 'registry:write',
-      ask: `removeRegistryCredentials(input: { cluster: "nosuch", registry: "r.test", ${dry} }) ${operation}`,
+      selection: `removeRegistryCredentials(input: { cluster: "nosuch", registry: "r.test", ${dryRun} }) ${operation}`,
     },
     decommissionNodes: {
       permission: 'node:remove',
-      ask: `decommissionNodes(input: { ${nodes}, ${dry} }) ${operation}`,
+      selection: `decommissionNodes(input: { ${nodes}, ${dryRun} }) ${operation}`,
     },
-    demoteNodes: { permission: 'node:demote', ask: `demoteNodes(input: { ${nodes}, ${dry} }) ${operation}` },
+    demoteNodes: {
+      permission: 'node:demote',
+      selection: `demoteNodes(input: { ${nodes}, ${dryRun} }) ${operation}`,
+    },
     drainNodes: {
       permission: 'node:availability',
-      ask: `drainNodes(input: { ${nodes}, ${dry} }) ${operation}`,
+      selection: `drainNodes(input: { ${nodes}, ${dryRun} }) ${operation}`,
     },
     forgetCluster: {
       permission: 'cluster:update',
-      ask: `forgetCluster(input: { cluster: "nosuch", ${dry} }) ${operation}`,
+      selection: `forgetCluster(input: { cluster: "nosuch", ${dryRun} }) ${operation}`,
     },
     forgetHost: {
       permission: 'host:update',
-      ask: `forgetHost(input: { id: "nosuch", ${dry} }) ${operation}`,
+      selection: `forgetHost(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
     initCluster: {
       permission: 'cluster:init',
-      ask: `initCluster(input: { host: "nosuch", ${dry} }) ${operation}`,
+      selection: `initCluster(input: { host: "nosuch", ${dryRun} }) ${operation}`,
     },
     joinHosts: {
       permission: 'host:join',
-      ask: `joinHosts(input: { cluster: "nosuch", hosts: [{ host: "nosuch" }], ${dry} }) ${operation}`,
+      selection: `joinHosts(input: { cluster: "nosuch", hosts: [{ host: "nosuch" }], ${dryRun} }) ${operation}`,
     },
     leaveSwarm: {
       permission: 'host:leave',
-      ask: `leaveSwarm(input: { hosts: ["nosuch"], ${dry} }) ${operation}`,
+      selection: `leaveSwarm(input: { hosts: ["nosuch"], ${dryRun} }) ${operation}`,
     },
     pauseMaintenance: {
       permission: 'maintenance:run',
-      ask: `pauseMaintenance(input: { operation: "nosuch", ${dry} }) ${operation}`,
+      selection: `pauseMaintenance(input: { operation: "nosuch", ${dryRun} }) ${operation}`,
     },
     proceedMaintenance: {
       permission: 'maintenance:run',
-      ask: `proceedMaintenance(input: { operation: "nosuch", ${dry} }) ${operation}`,
+      selection: `proceedMaintenance(input: { operation: "nosuch", ${dryRun} }) ${operation}`,
     },
     preflight: {
       permission: 'host:preflight',
-      ask: `preflight(input: { hosts: [{ host: "nosuch" }], ${dry} }) ${payload}`,
+      selection: `preflight(input: { hosts: [{ host: "nosuch" }], ${dryRun} }) ${payload}`,
     },
     promoteNodes: {
       permission: 'node:promote',
-      ask: `promoteNodes(input: { ${nodes}, ${dry} }) ${operation}`,
+      selection: `promoteNodes(input: { ${nodes}, ${dryRun} }) ${operation}`,
     },
     dissolveCluster: {
       permission: 'cluster:force',
-      ask: `dissolveCluster(input: { cluster: "nosuch", confirm: "x", ${dry} }) ${operation}`,
+      selection: `dissolveCluster(input: { cluster: "nosuch", confirm: "x", ${dryRun} }) ${operation}`,
     },
     recoverCluster: {
       permission: 'cluster:force',
-      ask: `recoverCluster(input: { cluster: "nosuch", host: "nosuch", confirm: "x", ${dry} }) ${operation}`,
+      selection: `recoverCluster(input: { cluster: "nosuch", host: "nosuch", confirm: "x", ${dryRun} }) ${operation}`,
     },
     releaseHost: {
       permission: 'host:enrol',
-      ask: `releaseHost(input: { id: "nosuch", ${dry} }) ${operation}`,
+      selection: `releaseHost(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
-    removeNodes: { permission: 'node:remove', ask: `removeNodes(input: { ${nodes}, ${dry} }) ${operation}` },
+    removeNodes: {
+      permission: 'node:remove',
+      selection: `removeNodes(input: { ${nodes}, ${dryRun} }) ${operation}`,
+    },
     renameCluster: {
       permission: 'cluster:update',
-      ask: `renameCluster(input: { cluster: "nosuch", name: "x", ${dry} }) ${operation}`,
+      selection: `renameCluster(input: { cluster: "nosuch", name: "x", ${dryRun} }) ${operation}`,
     },
     renameHost: {
       permission: 'host:update',
-      ask: `renameHost(input: { id: "nosuch", name: "x", ${dry} }) ${operation}`,
+      selection: `renameHost(input: { id: "nosuch", name: "x", ${dryRun} }) ${operation}`,
     },
     resumeMaintenance: {
       permission: 'maintenance:run',
-      ask: `resumeMaintenance(input: { operation: "nosuch", ${dry} }) ${operation}`,
+      selection: `resumeMaintenance(input: { operation: "nosuch", ${dryRun} }) ${operation}`,
     },
     revealJoinToken: {
       permission: 'secret:reveal',
-      ask: `revealJoinToken(input: { cluster: "nosuch", role: WORKER, ${dry} }) ${payload}`,
+      selection: `revealJoinToken(input: { cluster: "nosuch", role: WORKER, ${dryRun} }) ${payload}`,
     },
     revealUnlockKey: {
       permission: 'secret:reveal',
-      ask: `revealUnlockKey(input: { cluster: "nosuch", ${dry} }) ${payload}`,
+      selection: `revealUnlockKey(input: { cluster: "nosuch", ${dryRun} }) ${payload}`,
     },
     revokeSession: {
       permission: 'session:create',
-      ask: `revokeSession(input: { id: "nosuch", ${dry} }) ${operation}`,
+      selection: `revokeSession(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
     revokeApiKey: {
       permission: 'key:admin',
-      ask: `revokeApiKey(input: { id: "nosuch", ${dry} }) ${operation}`,
+      selection: `revokeApiKey(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
     revokeHost: {
       permission: 'host:update',
-      ask: `revokeHost(input: { id: "nosuch", ${dry} }) ${operation}`,
+      selection: `revokeHost(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
     rollMaintenance: {
       permission: 'maintenance:run',
-      ask: `rollMaintenance(input: { ${nodes}, ${dry} }) ${operation}`,
+      selection: `rollMaintenance(input: { ${nodes}, ${dryRun} }) ${operation}`,
     },
     rotateCA: {
       permission: 'secret:rotate',
-      ask: `rotateCA(input: { cluster: "nosuch", ${dry} }) ${operation}`,
+      selection: `rotateCA(input: { cluster: "nosuch", ${dryRun} }) ${operation}`,
     },
     rotateJoinToken: {
       permission: 'secret:rotate',
-      ask: `rotateJoinToken(input: { cluster: "nosuch", role: WORKER, ${dry} }) ${operation}`,
+      selection: `rotateJoinToken(input: { cluster: "nosuch", role: WORKER, ${dryRun} }) ${operation}`,
     },
     rotateUnlockKey: {
       permission: 'secret:rotate',
-      ask: `rotateUnlockKey(input: { cluster: "nosuch", ${dry} }) ${operation}`,
+      selection: `rotateUnlockKey(input: { cluster: "nosuch", ${dryRun} }) ${operation}`,
     },
     sealAudit: {
       permission: 'audit:seal',
-      ask: `sealAudit(input: { before: "2000-01-01T00:00:00Z", ${dry} }) ${operation}`,
+      selection: `sealAudit(input: { before: "2000-01-01T00:00:00Z", ${dryRun} }) ${operation}`,
     },
     setNodeAvailability: {
       permission: 'node:availability',
-      ask: `setNodeAvailability(input: { ${nodes}, availability: PAUSE, ${dry} }) ${operation}`,
+      selection: `setNodeAvailability(input: { ${nodes}, availability: PAUSE, ${dryRun} }) ${operation}`,
     },
     unlockHosts: {
       permission: 'cluster:update',
-      ask: `unlockHosts(input: { hosts: ["nosuch"], ${dry} }) ${operation}`,
+      selection: `unlockHosts(input: { hosts: ["nosuch"], ${dryRun} }) ${operation}`,
     },
     updateAgents: {
       permission: 'host:update',
-      ask: `updateAgents(input: { hosts: ["nosuch"], ${dry} }) ${operation}`,
+      selection: `updateAgents(input: { hosts: ["nosuch"], ${dryRun} }) ${operation}`,
     },
     updateCluster: {
       permission: 'cluster:update',
-      ask: `updateCluster(input: { cluster: "nosuch", autolock: true, ${dry} }) ${operation}`,
+      selection: `updateCluster(input: { cluster: "nosuch", autolock: true, ${dryRun} }) ${operation}`,
     },
     updateNodeLabels: {
       permission: 'node:label',
-      ask: `updateNodeLabels(input: { ${nodes}, remove: ["x"], ${dry} }) ${operation}`,
+      selection: `updateNodeLabels(input: { ${nodes}, remove: ["x"], ${dryRun} }) ${operation}`,
     },
   },
   Subscription: {
-    nodeChanged: { permission: 'cluster:read', ask: 'nodeChanged(after: $after) { cursor }' },
-    hostChanged: { permission: 'host:read', ask: 'hostChanged(after: $after) { cursor }' },
-    clusterChanged: { permission: 'cluster:read', ask: 'clusterChanged(after: $after) { cursor }' },
-    operationChanged: { permission: 'operation:read', ask: 'operationChanged(after: $after) { cursor }' },
-    serviceChanged: { permission: 'cluster:read', ask: 'serviceChanged(after: $after) { cursor }' },
-    networkChanged: { permission: 'cluster:read', ask: 'networkChanged(after: $after) { cursor }' },
-    secretChanged: { permission: 'cluster:read', ask: 'secretChanged(after: $after) { cursor }' },
-    configChanged: { permission: 'cluster:read', ask: 'configChanged(after: $after) { cursor }' },
+    nodeChanged: { permission: 'cluster:read', selection: 'nodeChanged(after: $after) { cursor }' },
+    hostChanged: { permission: 'host:read', selection: 'hostChanged(after: $after) { cursor }' },
+    clusterChanged: { permission: 'cluster:read', selection: 'clusterChanged(after: $after) { cursor }' },
+    operationChanged: {
+      permission: 'operation:read',
+      selection: 'operationChanged(after: $after) { cursor }',
+    },
+    serviceChanged: { permission: 'cluster:read', selection: 'serviceChanged(after: $after) { cursor }' },
+    networkChanged: { permission: 'cluster:read', selection: 'networkChanged(after: $after) { cursor }' },
+    secretChanged: { permission: 'cluster:read', selection: 'secretChanged(after: $after) { cursor }' },
+    configChanged: { permission: 'cluster:read', selection: 'configChanged(after: $after) { cursor }' },
     logLines: {
       permission: 'log:read',
-      ask: 'logLines(cluster: "nosuch", service: "x", after: $after) { cursor }',
+      selection: 'logLines(cluster: "nosuch", service: "x", after: $after) { cursor }',
     },
-    problemChanged: { permission: 'cluster:read', ask: 'problemChanged(after: $after) { cursor }' },
-    driftChanged: { permission: 'cluster:read', ask: 'driftChanged(after: $after) { cursor }' },
-    auditRecorded: { permission: 'audit:read', ask: 'auditRecorded(after: $after) { cursor }' },
+    problemChanged: { permission: 'cluster:read', selection: 'problemChanged(after: $after) { cursor }' },
+    driftChanged: { permission: 'cluster:read', selection: 'driftChanged(after: $after) { cursor }' },
+    auditRecorded: { permission: 'audit:read', selection: 'auditRecorded(after: $after) { cursor }' },
   },
 };
 
-const viewer = [
+const viewerPermissions = [
   'cluster:read',
   'host:read',
   'operation:read',
@@ -359,8 +377,8 @@ const viewer = [
   'metrics:read',
   'session:create',
 ];
-const operator = [
-  ...viewer,
+const operatorPermissions = [
+  ...viewerPermissions,
   'node:availability',
   'node:label',
   'node:promote',
@@ -373,8 +391,8 @@ const operator = [
   'maintenance:run',
   'host:preflight',
 ];
-const admin = [
-  ...operator,
+const adminPermissions = [
+  ...operatorPermissions,
   'audit:export',
   'audit:seal',
   'fleet:apply',
@@ -395,38 +413,46 @@ const admin = [
   'registry:write',
 ];
 
-export type Caller = {
+export type TestCaller = {
   caller: string;
-  /** Of its key, as createApiKey takes it; `scoped`: for one cluster only, or for none at all. */
+  /** The input for `createApiKey`. `scoped` limits the key to one cluster or to none. */
   key: { role: string; permissions?: string[]; scoped?: 'ONE' | 'NONE' };
-  holds: readonly string[];
+  effectivePermissions: readonly string[];
 };
 
-export const callers: readonly Caller[] = [
-  { caller: 'viewer', key: { role: 'VIEWER' }, holds: viewer },
+export const callers: readonly TestCaller[] = [
+  { caller: 'viewer', key: { role: 'VIEWER' }, effectivePermissions: viewerPermissions },
   {
     caller: 'viewer with node:demote',
     key: { role: 'VIEWER', permissions: ['node:demote'] },
-    holds: [...viewer, 'node:demote'],
+    effectivePermissions: [...viewerPermissions, 'node:demote'],
   },
-  { caller: 'operator', key: { role: 'OPERATOR' }, holds: operator },
-  { caller: 'admin', key: { role: 'ADMIN' }, holds: admin },
+  { caller: 'operator', key: { role: 'OPERATOR' }, effectivePermissions: operatorPermissions },
+  { caller: 'admin', key: { role: 'ADMIN' }, effectivePermissions: adminPermissions },
   {
     caller: 'admin with secret:reveal',
     key: { role: 'ADMIN', permissions: ['secret:reveal'] },
-    holds: [...admin, 'secret:reveal'],
+    effectivePermissions: [...adminPermissions, 'secret:reveal'],
   },
   {
     caller: 'admin with cluster:force',
     key: { role: 'ADMIN', permissions: ['cluster:force'] },
-    holds: [...admin, 'cluster:force'],
+    effectivePermissions: [...adminPermissions, 'cluster:force'],
   },
-  { caller: 'admin of one cluster', key: { role: 'ADMIN', scoped: 'ONE' }, holds: admin },
-  { caller: 'operator of one cluster', key: { role: 'OPERATOR', scoped: 'ONE' }, holds: operator },
-  // A permission that is held in no scope is not held.
+  {
+    caller: 'admin of one cluster',
+    key: { role: 'ADMIN', scoped: 'ONE' },
+    effectivePermissions: adminPermissions,
+  },
+  {
+    caller: 'operator of one cluster',
+    key: { role: 'OPERATOR', scoped: 'ONE' },
+    effectivePermissions: operatorPermissions,
+  },
+  // A permission that applies to no cluster counts as missing.
   {
     caller: 'admin of no cluster',
     key: { role: 'ADMIN', permissions: ['secret:reveal', 'cluster:force'], scoped: 'NONE' },
-    holds: [],
+    effectivePermissions: [],
   },
 ];

@@ -11,7 +11,7 @@ import { createEvents } from '../../../server/platform/events/events.ts';
 import { createLog } from '../../../server/platform/log.ts';
 import { createClock } from '../../../shared/clock.ts';
 import { at } from '../../support/at.ts';
-import { temporaryDatabase } from '../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../platform/temporary-database.ts';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -27,7 +27,7 @@ const createClockByHand = () => {
 };
 
 const createParts = async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   const { clock, pass } = createClockByHand();
   const events = await createEvents({ db, clock, generation: 'g' });
   const apiKeys = await createApiKeys({ db, events, clock });

@@ -9,12 +9,12 @@ import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createLog } from '../../../server/platform/log.ts';
 import { createClock } from '../../../shared/clock.ts';
-import { temporaryDatabase } from '../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../platform/temporary-database.ts';
 
 const hourMs = 3_600_000;
 
 const createParts = async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   let now = new Date('2030-01-01T00:00:00Z').getTime();
   const clock = { ...createClock(), now: () => new Date(now) };
   const events = await createEvents({ db, clock, generation: 'g' });

@@ -1,40 +1,45 @@
-// A document asked over HTTP and over a socket: what holds for one must hold for the other.
+// Sends a document over HTTP or over a WebSocket, so that tests can assert the same behaviour for both.
 import type { ServerProcess } from '../../../lab/processes.ts';
 import { until } from '../../support/until.ts';
 import { openSocket, send } from './raw.ts';
 
-export type Said = {
+export type TransportResult = {
   codes: (string | undefined)[];
   messages: string[];
   data: Record<string, any> | null | undefined;
   text: string;
 };
 
-type Answered = { data?: any; errors?: { message: string; extensions?: { code?: string } }[] };
-const said = ({ data, errors = [] }: Answered, text: string): Said => ({
+type ResponseBody = { data?: any; errors?: { message: string; extensions?: { code?: string } }[] };
+const toResult = ({ data, errors = [] }: ResponseBody, text: string): TransportResult => ({
   codes: errors.map(({ extensions }) => extensions?.code),
   messages: errors.map(({ message }) => message),
   data,
   text,
 });
 
-export type Way = {
+export type Transport = {
   way: string;
-  ask(server: ServerProcess, query: string, variables?: Record<string, unknown>, key?: string): Promise<Said>;
+  request(
+    server: ServerProcess,
+    query: string,
+    variables?: Record<string, unknown>,
+    key?: string,
+  ): Promise<TransportResult>;
 };
 
-export const ways: readonly Way[] = [
+export const ways: readonly Transport[] = [
   {
     way: 'HTTP',
-    ask: async (server, query, variables = {}, key = server.adminKey) => {
+    request: async (server, query, variables = {}, key = server.adminKey) => {
       const { text, status } = await send(server, { body: JSON.stringify({ query, variables }), key });
       if (status >= 500) throw new Error(`status ${status}: ${text}`);
-      return said(JSON.parse(text) as Answered, text);
+      return toResult(JSON.parse(text) as ResponseBody, text);
     },
   },
   {
     way: 'a WebSocket',
-    ask: async (server, query, variables = {}, key = server.adminKey) => {
+    request: async (server, query, variables = {}, key = server.adminKey) => {
       const socket = openSocket(server);
       let code: number | null = null;
       void socket.closed.then((closed) => {
@@ -49,8 +54,8 @@ export const ways: readonly Way[] = [
         return socket.messages.find(({ type }) => type === 'next' || type === 'error');
       }, 'an answer');
       socket.close();
-      const answer = message.type === 'error' ? { errors: message.payload } : message.payload;
-      return said(answer as Answered, JSON.stringify(message));
+      const body = message.type === 'error' ? { errors: message.payload } : message.payload;
+      return toResult(body as ResponseBody, JSON.stringify(message));
     },
   },
 ];

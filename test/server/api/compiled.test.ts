@@ -14,7 +14,7 @@ import { describe, expect, it } from 'vitest';
 import { createCompileQuery } from '../../../server/api/compiled/compile-query.ts';
 import { schema } from '../../../server/api/schema.ts';
 import type { Context } from '../../../server/graphql/context.ts';
-import { dependencyOf } from '../../../server/graphql/projection.ts';
+import { getFieldDependency } from '../../../server/graphql/projection.ts';
 import type { Cluster } from '../../../server/swarm/clusters/cluster.ts';
 import { createSortedNodes } from '../../../server/swarm/nodes/list.ts';
 
@@ -179,7 +179,7 @@ const selection = (type: GraphQLOutputType, depth: number): fc.Arbitrary<string>
   if (!isObjectType(named)) throw new Error(`${named.name} is held`);
   const fields = Object.values(named.getFields()).filter(
     (field) =>
-      dependencyOf(named, field) !== null &&
+      getFieldDependency(named, field) !== null &&
       `${named.name}.${field.name}` !== 'Query.node' &&
       (depth > 0 || isLeafType(getNamedType(field.type))),
   );

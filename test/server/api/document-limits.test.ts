@@ -179,16 +179,16 @@ const enough: { of: string; query: string }[] = [
   },
 ];
 
-describe.each(ways)('over $way', ({ ask }) => {
+describe.each(ways)('over $way', ({ request }) => {
   it.each(tooMuch)('$of: refused', async ({ query, says }) => {
-    const { codes, messages, data } = await ask(server, query, query.includes('$n') ? { n: 1_000 } : {});
+    const { codes, messages, data } = await request(server, query, query.includes('$n') ? { n: 1_000 } : {});
     expect(new Set(codes)).toEqual(new Set(['BAD_USER_INPUT']));
     expect(messages.join('\n')).toMatch(says);
     expect(data ?? null).toBeNull();
   });
 
   it.each(enough)('$of: accepted', async ({ query }) => {
-    const { codes, messages } = await ask(server, query);
+    const { codes, messages } = await request(server, query);
     expect(messages).toEqual([]);
     expect(codes).toEqual([]);
   });
@@ -196,7 +196,7 @@ describe.each(ways)('over $way', ({ ask }) => {
   it('a page size is validated against the limit of its field', async () => {
     for (const n of [0, 1_001, 2_000_000_000]) {
       const query = 'query($n: Int!) { nodes(first: $n) { totalCount } }';
-      const { messages } = await ask(server, query, { n });
+      const { messages } = await request(server, query, { n });
       expect(messages).toEqual([`first is ${n}, but must be between 1 and 1000`]);
     }
   });
@@ -210,11 +210,11 @@ describe.each(ways)('over $way', ({ ask }) => {
       '{ nodes(filter: { role: [MANAGR] }) { totalCount } }',
       'query($f: NodeFiltr) { nodes(filter: $f) { totalCount } }',
     ]) {
-      const { text, codes } = await ask(server, query);
+      const { text, codes } = await request(server, query);
       expect(text).not.toMatch(/did you mean/i);
       expect(new Set(codes)).toEqual(new Set(['BAD_USER_INPUT']));
     }
-    const { messages } = await ask(server, 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }', {
+    const { messages } = await request(server, 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }', {
       f: { role: ['MANAGR'], text: 'canary-77' },
     });
     expect(messages).toEqual([
@@ -223,22 +223,22 @@ describe.each(ways)('over $way', ({ ask }) => {
   });
 
   it('a name in another letter case gets the correct one as a suggestion', async () => {
-    const { messages } = await ask(server, 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }', {
+    const { messages } = await request(server, 'query($f: NodeFilter) { nodes(filter: $f) { totalCount } }', {
       f: { availability: ['drain'] },
     });
     expect(messages).toEqual([
       'Variable "$f" got an invalid value at "f.availability[0]": Value "drain" does not exist in "Availability" enum. Did you mean "DRAIN"?',
     ]);
-    const inText = await ask(server, '{ nodes(filter: { availability: [drain] }) { totalCount } }');
+    const inText = await request(server, '{ nodes(filter: { availability: [drain] }) { totalCount } }');
     expect(inText.messages).toEqual([
       'Value "drain" does not exist in "Availability" enum. Did you mean "DRAIN"?',
     ]);
   });
 
   it('returns three of many errors, none longer than 500 characters', async () => {
-    const { codes } = await ask(server, '{ a b c d e f g h }');
+    const { codes } = await request(server, '{ a b c d e f g h }');
     expect(codes).toEqual(['BAD_USER_INPUT', 'BAD_USER_INPUT', 'BAD_USER_INPUT']);
-    const { messages } = await ask(server, `{ ${'x'.repeat(100_000)} }`);
+    const { messages } = await request(server, `{ ${'x'.repeat(100_000)} }`);
     expect(messages[0]?.length).toBeLessThanOrEqual(501);
   });
 });
@@ -257,13 +257,13 @@ describe('the documented examples', () => {
       return [...text.matchAll(/^```graphql\n(.*?)^```$/gms)].map(([, query = '']) => ({ name, query }));
     });
 
-  it.each(ways)('are within the limits, over $way', async ({ ask }) => {
+  it.each(ways)('are within the limits, over $way', async ({ request }) => {
     expect(shown.length).toBeGreaterThan(0);
     // A subscription waits for an event and a mutation needs variables: their limits are those of what they select.
     for (const { name, query } of shown.filter(
       ({ query: text }) => !/^\s*(subscription|mutation)/.test(text),
     )) {
-      const { messages } = await ask(server, query);
+      const { messages } = await request(server, query);
       expect({ name, messages: messages.filter((text) => /the query (could|has)/.test(text)) }).toEqual({
         name,
         messages: [],

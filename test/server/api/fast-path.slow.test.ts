@@ -10,8 +10,8 @@ import { changeLabels } from '../../support/labels.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
-import { type HeldQuery, heldQueries, heldServices } from './cached-queries.ts';
-import { send, type Told } from './raw.ts';
+import { type CachedQuery, cachedQueries, cachedServiceQueries } from './cached-queries.ts';
+import { type RawResponse, send } from './raw.ts';
 
 /** Of no projection: with it, a query is not held. */
 const beside = 'beside: __schema { queryType { name } }';
@@ -27,17 +27,17 @@ describe(`the fast path (${enginesLabel})`, () => {
   const keyFor = async (name: string, more: Variables = {}): Promise<string> =>
     (await perform('createApiKey', { name, role: 'VIEWER', ...more })).payload.key;
   const bodyOf = (query: string, variables: Variables = {}): string => JSON.stringify({ query, variables });
-  const byLane = (key: string | null, { of }: HeldQuery, variables?: Variables): Promise<Told> =>
-    send(system.server, { body: bodyOf(of(''), variables), key });
-  const aroundIt = async (key: string, { of }: HeldQuery, variables?: Variables): Promise<string> => {
-    const { data, text } = await send(system.server, { body: bodyOf(of(beside), variables), key });
+  const byLane = (key: string | null, { build }: CachedQuery, variables?: Variables): Promise<RawResponse> =>
+    send(system.server, { body: bodyOf(build(''), variables), key });
+  const aroundIt = async (key: string, { build }: CachedQuery, variables?: Variables): Promise<string> => {
+    const { data, text } = await send(system.server, { body: bodyOf(build(beside), variables), key });
     if (!data?.beside) throw new Error(`not answered: ${text}`);
     const { beside: _, ...rest } = data;
     return JSON.stringify({ data: rest });
   };
 
   /** Between two answers of yoga that are the same nothing has changed: what the lane said then must be that, too. */
-  const expectSame = (key: string, query: HeldQuery, variables: Variables): Promise<unknown> =>
+  const expectSame = (key: string, query: CachedQuery, variables: Variables): Promise<unknown> =>
     until(async () => {
       const before = await aroundIt(key, query, variables);
       const told = [await byLane(key, query, variables), await byLane(key, query, variables)];
@@ -80,7 +80,7 @@ describe(`the fast path (${enginesLabel})`, () => {
   afterAll(() => system.stop());
 
   describe('refuses', () => {
-    const [page] = heldQueries;
+    const [page] = cachedQueries;
     if (!page) throw new Error('no query');
     const warm = async (key: string): Promise<void> => {
       for (let turn = 0; turn < 2; turn += 1) expect((await byLane(key, page)).status).toBe(200);
@@ -118,13 +118,13 @@ describe(`the fast path (${enginesLabel})`, () => {
 
     it('an anonymous request and a body that is too large', async () => {
       expect((await byLane(null, page)).status).toBe(401);
-      const body = `${bodyOf(page.of(''))}${' '.repeat(1_572_864)}`;
+      const body = `${bodyOf(page.build(''))}${' '.repeat(1_572_864)}`;
       expect((await send(system.server, { body })).status).toBe(413);
     });
   });
 
   it('responds as Yoga does, for any Accept header', async () => {
-    const [page] = heldQueries;
+    const [page] = cachedQueries;
     if (!page) throw new Error('no query');
     for (const accept of [
       '*/*',
@@ -136,13 +136,15 @@ describe(`the fast path (${enginesLabel})`, () => {
       'text/html',
     ]) {
       const [held, around] = await Promise.all(
-        ['', beside].map((more) => send(system.server, { body: bodyOf(page.of(more)), headers: { accept } })),
+        ['', beside].map((more) =>
+          send(system.server, { body: bodyOf(page.build(more)), headers: { accept } }),
+        ),
       );
-      const shown = ({ status, headers }: Told) => {
+      const shown = ({ status, headers }: RawResponse) => {
         const { date: _, 'content-length': __, ...rest } = Object.fromEntries(headers);
         return { accept, status, ...rest };
       };
-      expect(shown(held as Told)).toEqual(shown(around as Told));
+      expect(shown(held as RawResponse)).toEqual(shown(around as RawResponse));
     }
   });
 
@@ -153,7 +155,7 @@ describe(`the fast path (${enginesLabel})`, () => {
     });
     const question = fc.record({
       viewer: fc.nat(4),
-      query: fc.constantFrom(...heldQueries),
+      query: fc.constantFrom(...cachedQueries),
       variables: fc.record(
         {
           first: fc.integer({ min: 1, max: 4 }),
@@ -190,7 +192,7 @@ describe(`the fast path (${enginesLabel})`, () => {
           const set = [{ key: 'shown', value: step.value }];
           await changeLabels(system.graphql, { cluster: cluster.id, nodes: [id], set });
           // At once, and not only some time later.
-          const { text } = await byLane(at(viewers, 0), at(heldQueries, 0));
+          const { text } = await byLane(at(viewers, 0), at(cachedQueries, 0));
           const { edges } = JSON.parse(text).data.nodes;
           const told = edges.find(({ node }: { node: { id: string } }) => node.id === id).node.labels;
           expect(told).toContainEqual(at(set, 0));
@@ -201,7 +203,7 @@ describe(`the fast path (${enginesLabel})`, () => {
   });
 
   it('never returns bytes that were cached for a key with other permissions', async () => {
-    for (const query of heldQueries)
+    for (const query of cachedQueries)
       for (const [index, key] of viewers.entries()) {
         const { text } = await byLane(key, query);
         const others = index === 2 ? clusters[1] : index === 3 ? clusters[0] : null;
@@ -239,7 +241,7 @@ describe(`the fast path (${enginesLabel})`, () => {
       }
       for (const key of askers)
         for (const cluster of clusters)
-          for (const query of heldServices(cluster))
+          for (const query of cachedServiceQueries(cluster))
             await expectSame(
               key,
               query,
@@ -247,7 +249,7 @@ describe(`the fast path (${enginesLabel})`, () => {
             );
     }
     const names = async (key: string, index: number) =>
-      (await byLane(key, at(heldServices(at(clusters, index)), 0))).data?.services?.edges.map(
+      (await byLane(key, at(cachedServiceQueries(at(clusters, index)), 0))).data?.services?.edges.map(
         ({ node }: any) => node.name,
       );
     // The first service is in `shop` now: the last round was an odd one.

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
-import { post, type Sent, send, sendBytes } from './raw.ts';
+import { formatPostRequest, type RawRequest, send, sendBytes } from './raw.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));
 const console1 = 'https://console.example';
@@ -32,7 +32,7 @@ const typename = json({ query: '{ __typename }' });
 const nested = (open: string, close: string, times: number): string =>
   open.repeat(times) + close.repeat(times);
 
-type Refused = Sent & { of: string; status: number; code?: string };
+type Refused = RawRequest & { of: string; status: number; code?: string };
 const refused: Refused[] = [
   { of: 'a query by GET', method: 'GET', status: 405 },
   { of: 'PUT', method: 'PUT', body: typename, status: 405 },
@@ -154,7 +154,7 @@ describe('is refused, with a status and a code', () => {
       'Content-Length: 5\r\n',
       'Transfer-Encoding : x\r\n',
     ]) {
-      const text = await sendBytes(server, post(server.adminKey, typename, head));
+      const text = await sendBytes(server, formatPostRequest(server.adminKey, typename, head));
       expect(text).toMatch(/^HTTP\/1\.1 400 /);
     }
   });
@@ -162,7 +162,7 @@ describe('is refused, with a status and a code', () => {
   it('headers of more than 16 KB', async () => {
     const text = await sendBytes(
       server,
-      post(server.adminKey, typename, `X-Long: ${'x'.repeat(17_000)}\r\n`),
+      formatPostRequest(server.adminKey, typename, `X-Long: ${'x'.repeat(17_000)}\r\n`),
     );
     expect(text).toMatch(/^HTTP\/1\.1 431 /);
   });
@@ -170,7 +170,7 @@ describe('is refused, with a status and a code', () => {
 
 it('an invalid Host header makes no difference', async () => {
   for (const host of ['', ']]a b:99999', '[::', 'x'.repeat(1_000)]) {
-    const sent = post(server.adminKey, typename).replace('Host: skep', `Host: ${host}`);
+    const sent = formatPostRequest(server.adminKey, typename).replace('Host: skep', `Host: ${host}`);
     const text = await sendBytes(server, sent);
     expect(text).toMatch(/^HTTP\/1\.1 200 /);
   }

@@ -31,7 +31,7 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it.each(ways)('a query’s error is masked over $way', async ({ ask: graphql }) => {
+  it.each(ways)('a query’s error is masked over $way', async ({ request: graphql }) => {
     await rename('Enrolment', 'Gone');
     const { text, data } = await graphql(server, '{ enrolments { id } }');
     await rename('Gone', 'Enrolment');

@@ -4,15 +4,15 @@ import { getNamedType, getOperationAST, isLeafType, isObjectType, parse } from '
 import { describe, expect, it } from 'vitest';
 import { createCompileQuery } from '../../../server/api/compiled/compile-query.ts';
 import { schema } from '../../../server/api/schema.ts';
-import { dependencyOf, permissionOf } from '../../../server/graphql/projection.ts';
-import { heldQueries, heldServices } from './cached-queries.ts';
+import { getFieldDependency, getFieldPermission } from '../../../server/graphql/projection.ts';
+import { cachedQueries, cachedServiceQueries } from './cached-queries.ts';
 
 const objects = Object.values(schema.getTypeMap()).flatMap((type) =>
   isObjectType(type) && !type.name.startsWith('__') ? [type] : [],
 );
 const listed = objects.flatMap((type) =>
   Object.values(type.getFields()).flatMap((field) => {
-    const dependency = dependencyOf(type, field);
+    const dependency = getFieldDependency(type, field);
     return dependency === null ? [] : [{ type, field, dependency }];
   }),
 );
@@ -163,7 +163,7 @@ describe('the allow-list of the projection', () => {
 
   it('has no field with its own permission, except at the root, where each has one', () => {
     for (const { type, field } of listed)
-      expect([type.name, field.name, permissionOf(field)]).toEqual([
+      expect([type.name, field.name, getFieldPermission(field)]).toEqual([
         type.name,
         field.name,
         type.name === 'Query' ? 'cluster:read' : null,
@@ -186,9 +186,9 @@ describe('the fast path', () => {
     const operation = getOperationAST(document);
     return operation && planOf(document, operation, {});
   };
-  it.each([...heldQueries, ...heldServices('one')])('covers $name', ({ of }) => {
-    expect(plan(of(''))).not.toBeNull();
-    expect(plan(of('__schema { queryType { name } }'))).toBeNull();
+  it.each([...cachedQueries, ...cachedServiceQueries('one')])('covers $name', ({ build }) => {
+    expect(plan(build(''))).not.toBeNull();
+    expect(plan(build('__schema { queryType { name } }'))).toBeNull();
   });
   it.each([
     'mutation { renameHost(input: { host: "a", name: "b" }) { id } }',

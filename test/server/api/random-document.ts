@@ -1,4 +1,4 @@
-// Documents made of the schema by chance: mostly ones that fit, with some values that do not.
+// Generates random documents from the schema. Most are valid, but some contain invalid values.
 import fc, { type GeneratorValue } from 'fast-check';
 import {
   type GraphQLField,
@@ -48,62 +48,62 @@ const numbers = fc.constantFrom(
   2_147_483_648,
   1.5,
 );
-const moments = fc.constantFrom(
+const timestamps = fc.constantFrom(
   '2026-01-01T00:00:00Z',
   '2027-06-01T00:00:00Z',
   'soon',
   '',
   '+275760-09-13T00:00:00.001Z',
 );
-const literal = (text: string): string => JSON.stringify(text);
+const toStringLiteral = (text: string): string => JSON.stringify(text);
 
-const chance = (g: GeneratorValue, oneOf: number): boolean => g(fc.integer, { min: 1, max: oneOf }) === 1;
-const pick = <T>(g: GeneratorValue, from: readonly T[]): T => {
-  const found = from[g(fc.nat, { max: from.length - 1 })];
+const isOneIn = (g: GeneratorValue, odds: number): boolean => g(fc.integer, { min: 1, max: odds }) === 1;
+const pick = <T>(g: GeneratorValue, items: readonly T[]): T => {
+  const found = items[g(fc.nat, { max: items.length - 1 })];
   if (found === undefined) throw new Error('nothing to pick from');
   return found;
 };
 
-const literalOf = (g: GeneratorValue, type: GraphQLInputType, depth: number): string => {
-  if (isNonNullType(type)) return literalOf(g, type.ofType, depth);
-  if (chance(g, 40)) return 'null';
+const randomLiteral = (g: GeneratorValue, type: GraphQLInputType, depth: number): string => {
+  if (isNonNullType(type)) return randomLiteral(g, type.ofType, depth);
+  if (isOneIn(g, 40)) return 'null';
   if (isListType(type))
-    return `[${Array.from({ length: g(fc.nat, { max: 3 }) }, () => literalOf(g, type.ofType, depth)).join(', ')}]`;
-  if (isEnumType(type)) return chance(g, 30) ? 'NOTHING' : pick(g, type.getValues()).name;
+    return `[${Array.from({ length: g(fc.nat, { max: 3 }) }, () => randomLiteral(g, type.ofType, depth)).join(', ')}]`;
+  if (isEnumType(type)) return isOneIn(g, 30) ? 'NOTHING' : pick(g, type.getValues()).name;
   if (isInputObjectType(type)) {
     const fields = Object.values(type.getFields()).filter(
-      (field) => isRequiredInputField(field) || (depth < 4 && chance(g, 3)),
+      (field) => isRequiredInputField(field) || (depth < 4 && isOneIn(g, 3)),
     );
-    return `{ ${fields.map(({ name, type: of }) => `${name}: ${literalOf(g, of, depth + 1)}`).join(', ')} }`;
+    return `{ ${fields.map(({ name, type: fieldType }) => `${name}: ${randomLiteral(g, fieldType, depth + 1)}`).join(', ')} }`;
   }
   if (type.name === 'Int' || type.name === 'Float') return String(g(() => numbers));
-  if (type.name === 'Boolean') return chance(g, 2) ? 'true' : 'false';
-  if (type.name === 'DateTime') return literal(g(() => moments));
-  return literal(g(() => texts));
+  if (type.name === 'Boolean') return isOneIn(g, 2) ? 'true' : 'false';
+  if (type.name === 'DateTime') return toStringLiteral(g(() => timestamps));
+  return toStringLiteral(g(() => texts));
 };
 
-/** How long a mutation waits is not left to chance. */
-const inputOf = (g: GeneratorValue, type: GraphQLInputType): string =>
-  literalOf(g, type, 0).replace(/waitSeconds: (?:[^,}]|\}(?=\S))*/g, 'waitSeconds: 0');
+/** `waitSeconds` is always 0, so that a mutation never waits for a random time. */
+const randomArgument = (g: GeneratorValue, type: GraphQLInputType): string =>
+  randomLiteral(g, type, 0).replace(/waitSeconds: (?:[^,}]|\}(?=\S))*/g, 'waitSeconds: 0');
 
-const fieldOf = (g: GeneratorValue, field: GraphQLField<unknown, unknown>, depth: number): string => {
-  const given = field.args.filter((arg) => isRequiredArgument(arg) || chance(g, 3));
-  const args = given.map(({ name, type }) => `${name}: ${inputOf(g, type)}`).join(', ');
+const randomField = (g: GeneratorValue, field: GraphQLField<unknown, unknown>, depth: number): string => {
+  const chosenArgs = field.args.filter((arg) => isRequiredArgument(arg) || isOneIn(g, 3));
+  const args = chosenArgs.map(({ name, type }) => `${name}: ${randomArgument(g, type)}`).join(', ');
   const type = getNamedType(field.type);
-  const inside =
+  const subselection =
     isCompositeType(type) && !isUnionType(type)
-      ? ` { ${selectionOf(g, type as GraphQLObjectType, depth + 1)} }`
+      ? ` { ${randomSelection(g, type as GraphQLObjectType, depth + 1)} }`
       : '';
-  return `${field.name}${args === '' ? '' : `(${args})`}${inside}`;
+  return `${field.name}${args === '' ? '' : `(${args})`}${subselection}`;
 };
 
-const selectionOf = (g: GeneratorValue, type: GraphQLObjectType, depth: number): string => {
+const randomSelection = (g: GeneratorValue, type: GraphQLObjectType, depth: number): string => {
   const all = Object.values(type.getFields());
   const fields = depth < 6 ? all : all.filter((field) => !isCompositeType(getNamedType(field.type)));
   if (fields.length === 0) return '__typename';
-  const chosen = fields.filter(() => chance(g, Math.max(1, Math.ceil(fields.length / 3)))).slice(0, 6);
+  const chosen = fields.filter(() => isOneIn(g, Math.max(1, Math.ceil(fields.length / 3)))).slice(0, 6);
   return (chosen.length === 0 ? [pick(g, fields)] : chosen)
-    .map((field) => fieldOf(g, field, depth))
+    .map((field) => randomField(g, field, depth))
     .join(' ');
 };
 
@@ -122,6 +122,6 @@ export const randomDocument = (
   }[kind];
   if (!isObjectType(root)) throw new Error(`no ${kind}`);
   const fields = Object.values(root.getFields());
-  const some = kind === 'query' ? selectionOf(g, root, 0) : fieldOf(g, pick(g, fields), 0);
-  return { kind, query: `${kind} { ${some} }` };
+  const selection = kind === 'query' ? randomSelection(g, root, 0) : randomField(g, pick(g, fields), 0);
+  return { kind, query: `${kind} { ${selection} }` };
 };

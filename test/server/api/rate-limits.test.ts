@@ -132,17 +132,17 @@ describe('mutations and secrets', () => {
     );
     const count = async () =>
       (await graphql('{ operations(first: 100) { edges { node { id } } } }')).operations.edges.length;
-    for (const { ask: by } of ways)
+    for (const { request: by } of ways)
       expect((await by(server, reveal)).data?.revealJoinToken).toEqual({ operation: { state: 'REFUSED' } });
     const before = await count();
-    for (const { ask: by } of ways) expect((await by(server, reveal)).codes).toEqual(['RATE_LIMITED']);
+    for (const { request: by } of ways) expect((await by(server, reveal)).codes).toEqual(['RATE_LIMITED']);
     // Until here 5 of 12; a document that is refused before it runs is none of them.
-    expect((await ways[0]?.ask(server, 'mutation { nothing }'))?.codes).toEqual(['BAD_USER_INPUT']);
+    expect((await ways[0]?.request(server, 'mutation { nothing }'))?.codes).toEqual(['BAD_USER_INPUT']);
     for (let n = 0; n < 7; n += 1)
-      expect((await ways[n % 2]?.ask(server, make))?.data).toEqual({
+      expect((await ways[n % 2]?.request(server, make))?.data).toEqual({
         createEnrolment: { operation: { state: 'SUCCEEDED' } },
       });
-    for (const { ask: by } of ways) {
+    for (const { request: by } of ways) {
       const { codes, text, data } = await by(server, make);
       expect(codes).toEqual(['RATE_LIMITED']);
       expect(text).toMatch(/"retryAfter":\d+/);
@@ -153,7 +153,7 @@ describe('mutations and secrets', () => {
     expect(told.status).toBe(429);
     expect(Number(told.headers.get('retry-after'))).toBeGreaterThanOrEqual(1);
     expect(await count()).toBe(before + 7);
-    for (const { ask: by } of ways)
+    for (const { request: by } of ways)
       expect((await by(server, make, {}, createApiKey.key)).data).toEqual({
         createEnrolment: { operation: { state: 'SUCCEEDED' } },
       });

@@ -1,26 +1,26 @@
-// Requests and sockets as no well-behaved client sends them.
+// Sends raw HTTP requests and WebSocket messages, including ones that a well-behaved client never sends.
 import { connect } from 'node:net';
 import WebSocket from 'ws';
 import type { ServerProcess } from '../../../lab/processes.ts';
 
-export type Told = {
+export type RawResponse = {
   status: number;
   headers: Headers;
   text: string;
-  /** Codes of the errors of a JSON answer. */
+  /** The error codes in a JSON response. */
   codes: (string | undefined)[];
   data: Record<string, any> | null | undefined;
 };
 
-/** JSON by POST with the admin's key, where nothing else is said. */
-export type Sent = {
+/** By default, a request is a JSON POST with the admin key. */
+export type RawRequest = {
   method?: string;
   headers?: Record<string, string>;
   body?: string | Uint8Array | null;
   key?: string | null;
 };
 
-const read = (text: string): { data?: any; errors?: { extensions?: { code?: string } }[] } => {
+const parseBody = (text: string): { data?: any; errors?: { extensions?: { code?: string } }[] } => {
   try {
     return JSON.parse(text);
   } catch {
@@ -30,8 +30,8 @@ const read = (text: string): { data?: any; errors?: { extensions?: { code?: stri
 
 export const send = async (
   { url, adminKey }: Pick<ServerProcess, 'url' | 'adminKey'>,
-  { method = 'POST', headers = {}, body = null, key = adminKey }: Sent,
-): Promise<Told> => {
+  { method = 'POST', headers = {}, body = null, key = adminKey }: RawRequest,
+): Promise<RawResponse> => {
   const response = await fetch(url, {
     method,
     headers: {
@@ -43,7 +43,7 @@ export const send = async (
     ...(body === null ? {} : { body: body as BodyInit }),
   });
   const text = await response.text();
-  const { data, errors = [] } = read(text);
+  const { data, errors = [] } = parseBody(text);
   return {
     status: response.status,
     headers: response.headers,
@@ -53,10 +53,10 @@ export const send = async (
   };
 };
 
-/** Bytes on a TCP connection, and all that comes back until the server closes it. */
+/** Writes bytes to a TCP connection, and returns everything received until the server closes it. */
 export const sendBytes = (
   { url }: Pick<ServerProcess, 'url'>,
-  ...parts: (string | Uint8Array)[]
+  ...chunks: (string | Uint8Array)[]
 ): Promise<string> =>
   new Promise((resolve) => {
     const { hostname, port } = new URL(url);
@@ -67,22 +67,22 @@ export const sendBytes = (
     });
     connection.on('error', () => undefined);
     connection.on('close', () => resolve(text));
-    for (const part of parts) connection.write(part);
+    for (const part of chunks) connection.write(part);
   });
 
-/** The text of a POST, its head as one wants it. */
-export const post = (key: string, body: string, head = ''): string =>
-  `POST /graphql HTTP/1.1\r\nHost: skep\r\nAuthorization: Bearer ${key}\r\nContent-Type: application/json\r\nAccept: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n${head}Connection: close\r\n\r\n${body}`;
+/** Returns the text of a POST request, with optional extra header lines. */
+export const formatPostRequest = (key: string, body: string, extraHeaders = ''): string =>
+  `POST /graphql HTTP/1.1\r\nHost: skep\r\nAuthorization: Bearer ${key}\r\nContent-Type: application/json\r\nAccept: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n${extraHeaders}Connection: close\r\n\r\n${body}`;
 
 export type Message = { type: string; id?: string; payload?: any };
 export type RawSocket = {
   socket: WebSocket;
-  /** All messages so far. */
+  /** All messages received so far. */
   messages: Message[];
   send(message: Message | string): void;
   init(key: string | null): void;
   subscribe(id: string, query: string, variables?: Record<string, unknown>): void;
-  /** How it was closed; `http` when the upgrade was refused. */
+  /** Resolves when the socket closes. `http` is the status code if the upgrade was refused. */
   closed: Promise<{ code: number; reason: string; http: number | null }>;
   close(): void;
 };
@@ -109,7 +109,7 @@ export const openSocket = (
     });
     socket.on('close', (code, reason) => resolve({ code, reason: String(reason), http: null }));
   });
-  const sendNow = (message: Message | string): void => {
+  const sendMessage = (message: Message | string): void => {
     const text = typeof message === 'string' ? message : JSON.stringify(message);
     if (socket.readyState === socket.CONNECTING) socket.once('open', () => socket.send(text));
     else socket.send(text, () => undefined);
@@ -118,11 +118,14 @@ export const openSocket = (
     socket,
     messages,
     closed,
-    send: sendNow,
+    send: sendMessage,
     init: (key) =>
-      sendNow({ type: 'connection_init', payload: key === null ? {} : { authorization: `Bearer ${key}` } }),
+      sendMessage({
+        type: 'connection_init',
+        payload: key === null ? {} : { authorization: `Bearer ${key}` },
+      }),
     subscribe: (id, query, variables = {}) =>
-      sendNow({ type: 'subscribe', id, payload: { query, variables } }),
+      sendMessage({ type: 'subscribe', id, payload: { query, variables } }),
     close: () => socket.terminate(),
   };
 };

@@ -13,7 +13,7 @@ import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
-import { temporaryDatabase } from '../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../platform/temporary-database.ts';
 
 const total = (records: readonly Record<string, any>[]): number =>
   records.reduce((sum, { input }) => sum + input.count, 0);
@@ -69,7 +69,7 @@ describe('a server without hosts', () => {
 });
 
 it('from however many sources, the groups are bounded and the total is right', async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   const clock = createClock();
   const log = createLog({ level: 'error' });
   const events = await createEvents({ db, clock, generation: 'one' });

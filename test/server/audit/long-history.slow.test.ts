@@ -8,14 +8,14 @@ import { createRequester } from '../../../lab/client.ts';
 import { startServer } from '../../../lab/processes.ts';
 import { verifyOffline } from '../../support/offline.ts';
 import { until } from '../../support/until.ts';
-import { writeHistory } from './write-history.ts';
+import { writeAuditLog } from './write-history.ts';
 
 const records = 10_000;
 
 it('serves other requests while it verifies the audit log', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   mkdirSync(join(dir, 'data'));
-  await writeHistory(join(dir, 'data'), records);
+  await writeAuditLog(join(dir, 'data'), records);
   const server = await startServer({ dir });
   try {
     let verified = false;
@@ -45,7 +45,7 @@ it('an export that is read slowly has all records, though they are sealed and de
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   mkdirSync(join(dir, 'data'));
   // More than sockets hold back for a reader that takes its time.
-  await writeHistory(join(dir, 'data'), 2 * records);
+  await writeAuditLog(join(dir, 'data'), 2 * records);
   const server = await startServer({ dir });
   const graphql = createRequester(() => server.url, server.adminKey);
   const oldest = async (): Promise<number> => {

@@ -7,7 +7,7 @@ import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createClock } from '../../../shared/clock.ts';
 import { postgresLacks } from '../../support/database.ts';
-import { temporaryDatabase } from '../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../platform/temporary-database.ts';
 
 const all: RecordQuery = { filter: {}, scope: null, above: null, below: null, order: 'desc', take: 50 };
 const [actors, actions, things, clusters] = [
@@ -22,7 +22,7 @@ const at = (minute: number): Date => new Date(startMs + minute * 60_000);
 
 /** 120 records, each a minute after the one before, of all sorts. */
 const withHistory = async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   let minute = 0;
   const clock = { ...createClock(), now: () => at(minute) };
   const events = await createEvents({ db, clock, generation: 'g' });
@@ -120,7 +120,7 @@ describe.skipIf(postgresLacks('EXPLAIN QUERY PLAN'))('a page is found by an inde
       /AuditRecord_action_seq_idx \(action=\?/,
     ],
   ])('%s', async (_, filter, plan) => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     for (const below of [null, 500]) {
       const { text, values } = buildRecordQuery({ ...all, filter, below });
       const rows = await db.sql.all<{ detail: string }>(`EXPLAIN QUERY PLAN ${text}`, values);

@@ -1,4 +1,4 @@
-// A long, valid audit history, written by plain SQL.
+// Writes a long, valid audit log with plain SQL.
 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +7,10 @@ import { applyMigrations } from '../../../server/platform/database/apply-migrati
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { formatTimestamp } from '../../../server/platform/database/sqlite-queries.ts';
 
-/** What the history is about. Ids can be asked for: `key-07`, `node-0042`, `cluster-1`, `promoteNodes`. */
+/**
+ * The values that the records use. Tests can filter by them, for example `key-07`, `node-0042`, `cluster-1`
+ * or `promoteNodes`.
+ */
 const seeded = {
   actors: Array.from({ length: 50 }, (_, index) => `key-${String(index).padStart(2, '0')}`),
   nodes: Array.from({ length: 1_000 }, (_, index) => `node-${String(index).padStart(4, '0')}`),
@@ -29,8 +32,8 @@ const seeded = {
 
 const migrations = fileURLToPath(new URL('../../../prisma/migrations', import.meta.url));
 
-/** xorshift32: the same history each time. */
-const createBelow = (): ((limit: number) => number) => {
+/** A xorshift32 generator with a fixed seed, so that every run writes the same records. */
+const createRandom = (): ((limit: number) => number) => {
   let state = 0x9e3779b9;
   return (limit) => {
     state ^= state << 13;
@@ -40,9 +43,9 @@ const createBelow = (): ((limit: number) => number) => {
   };
 };
 
-/** Small numbers come more often, as a few actors and actions make most of any history. */
-const skewed = (below: (limit: number) => number, limit: number): number =>
-  Math.min(below(limit), below(limit));
+/** Favours small numbers, because a few actors and actions account for most of any audit log. */
+const randomSkewed = (randomBelow: (limit: number) => number, limit: number): number =>
+  Math.min(randomBelow(limit), randomBelow(limit));
 
 const startMs = Date.UTC(2026, 0, 1);
 const columns = [
@@ -71,26 +74,28 @@ const columns = [
   ...['previousHash', 'hash'],
 ] as const;
 
-/** Pairs of INTENT and OUTCOME, each about one to three nodes. */
-function* recordsOf(count: number) {
-  const below = createBelow();
+/** Yields pairs of INTENT and OUTCOME records. Each pair targets one to three nodes. */
+function* generateRecords(count: number) {
+  const randomBelow = createRandom();
   let previousHash = chainStart;
   for (let first = 1; first <= count; first += 2) {
-    const actor = skewed(below, seeded.actors.length);
-    const targets = Array.from({ length: 1 + skewed(below, 3) }, () => below(seeded.nodes.length))
+    const actor = randomSkewed(randomBelow, seeded.actors.length);
+    const targets = Array.from({ length: 1 + randomSkewed(randomBelow, 3) }, () =>
+      randomBelow(seeded.nodes.length),
+    )
       .filter((node, index, all) => all.indexOf(node) === index)
       .map((node) => ({ kind: 'NODE', id: seeded.nodes[node], name: `worker-${node}` }));
     const nodes = targets.map(({ id }) => id);
-    const failed = below(20) === 0;
+    const failed = randomBelow(20) === 0;
     const common = {
-      action: seeded.actions[skewed(below, seeded.actions.length)],
+      action: seeded.actions[randomSkewed(randomBelow, seeded.actions.length)],
       actorKind: 'API_KEY',
       actorId: seeded.actors[actor],
       actorName: `somebody ${actor}`,
-      clusterId: seeded.clusters[skewed(below, seeded.clusters.length)],
+      clusterId: seeded.clusters[randomSkewed(randomBelow, seeded.clusters.length)],
       targetsJson: JSON.stringify(targets),
-      reason: below(3) === 0 ? `change ${below(10_000)}` : null,
-      inputJson: JSON.stringify({ nodes, set: [{ key: 'zone', value: `z${below(9)}` }] }),
+      reason: randomBelow(3) === 0 ? `change ${randomBelow(10_000)}` : null,
+      inputJson: JSON.stringify({ nodes, set: [{ key: 'zone', value: `z${randomBelow(9)}` }] }),
       requestId: `request-${first}`,
       sourceAddress: '10.0.0.1',
       operationId: `operation-${first}`,
@@ -109,7 +114,7 @@ function* recordsOf(count: number) {
         outcome: failed ? 'FAILED' : 'SUCCEEDED',
         changesJson: JSON.stringify(failed ? [] : changes),
         failureJson: failed ? JSON.stringify(failure) : null,
-        durationMs: 20 + below(5_000),
+        durationMs: 20 + randomBelow(5_000),
       },
     ];
     for (const [index, phase] of phases.entries()) {
@@ -122,31 +127,34 @@ function* recordsOf(count: number) {
   }
 }
 
-/** @param folder the server's data folder, which exists and is empty. */
-export const writeHistory = async (folder: string, count: number): Promise<void> => {
+/** @param folder the server's data folder. It must exist and be empty. */
+export const writeAuditLog = async (folder: string, count: number): Promise<void> => {
   const file = join(folder, 'skep.db');
   await applyMigrations({ file, folder: migrations });
   const db = openSqlite(file);
-  // Nobody else looks at it, and one that is half done is thrown away.
+  // Durability and sharing are not needed: no other process reads the database, and an incomplete one is
+  // discarded.
   db.pragma('synchronous = OFF');
   db.pragma('locking_mode = EXCLUSIVE');
   db.pragma('cache_size = -200000');
-  // Made at the end, sorted: several times faster than row by row.
+  // Rebuilding the indexes at the end is several times faster than updating them row by row.
   const indexes = db
     .prepare(
       `SELECT name, sql FROM sqlite_schema WHERE type = 'index' AND tbl_name LIKE 'Audit%' AND sql NOT NULL`,
     )
     .all() as { name: string; sql: string }[];
   for (const { name } of indexes) db.exec(`DROP INDEX "${name}"`);
-  const holders = columns.map(() => '?').join(', ');
-  const record = db.prepare(`INSERT INTO "AuditRecord" ("${columns.join('", "')}") VALUES (${holders})`);
-  const target = db.prepare('INSERT INTO "AuditTarget" ("seq", "kind", "targetId") VALUES (?, ?, ?)');
+  const placeholders = columns.map(() => '?').join(', ');
+  const insertRecord = db.prepare(
+    `INSERT INTO "AuditRecord" ("${columns.join('", "')}") VALUES (${placeholders})`,
+  );
+  const insertTarget = db.prepare('INSERT INTO "AuditTarget" ("seq", "kind", "targetId") VALUES (?, ?, ?)');
   db.exec('BEGIN');
-  for (const { row, nodes } of recordsOf(count)) {
-    // As Prisma's adapter writes it.
+  for (const { row, nodes } of generateRecords(count)) {
+    // The timestamp has the format that Prisma's adapter writes.
     const values = { ...row, at: formatTimestamp(row.at) };
-    record.run(...columns.map((column) => values[column] ?? null));
-    for (const node of nodes) target.run(row.seq, 'NODE', node ?? null);
+    insertRecord.run(...columns.map((column) => values[column] ?? null));
+    for (const node of nodes) insertTarget.run(row.seq, 'NODE', node ?? null);
     if (row.seq % 50_000 === 0) db.exec('COMMIT; BEGIN');
   }
   db.exec('COMMIT');

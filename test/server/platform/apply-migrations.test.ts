@@ -19,17 +19,17 @@ import { applyMigrations } from '../../../server/platform/database/apply-migrati
 import { readMigrations } from '../../../server/platform/database/migration-folder.ts';
 import { openSqlite, type Sqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { postgresLacks } from '../../support/database.ts';
-import { bundle, startChild } from './child-process.ts';
-import { MIGRATIONS, temporaryDatabase, temporaryFolder } from './temporary-database.ts';
+import { bundleProgram, startChild } from './child-process.ts';
+import { createTemporaryDatabase, createTemporaryFolder, MIGRATIONS } from './temporary-database.ts';
 
 const FIRST = '20200101000000_first';
 const SECOND = '20200102000000_second';
 const THIRD = '20200103000000_third';
-const migrator = await bundle('migrate-on-signal.ts');
+const migrator = await bundleProgram('migrate-on-signal.ts');
 
 /** A folder of small migrations, beside the path of a database. */
 const project = (migrations: Record<string, string>) => {
-  const root = temporaryFolder();
+  const root = createTemporaryFolder();
   const folder = join(root, 'migrations');
   const write = (name: string, sql: string) => {
     mkdirSync(join(folder, name), { recursive: true });
@@ -92,7 +92,7 @@ describe('applies', () => {
       'utf8',
     );
     const migrationsList = toMigrationList(readMigrations(MIGRATIONS));
-    const ours = join(temporaryFolder(), 'ours.db');
+    const ours = join(createTemporaryFolder(), 'ours.db');
     await applyMigrations({ file: ours, folder: MIGRATIONS });
     const onOurs = await openSchemaEngine(schema, ours);
     const verdict = await onOurs.engine.diagnoseMigrationHistory({
@@ -108,7 +108,7 @@ describe('applies', () => {
     });
     expect(verdict.history).toBeNull();
 
-    const theirs = join(temporaryFolder(), 'theirs.db');
+    const theirs = join(createTemporaryFolder(), 'theirs.db');
     const onTheirs = await openSchemaEngine(schema, theirs);
     await onTheirs.engine.applyMigrations({ migrationsList, filters: NO_FILTERS });
     await onTheirs.close();
@@ -194,7 +194,7 @@ describe('refuses, and changes nothing', () => {
   it.skipIf(postgresLacks('a file that another program can lock'))(
     'a database that a server has open',
     async () => {
-      const { file } = await temporaryDatabase();
+      const { file } = await createTemporaryDatabase();
       await expect(applyMigrations({ file, folder: MIGRATIONS })).rejects.toMatchObject({
         code: 'DATABASE_IN_USE',
       });
@@ -260,7 +260,7 @@ it('is complete or absent after a kill in the middle', async () => {
   );
   const outcomes = await Promise.all(
     [0, 500_000, 3_000_000, 6_000_000].map(async (walBytes) => {
-      const file = join(temporaryFolder(), 'skep.db');
+      const file = join(createTemporaryFolder(), 'skep.db');
       cpSync(template.file, file);
       const child = startChild(migrator, [file, template.folder]);
       await child.until(() => child.lines.length > 0);

@@ -6,16 +6,20 @@ import { AUDIT_TRIGGERS, SELECT_TRIGGERS } from '../../../server/platform/databa
 import { createDatabase } from '../../../server/platform/database/database.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { postgresLacks } from '../../support/database.ts';
-import { auditRecord, temporaryDatabase, temporaryFile } from './temporary-database.ts';
+import {
+  buildAuditRecord,
+  createTemporaryDatabase,
+  createTemporaryDatabaseFile,
+} from './temporary-database.ts';
 
 const twoRecords = async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   await db.write(async (tx) => {
     await tx.auditRecord.create({
-      data: { ...auditRecord(1, ''), targets: { create: { kind: 'NODE', targetId: 'n1' } } },
+      data: { ...buildAuditRecord(1, ''), targets: { create: { kind: 'NODE', targetId: 'n1' } } },
     });
     await tx.auditRecord.create({
-      data: { ...auditRecord(2, 'hash-1'), targets: { create: { kind: 'NODE', targetId: 'n1' } } },
+      data: { ...buildAuditRecord(2, 'hash-1'), targets: { create: { kind: 'NODE', targetId: 'n1' } } },
     });
   });
   // PostgreSQL reads names with capitals only in quotes.
@@ -25,7 +29,7 @@ const twoRecords = async () => {
 };
 
 it('is written in the migrations exactly as in the code', async () => {
-  const db = openSqlite(await temporaryFile());
+  const db = openSqlite(await createTemporaryDatabaseFile());
   const found = db.prepare<{ name: string; tbl_name: string; sql: string }>(SELECT_TRIGGERS).all();
   db.close();
   const byName = (a: { name: string }, b: { name: string }) => a.name.localeCompare(b.name);
@@ -118,7 +122,7 @@ describe('a server does not start when', () => {
       'sly',
     ],
   ])('%s', async (_, sql, name) => {
-    const file = await temporaryFile();
+    const file = await createTemporaryDatabaseFile();
     const hand = openSqlite(file);
     hand.exec(sql);
     hand.close();

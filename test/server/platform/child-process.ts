@@ -1,4 +1,4 @@
-// Starts a program of this folder as a process that a test can kill, and reads its lines.
+// Starts a program from this folder as a child process that a test can kill, and collects its output lines.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -7,20 +7,28 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterAll, onTestFinished } from 'vitest';
 
-/** A running child: its lines so far, a wait for one, and its end by SIGKILL (or its own), with all lines read. */
+/**
+ * A running child process. `kill` sends SIGKILL. Both `kill` and `waitForExit` resolve only after all output
+ * has been read.
+ */
 export type Child = {
   readonly lines: readonly string[];
-  until(enough: (lines: readonly string[]) => boolean): Promise<void>;
+  until(predicate: (lines: readonly string[]) => boolean): Promise<void>;
   kill(): Promise<void>;
-  ended(): Promise<void>;
+  waitForExit(): Promise<void>;
 };
 
-/** Bundles a program of this folder, as the server is bundled, so that many children start fast; returns its path. */
-export const bundle = async (program: string): Promise<string> => {
-  const inRoot = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
-  // Below node_modules, so that the packages left out of the bundle are found from there.
-  const outfile = inRoot(`node_modules/.cache/skep-test/${process.pid}-${program.replace(/\.ts$/, '.mjs')}`);
-  const entryPoints = [inRoot(`test/server/platform/${program}`)];
+/**
+ * Bundles a program from this folder like the server, so that many child processes start quickly.
+ * @returns the path of the bundle.
+ */
+export const bundleProgram = async (program: string): Promise<string> => {
+  const resolveFromRoot = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+  // The bundle is written below node_modules, so that its external packages can be resolved.
+  const outfile = resolveFromRoot(
+    `node_modules/.cache/skep-test/${process.pid}-${program.replace(/\.ts$/, '.mjs')}`,
+  );
+  const entryPoints = [resolveFromRoot(`test/server/platform/${program}`)];
   afterAll(() => rmSync(outfile, { force: true }));
   await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm', packages: 'external' });
   return outfile;
@@ -34,14 +42,14 @@ export const startChild = (path: string, args: readonly string[]): Child => {
   const lines: string[] = [];
   const reader = createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
 
-  const until = (enough: (lines: readonly string[]) => boolean) =>
+  const until = (predicate: (lines: readonly string[]) => boolean) =>
     new Promise<void>((resolve, reject) => {
-      const look = () => (enough(lines) ? resolve() : undefined);
-      reader.on('line', look).once('close', () => {
-        look();
+      const check = () => (predicate(lines) ? resolve() : undefined);
+      reader.on('line', check).once('close', () => {
+        check();
         reject(new Error(`${path} ended early after: ${lines.slice(-3).join(' | ')}`));
       });
-      look();
+      check();
     });
   const ended = async () => {
     await closed;
@@ -50,5 +58,5 @@ export const startChild = (path: string, args: readonly string[]): Child => {
     child.kill('SIGKILL');
     await closed;
   };
-  return { lines, until, kill, ended };
+  return { lines, until, kill, waitForExit: ended };
 };

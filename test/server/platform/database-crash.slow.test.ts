@@ -6,12 +6,12 @@ import { createDatabase } from '../../../server/platform/database/database.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { createRandom } from '../../support/random.ts';
-import { bundle, startChild } from './child-process.ts';
-import { temporaryDatabase, temporaryFile } from './temporary-database.ts';
+import { bundleProgram, startChild } from './child-process.ts';
+import { createTemporaryDatabase, createTemporaryDatabaseFile } from './temporary-database.ts';
 
 const KILLS = 10;
 const random = createRandom();
-const writer = await bundle('write-until-killed.ts');
+const writer = await bundleProgram('write-until-killed.ts');
 
 const keysOf = (file: string): string[] => {
   const db = openSqlite(file);
@@ -22,7 +22,7 @@ const keysOf = (file: string): string[] => {
 };
 
 it(`keeps every acknowledged write through ${KILLS} kills`, async () => {
-  const files = await Promise.all([temporaryFile(), temporaryFile()]);
+  const files = await Promise.all([createTemporaryDatabaseFile(), createTemporaryDatabaseFile()]);
   // One chain of kills per file, the next process starting on what the last one left.
   const chain = async (file: string) => {
     const acknowledged: string[] = [];
@@ -51,9 +51,9 @@ it(`keeps every acknowledged write through ${KILLS} kills`, async () => {
 it.skipIf(postgresLacks('a file that another program can lock'))(
   'refuses a second process on the same file, and lets it in once the first was killed',
   async () => {
-    const { db, file } = await temporaryDatabase();
+    const { db, file } = await createTemporaryDatabase();
     const second = startChild(writer, [file, 'second']);
-    await second.ended();
+    await second.waitForExit();
     expect(second.lines).toEqual(['DATABASE_IN_USE']);
     await db.close();
 
@@ -73,7 +73,7 @@ it.skipIf(postgresLacks('a file that another program can lock'))(
 it.skipIf(postgresLacks('a file that another program can lock'))(
   'refuses a second open in the same process, and the first keeps its lock afterwards',
   async () => {
-    const { file, db } = await temporaryDatabase();
+    const { file, db } = await createTemporaryDatabase();
     await expect(createDatabase({ file })).rejects.toMatchObject({ code: 'DATABASE_IN_USE' });
     await expect(createDatabase({ file })).rejects.toMatchObject({ code: 'DATABASE_IN_USE' });
     await db.write((tx) => tx.setting.create({ data: { key: 'a', value: '' } }));

@@ -7,7 +7,11 @@ import { describe, expect, it } from 'vitest';
 import { createDatabase } from '../../../server/platform/database/database.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { postgresLacks } from '../../support/database.ts';
-import { temporaryDatabase, temporaryFile, temporaryFolder } from './temporary-database.ts';
+import {
+  createTemporaryDatabase,
+  createTemporaryDatabaseFile,
+  createTemporaryFolder,
+} from './temporary-database.ts';
 
 const setting = (key: string) => ({ data: { key, value: '' } });
 
@@ -21,7 +25,7 @@ const gate = () => {
 
 describe('writes', () => {
   it('keeps a write that was acknowledged while another one was open and then rolled back', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     const hold = gate();
     const entered = gate();
     const rolledBack = db.write(async (tx) => {
@@ -45,7 +49,7 @@ describe('writes', () => {
   });
 
   it('shows an acknowledged write to the next read, even while an older snapshot is open', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     await db.read.$transaction(async (snapshot) => {
       expect(await snapshot.setting.count()).toBe(0);
       await db.write((tx) => tx.setting.create(setting('a')));
@@ -57,7 +61,7 @@ describe('writes', () => {
   it.skipIf(postgresLacks('a connection that answers at once'))(
     'runs committed after the commit, in order, and before the next write starts',
     async () => {
-      const { db, file } = await temporaryDatabase();
+      const { db, file } = await createTemporaryDatabase();
       const outside = openSqlite(file, { readonly: true });
       const count = outside.prepare('SELECT count(*) FROM Setting').pluck();
       const steps: unknown[] = [];
@@ -91,7 +95,7 @@ describe('writes', () => {
   it('logs a committed callback that throws, and acknowledges the write', async () => {
     const logged: unknown[] = [];
     const log = { error: (...args: unknown[]) => void logged.push(args) };
-    const { db } = await temporaryDatabase({ log });
+    const { db } = await createTemporaryDatabase({ log });
     const failing = () => {
       throw new Error('projection');
     };
@@ -100,7 +104,7 @@ describe('writes', () => {
   });
 
   it('does not call committed for a write that failed', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     let called = false;
     const write = db.write(
       () => Promise.reject(new TypeError('mine')),
@@ -113,7 +117,7 @@ describe('writes', () => {
   });
 
   it('yields to the event loop between writes', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     // Each write takes longer than the queue goes on without a turn, however fast the machine is.
     const busyMs = 2;
     let turns = 0;
@@ -139,14 +143,14 @@ describe('writes', () => {
 
 describe('misuse', () => {
   it('refuses a write through read', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     await expect(db.read.setting.create(setting('a'))).rejects.toThrow(/read-?only/);
     await expect(db.read.$transaction((tx) => tx.setting.create(setting('a')))).rejects.toThrow(/read-?only/);
     expect(await db.read.setting.count()).toBe(0);
   });
 
   it('refuses a tx after its write, also while another write is open', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     const late = await db.write(async (tx) => ({ create: () => tx.setting.create(setting('late')) }));
     await expect(late.create()).rejects.toThrow();
     await db.write(async (tx) => {
@@ -157,7 +161,7 @@ describe('misuse', () => {
   });
 
   it('never runs an unawaited query in the next transaction', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     const stray: Promise<string>[] = [];
     for (let i = 0; i < 20; i++) {
       await db.write(async (tx) => {
@@ -177,13 +181,13 @@ describe('misuse', () => {
   });
 
   it('refuses a write inside a write', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     await expect(db.write(() => db.write(async () => 1))).rejects.toMatchObject({ code: 'NESTED_WRITE' });
     await expect(db.write(async () => 2)).resolves.toBe(2);
   });
 
   it('refuses writes after close, and finishes those before it', async () => {
-    const { db } = await temporaryDatabase();
+    const { db } = await createTemporaryDatabase();
     const before = db.write((tx) => tx.setting.create(setting('a')));
     const closing = db.close();
     await expect(db.write(async () => 1)).rejects.toMatchObject({ code: 'CLOSED' });
@@ -195,7 +199,7 @@ describe('misuse', () => {
 it.skipIf(postgresLacks('NUL characters'))(
   'preserves a string with a NUL character, also one that an earlier driver wrote',
   async () => {
-    const { db, file } = await temporaryDatabase();
+    const { db, file } = await createTemporaryDatabase();
     const text = 'before\0after';
     await db.write(async (tx) => {
       await tx.setting.create({ data: { key: text, value: text } });
@@ -214,7 +218,7 @@ describe('faults', () => {
   it.skipIf(postgresLacks('a limit of its size'))(
     'reports a full disk, keeps nothing of that write, and works again',
     async () => {
-      const { db } = await temporaryDatabase();
+      const { db } = await createTemporaryDatabase();
       const full = db.write(async (tx) => {
         await tx.setting.create(setting('first'));
         await tx.$queryRawUnsafe('PRAGMA max_page_count = 1');
@@ -235,7 +239,7 @@ describe('faults', () => {
   it.skipIf(postgresLacks('a file that another program can lock'))(
     'waits for a lock held by another program, then reports it, then works again',
     async () => {
-      const { db, file } = await temporaryDatabase({ lockedTimeoutMs: 100 });
+      const { db, file } = await createTemporaryDatabase({ lockedTimeoutMs: 100 });
       const other = openSqlite(file);
       other.exec('BEGIN IMMEDIATE');
       await expect(db.write((tx) => tx.setting.create(setting('a')))).rejects.toMatchObject({
@@ -252,7 +256,7 @@ describe('faults', () => {
   it.skipIf(postgresLacks('foreign keys that wait for the COMMIT'))(
     'rolls back when the COMMIT itself fails, so that no later write joins what is left (prisma/orm#29933)',
     async () => {
-      const { db, file } = await temporaryDatabase();
+      const { db, file } = await createTemporaryDatabase();
       const failing = db.write(async (tx) => {
         await tx.$executeRawUnsafe('PRAGMA defer_foreign_keys = ON');
         await tx.auditTarget.create({ data: { seq: 99, kind: 'NODE', targetId: 'orphan' } });
@@ -268,7 +272,7 @@ describe('faults', () => {
   );
 
   it('rolls back a write that hangs, and continues with the next', async () => {
-    const { db } = await temporaryDatabase({ writeTimeoutMs: 500 });
+    const { db } = await createTemporaryDatabase({ writeTimeoutMs: 500 });
     const hung = db.write(async (tx) => {
       await tx.setting.create(setting('hung'));
       await new Promise(() => {});
@@ -282,7 +286,7 @@ describe('faults', () => {
   it.skipIf(postgresLacks('transactions that go on after an error'))(
     'passes on constraint violations unchanged, and the transaction can continue after one',
     async () => {
-      const { db } = await temporaryDatabase();
+      const { db } = await createTemporaryDatabase();
       await db.write(async (tx) => {
         await tx.setting.create(setting('a'));
         await expect(tx.setting.create(setting('a'))).rejects.toMatchObject({ code: 'P2002' });
@@ -295,7 +299,7 @@ describe('faults', () => {
 
 describe('files', () => {
   it('are refused, with a code, when they cannot be used', async () => {
-    const folder = temporaryFolder();
+    const folder = createTemporaryFolder();
     const open = (name: string) => createDatabase({ file: join(folder, name) });
     await expect(open('none.db')).rejects.toMatchObject({ code: 'IO' });
     await expect(open('no-folder/skep.db')).rejects.toMatchObject({ code: 'DATABASE_UNUSABLE' });
@@ -306,8 +310,8 @@ describe('files', () => {
   });
 
   it('are the same file under a second name', async () => {
-    const file = await temporaryFile();
-    const link = join(temporaryFolder(), 'link.db');
+    const file = await createTemporaryDatabaseFile();
+    const link = join(createTemporaryFolder(), 'link.db');
     symlinkSync(file, link);
     const db = await createDatabase({ file: link });
     await expect(createDatabase({ file })).rejects.toMatchObject({ code: 'DATABASE_IN_USE' });
@@ -319,7 +323,7 @@ describe('connections', () => {
   it.skipIf(postgresLacks('PRAGMA'))(
     'runs each with the settings that the guarantees depend on',
     async () => {
-      const { db } = await temporaryDatabase();
+      const { db } = await createTemporaryDatabase();
       const settings = async (client: { $queryRawUnsafe<T>(query: string): Promise<T> }) => {
         const names = [
           'journal_mode',

@@ -7,14 +7,14 @@ import { createEvents } from '../../../server/platform/events/events.ts';
 import { recentLimits } from '../../../server/platform/events/recent-events.ts';
 import { createClock } from '../../../shared/clock.ts';
 import { createRandom } from '../../support/random.ts';
-import { temporaryDatabase } from './temporary-database.ts';
+import { createTemporaryDatabase } from './temporary-database.ts';
 
 const random = createRandom();
 console.log(`SKEP_TEST_SEED=${random.seed}`);
 const topics: readonly Topic[] = ['NODE', 'HOST', 'AUDIT'];
 
 it('returns all events of a topic from any cursor, once, in order and as written', async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   const clock = createClock();
   const events = await createEvents({ db, clock, generation: 'g' });
   const written: Topic[] = [];

@@ -1,4 +1,4 @@
-// A process for apply-migrations.test.ts: says that it begins, then migrates.
+// A child process for apply-migrations.test.ts. It prints a line before and after it applies the migrations.
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 
 const [file = '', folder = ''] = process.argv.slice(2);

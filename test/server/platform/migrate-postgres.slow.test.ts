@@ -7,13 +7,13 @@ import { checkPostgresMigrations } from '../../../prisma/check-postgres-migratio
 import { readMigrations } from '../../../server/platform/database/migration-folder.ts';
 import { connectToPrimary } from '../../../server/platform/database/postgres/connect.ts';
 import { migratePostgres } from '../../../server/platform/database/postgres/migrations.ts';
-import { MIGRATIONS, temporaryFolder } from './temporary-database.ts';
+import { createTemporaryFolder, MIGRATIONS } from './temporary-database.ts';
 
 const later = '20990101000000_later';
 
 /** A copy of the real migrations, with one more. */
 const addMigration = (sqliteSql: string, postgresSql: string) => {
-  const folder = temporaryFolder();
+  const folder = createTemporaryFolder();
   cpSync(MIGRATIONS, folder, { recursive: true });
   mkdirSync(join(folder, later));
   writeFileSync(join(folder, later, 'migration.sql'), sqliteSql);

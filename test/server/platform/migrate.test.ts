@@ -9,7 +9,7 @@ import { draftNextMigration, writeMigration } from '../../../prisma/write-migrat
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import { createDatabase } from '../../../server/platform/database/database.ts';
 import { readMigrations } from '../../../server/platform/database/migration-folder.ts';
-import { MIGRATIONS, temporaryFolder } from './temporary-database.ts';
+import { createTemporaryFolder, MIGRATIONS } from './temporary-database.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../prisma/migrate.ts', import.meta.url));
 const SCHEMA = fileURLToPath(new URL('../../../prisma/schema.prisma', import.meta.url));
@@ -23,7 +23,7 @@ const migrate = (...args: string[]) =>
 
 /** The real schema and migrations, copied to where a test may change them. */
 const copy = () => {
-  const root = temporaryFolder();
+  const root = createTemporaryFolder();
   const schema = join(root, 'schema.prisma');
   const folder = join(root, 'migrations');
   cpSync(SCHEMA, schema);

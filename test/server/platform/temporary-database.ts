@@ -1,4 +1,4 @@
-// A database of its own for one test: a new folder, migrated, opened, and gone afterwards.
+// Creates a migrated database for a single test, in a new folder that is removed afterwards.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,39 +16,39 @@ import { openPostgres } from '../../../server/platform/database/postgres/open.ts
 /** The folder of the real migrations. */
 export const MIGRATIONS = fileURLToPath(new URL('../../../prisma/migrations', import.meta.url));
 
-/** An empty folder that is removed when the test ends. */
-export const temporaryFolder = (): string => {
+/** Creates an empty folder that is removed when the test ends. */
+export const createTemporaryFolder = (): string => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-platform-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
 };
 
-/** A migrated database file that nobody has open. */
-export const temporaryFile = async (): Promise<string> => {
-  const file = join(temporaryFolder(), 'skep.db');
+/** Creates a migrated database file without opening it. */
+export const createTemporaryDatabaseFile = async (): Promise<string> => {
+  const file = join(createTemporaryFolder(), 'skep.db');
   await applyMigrations({ file, folder: MIGRATIONS });
   return file;
 };
 
-/** A migrated, open database. */
-export const temporaryDatabase = async (options: Omit<DatabaseOptions, 'file'> = {}) => {
-  const folder = temporaryFolder();
+/** Creates and opens a migrated database. */
+export const createTemporaryDatabase = async (options: Omit<DatabaseOptions, 'file'> = {}) => {
+  const folder = createTemporaryFolder();
   const file = join(folder, 'skep.db');
   const { SKEP_DATABASE: url } = await prepareDatabaseEnv(folder);
   const open = async () => {
     if (url !== undefined) {
-      const ignored = () => undefined;
+      const noop = () => undefined;
       const db = createDatabaseFromStore(
         await openPostgres({
           url,
           migrations: MIGRATIONS,
-          onWaiting: ignored,
-          onLost: ignored,
-          warn: ignored,
+          onWaiting: noop,
+          onLost: noop,
+          warn: noop,
         }),
         options,
       );
-      // It counts its servers there.
+      // The PostgreSQL store counts its servers in the settings table, which tests expect to be empty.
       await db.write((tx) => tx.setting.deleteMany());
       return db;
     }
@@ -60,8 +60,8 @@ export const temporaryDatabase = async (options: Omit<DatabaseOptions, 'file'> =
   return { db, file };
 };
 
-/** The data of an audit record; `seq` and the chain are the caller's. */
-export const auditRecord = (seq: number, previousHash: string) => ({
+/** Builds the row of an audit record. The caller is responsible for `seq` and the hash chain. */
+export const buildAuditRecord = (seq: number, previousHash: string) => ({
   seq,
   at: new Date(),
   phase: 'INTENT',

@@ -11,7 +11,7 @@ import { maxWritesInGroup } from '../../../server/platform/database/write-queue.
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createClock } from '../../../shared/clock.ts';
 import { postgresLacks } from '../../support/database.ts';
-import { temporaryDatabase } from './temporary-database.ts';
+import { createTemporaryDatabase } from './temporary-database.ts';
 
 const setting = (key: string) => ({ data: { key, value: '' } });
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
@@ -20,7 +20,7 @@ const itWatched = it.skipIf(postgresLacks('a connection that answers at once'));
 
 /** A database, and what another process sees of it. */
 const watched = async () => {
-  const { db, file } = await temporaryDatabase({ maxGroupMs: 60_000 });
+  const { db, file } = await createTemporaryDatabase({ maxGroupMs: 60_000 });
   const outside = openSqlite(file, { readonly: true });
   onTestFinished(() => void outside.close());
   const keys = outside.prepare<string>('SELECT key FROM Setting ORDER BY rowid').pluck();
@@ -183,7 +183,7 @@ it('leaves an intact chain and exactly the acknowledged writes, for any mix of w
       fc.array(step, { minLength: 1, maxLength: 40 }),
       fc.constantFrom(0, 60_000),
       async (steps, maxGroupMs) => {
-        const { db } = await temporaryDatabase({ maxGroupMs });
+        const { db } = await createTemporaryDatabase({ maxGroupMs });
         const clock = createClock();
         const events = await createEvents({ db, clock, generation: 'g' });
         const audit = createAudit({ clock });

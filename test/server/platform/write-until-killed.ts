@@ -1,4 +1,5 @@
-// A process for database-crash.slow.test.ts: writes to the database given, says which writes were acknowledged, never ends.
+// A child process for database-crash.slow.test.ts. It writes to a database until it is killed, and prints the
+// key of each acknowledged write.
 import { createDatabase } from '../../../server/platform/database/database.ts';
 
 const [file = '', prefix = ''] = process.argv.slice(2);
@@ -6,10 +7,10 @@ const [file = '', prefix = ''] = process.argv.slice(2);
 try {
   const db = await createDatabase({ file });
   process.stdout.write('open\n');
-  const writer = async (name: string) => {
+  const writeForever = async (name: string) => {
     for (let n = 0; ; n++) {
       const key = `${prefix}-${name}-${n}`;
-      // Two rows that belong together: a crash must not leave one of them.
+      // The two rows belong together: after a crash, either both exist or neither does.
       await db.write(async (tx) => {
         await tx.setting.create({ data: { key, value: 'left' } });
         await tx.setting.create({ data: { key: `${key}/twin`, value: 'right' } });
@@ -17,8 +18,8 @@ try {
       process.stdout.write(`${key}\n`);
     }
   };
-  // In groups with the others, and never to be kept.
-  const failing = async () => {
+  // These writes are batched with the others, and must always be rolled back.
+  const failForever = async () => {
     for (let n = 0; ; n++)
       await db
         .write(async (tx) => {
@@ -27,7 +28,7 @@ try {
         })
         .catch(() => undefined);
   };
-  await Promise.all([...['a', 'b', 'c', 'd', 'e'].map(writer), failing()]);
+  await Promise.all([...['a', 'b', 'c', 'd', 'e'].map(writeForever), failForever()]);
 } catch (error) {
   process.stdout.write(`${error instanceof Error && 'code' in error ? error.code : error}\n`);
   process.exit(1);

@@ -5,7 +5,7 @@ import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
-import { expectRefusal, lookAtAll } from './expect-refusal.ts';
+import { expectRefusal, snapshotEngines } from './expect-refusal.ts';
 import { type Refusal, type RefusalFixtures, refusals, type Situation } from './table.ts';
 
 describe(`refusals (${enginesLabel})`, () => {
@@ -118,7 +118,7 @@ describe(`refusals (${enginesLabel})`, () => {
       let before: unknown;
       beforeAll(async () => {
         await arrange();
-        before = await lookAtAll(apis);
+        before = await snapshotEngines(apis);
       });
       afterAll(restore);
       it.concurrent.each(refusals[name])('$mutation refuses $of with $code', async (row: Refusal) => {
@@ -126,7 +126,7 @@ describe(`refusals (${enginesLabel})`, () => {
         await expectRefusal(system, perform, managers, { ...row, input: row.input(world) });
       });
       it('nothing has changed on any engine', async () => {
-        expect(await lookAtAll(apis)).toEqual(before);
+        expect(await snapshotEngines(apis)).toEqual(before);
       });
     });
   const nothing = async () => undefined;

@@ -1,7 +1,7 @@
 // The GraphQL type for a cluster's declaration and its current drift.
 
 import { ActorRef, FailureRef } from '../../../audit/schema/record.ts';
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { toFailureInfo } from '../../../platform/failure.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
@@ -17,7 +17,7 @@ const FleetDeclarationRef = builder.objectRef<WatchedDeclaration>('FleetDeclarat
     operation: t.field({
       type: OperationRef,
       nullable: true,
-      ...guarded('operation:read', 'The `applyFleet` operation.'),
+      ...withPermission('operation:read', 'The `applyFleet` operation.'),
       resolve: ({ operationId }, _, { operations }) => operations.find(operationId),
     }),
     drift: t.field({

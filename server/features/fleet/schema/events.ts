@@ -1,7 +1,7 @@
 // The subscription for drift changes.
 
 import { builder } from '../../../graphql/builder.ts';
-import { eventOf } from '../../../graphql/event-stream.ts';
+import { unwrapEvent } from '../../../graphql/event-stream.ts';
 import {
   addChangeSubscription,
   type ChangeEvent,
@@ -51,7 +51,7 @@ addChangeSubscription('driftChanged', {
   args: (arg) => ({ cluster: arg.id({ description: 'Default: all clusters that you can see.' }) }),
   matches: ({ clusterId }, { cluster }) => cluster == null || clusterId === cluster,
   resolve: (item, context) => {
-    const before = eventOf(item).before as DeclarationEventPayload | null;
+    const before = unwrapEvent(item).before as DeclarationEventPayload | null;
     return {
       ...toChangeEvent<DeclarationEventPayload>(item, context),
       before: before?.drift.differences ?? [],

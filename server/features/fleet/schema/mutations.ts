@@ -1,5 +1,5 @@
 // The fleet mutations, and the field that lists the child operations of an apply.
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { FleetStackInput } from '../../stacks/schema/inputs.ts';
@@ -27,7 +27,7 @@ operationMutation('forgetFleet', {
 builder.objectField(OperationRef, 'children', (t) =>
   t.field({
     type: [OperationRef],
-    ...guarded(
+    ...withPermission(
       'operation:read',
       'The operations that `applyFleet` started, in order. Empty for other operations and in events; to get them, query the operation by id.',
     ),

@@ -1,5 +1,5 @@
 // The planFleet query.
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { FleetStackInput } from '../../stacks/schema/inputs.ts';
 import { parseStackFiles } from '../stack-files.ts';
 import { FleetPlanRef } from './fleet-plan.ts';
@@ -8,7 +8,7 @@ builder.queryFields((t) => ({
   planFleet: t.field({
     type: FleetPlanRef,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       'Shows what a fleet document would change, without changing anything. The document is YAML or JSON with at most 131,072 characters; its schema is docs/fleet.schema.json. Reads live: always the nodes, and networks and services if the document has any. Compares only the fields that the document sets. Null if the document names a cluster by an id that does not exist or that you may not see. Codes: BAD_USER_INPUT with the line, NOT_FOUND for a host, CLUSTER_UNREACHABLE, NO_SUITABLE_MANAGER, NOT_ALLOWED (no manager’s agent allows reading services), and the engine’s. Also requires the permission host:read.',
     ),

@@ -1,5 +1,5 @@
 // GraphQL types for log lines, and the arguments that select whose logs are read.
-import { type Arg, builder } from '../../../graphql/builder.ts';
+import { builder, type FieldArgBuilder } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { findCluster, listClustersInScope } from '../../../swarm/clusters/find.ts';
@@ -50,7 +50,7 @@ export const LogNoticeRef = builder.objectRef<LogNotice>('LogNotice').implement(
 });
 
 /** Exactly one of `service`, `task`, `stack` and `node` must be set. */
-export const logSelectionArgs = (arg: Arg) => ({
+export const logSelectionArgs = (arg: FieldArgBuilder) => ({
   cluster: arg.id({ required: true }),
   service: arg.string({ description: 'Id or exact name.' }),
   task: arg.string({

@@ -1,6 +1,6 @@
 // The query for past log lines, paginated from newest to oldest.
-import { builder, guarded } from '../../../graphql/builder.ts';
-import { pageSize } from '../../../graphql/pagination.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
+import { validatePageSize } from '../../../graphql/pagination.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { LogEntry } from '../read-logs.ts';
 import type { LogNotice } from '../task-log.ts';
@@ -26,7 +26,7 @@ builder.queryField('logs', (t) =>
   t.field({
     type: LogPage,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'log:read',
       'The last lines of a service, task, stack or node, read on the hosts where the tasks ran. Includes ended tasks while their containers exist. `last`: 1 to 1,000. Logs are not stored. Each reading is recorded in the audit log; further pages are part of it. Null if the cluster does not exist or you may not see it.',
     ),
@@ -38,7 +38,7 @@ builder.queryField('logs', (t) =>
     },
     resolve: async (_, { last, before, ...args }, context): Promise<Page | null> => {
       if (!isClusterVisible(context, args.cluster)) return null;
-      const size = pageSize('last', last ?? 200, 1_000);
+      const size = validatePageSize('last', last ?? 200, 1_000);
       if (before != null && !isEngineTimestamp(before))
         throw new Failure('BAD_USER_INPUT', 'this cursor does not belong to logs', 'use before from a page');
       const { query, access } = toLogQuery(context, args);

@@ -2,7 +2,7 @@
 // reads.
 
 import { onAccessEnd } from '../../../graphql/access-end.ts';
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { decodeLogCursor } from '../cursor.ts';
@@ -58,7 +58,7 @@ builder.subscriptionField('logLines', (t) =>
   t.field({
     type: LogBatchRef,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'log:read',
       'Lines of a service, task, stack or node, merged by time, many per message: first past ones, then new ones as they are written, also of tasks that start later. Reading continues after a lost connection to an agent; notices name nodes that do not answer. Each reading is recorded in the audit log. Null if the cluster does not exist or you may not see it.',
     ),

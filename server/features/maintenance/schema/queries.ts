@@ -1,9 +1,9 @@
 // GraphQL queries for rolling maintenance.
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 
 builder.queryFields((t) => ({
   maintenanceHooks: t.stringList({
-    ...guarded(
+    ...withPermission(
       'maintenance:run',
       'Names of the HTTP hooks that `rollMaintenance` can call, from the server’s configuration.',
     ),

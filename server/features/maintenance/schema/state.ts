@@ -1,5 +1,5 @@
 // GraphQL types for the progress of a rolling maintenance, which its operation stores per node.
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { AvailabilityEnum } from '../../../swarm/nodes/schema/enums.ts';
 import type { MaintenancePlan, NodeMaintenance } from '../plan.ts';
@@ -43,7 +43,7 @@ builder.objectField(OperationRef, 'maintenance', (t) =>
   t.field({
     type: MaintenanceRef,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'operation:read',
       'Progress of `rollMaintenance`. Null for other operations and in events; to get it, query the operation by id.',
     ),

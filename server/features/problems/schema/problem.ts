@@ -1,5 +1,5 @@
 // GraphQL types for a problem, with its cause and next step.
-import { builder, described } from '../../../graphql/builder.ts';
+import { builder, toEnumValues } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
 import { type Problem, type ProblemSubject, problemKinds, severities } from '../problem.ts';
 
@@ -9,7 +9,7 @@ export const SeverityEnum = builder.enumType('ProblemSeverity', {
   values: severities,
 });
 const KindEnum = builder.enumType('ProblemKind', {
-  values: described(problemKinds),
+  values: toEnumValues(problemKinds),
 });
 const SubjectRef = builder.objectRef<ProblemSubject>('ProblemSubject').implement({
   fields: (t) => ({

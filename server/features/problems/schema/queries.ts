@@ -1,5 +1,5 @@
 // The problems query and the `isHealthy` field of a cluster.
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
 import type { Problem } from '../problem.ts';
@@ -11,7 +11,7 @@ const listVisibleProblems = ({ problems, principals, requester }: Context): Prob
 builder.queryField('problems', (t) =>
   t.field({
     type: [ProblemRef],
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       'What is wrong in one cluster, or in all that you can see, worst first. Each problem has a cause and the next step.',
     ),

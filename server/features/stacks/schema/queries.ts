@@ -1,6 +1,6 @@
 // GraphQL queries for stacks.
 import * as z from 'zod';
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
@@ -19,7 +19,7 @@ builder.queryFields((t) => ({
   stacks: t.field({
     type: [StackRef],
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       'The stacks of a cluster, sorted by name, also those that docker deployed. Null if the cluster does not exist or you may not see it. Read live, with the codes of `services`.',
     ),
@@ -42,7 +42,7 @@ builder.queryFields((t) => ({
   planStack: t.field({
     type: StackPlanRef,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'service:write',
       'Shows what deployStack would change, without changing anything. Null if the cluster does not exist or you may not see it. Codes: BAD_USER_INPUT with the lines of a stack file, and those of `services`.',
     ),

@@ -1,6 +1,6 @@
 // GraphQL fields for the resource usage of hosts, nodes, services and tasks.
 import { builder } from '../../../graphql/builder.ts';
-import { dependsOn, ofProjection } from '../../../graphql/projection.ts';
+import { dependsOn, projectionFields } from '../../../graphql/projection.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { NodeRef } from '../../../swarm/nodes/schema/node.ts';
 import { TaskRef } from '../../../swarm/nodes/schema/task.ts';
@@ -53,7 +53,7 @@ const TaskUsageRef = builder.objectRef<TaskUsage>('TaskUsage').implement({
 });
 const ServiceUsageRef = builder.objectRef<ServiceUsage>('ServiceUsage').implement({
   description: 'CPU and memory of all running tasks of a service together.',
-  ...ofProjection({
+  ...projectionFields({
     itself: ['at', 'tasks', 'cpuPercent', 'memoryUsedBytes', 'memoryLimitBytes'],
   }),
   fields: (t) => ({

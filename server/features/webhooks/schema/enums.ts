@@ -1,5 +1,5 @@
 // GraphQL enums for webhooks.
-import { builder, described } from '../../../graphql/builder.ts';
+import { builder, toEnumValues } from '../../../graphql/builder.ts';
 import { type AlarmKind, alarmKinds, alarms } from '../alarms.ts';
 import type { DeliveryState } from '../delivery.ts';
 import { postErrors } from '../post.ts';
@@ -35,5 +35,5 @@ export const WebhookDeliveryStateEnum = builder.enumType('WebhookDeliveryState',
 
 export const WebhookDeliveryErrorEnum = builder.enumType('WebhookDeliveryError', {
   description: 'Why there was no answer. More values may be added.',
-  values: described(postErrors),
+  values: toEnumValues(postErrors),
 });

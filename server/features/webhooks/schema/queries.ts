@@ -1,12 +1,12 @@
 // GraphQL queries for webhooks.
 import { isWithinScope } from '../../../access/rights.ts';
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
 builder.queryFields((t) => ({
   webhooks: t.field({
     type: [WebhookRef],
-    ...guarded(
+    ...withPermission(
       'webhook:read',
       'All webhooks, sorted by name. A key limited to clusters sees only webhooks for those.',
     ),
@@ -18,7 +18,7 @@ builder.queryFields((t) => ({
   webhook: t.field({
     type: WebhookRef,
     nullable: true,
-    ...guarded('webhook:read', 'One webhook. Null if it does not exist or you may not see it.'),
+    ...withPermission('webhook:read', 'One webhook. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
     resolve: (_, { id }, { webhooks, scopeOf, requester }) => {
       const found = webhooks.find(id);

@@ -1,6 +1,6 @@
 // The GraphQL type for a webhook, with its deliveries.
 import { builder, keysetArgs } from '../../../graphql/builder.ts';
-import { keysetPage } from '../../../graphql/pagination.ts';
+import { paginateByKeyset } from '../../../graphql/pagination.ts';
 import type { Delivery } from '../delivery.ts';
 import { WebhookDeliveryRef } from './delivery.ts';
 import { AlarmKindEnum, WebhookDeliveryStateEnum, WebhookDisabledReasonEnum } from './enums.ts';
@@ -60,7 +60,7 @@ WebhookRef.implement({
         ...keysetArgs(t.arg),
       },
       resolve: ({ id }, { state, ...page }, { deliveries, scopeOf, requester }) =>
-        keysetPage(
+        paginateByKeyset(
           page,
           100,
           (delivery: Delivery) => delivery.id,

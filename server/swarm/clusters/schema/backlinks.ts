@@ -1,7 +1,7 @@
 // Fields that link hosts, operations and audit records to their cluster.
 
 import { AuditRecordRef } from '../../../audit/schema/record.ts';
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { HostSwarmRef } from '../../../hosts/schema/host.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { getMembership } from '../observe/host-membership.ts';
@@ -14,7 +14,7 @@ for (const ref of [OperationRef, AuditRecordRef])
     t.field({
       type: ClusterRef,
       nullable: true,
-      ...guarded('cluster:read', 'The cluster. Null if there is none, or you may not see it.'),
+      ...withPermission('cluster:read', 'The cluster. Null if there is none, or you may not see it.'),
       resolve: ({ clusterId }, _, context) => findVisibleCluster(clusterId, context),
     }),
   );

@@ -1,6 +1,6 @@
 // The Cluster and ClusterCounts types.
 import { builder } from '../../../graphql/builder.ts';
-import { ofProjection } from '../../../graphql/projection.ts';
+import { projectionFields } from '../../../graphql/projection.ts';
 import { type Cluster, getClusterState } from '../cluster.ts';
 import { formatAdvice, getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
 import { getReminders } from '../health/reminders.ts';
@@ -14,7 +14,7 @@ import { UnlockKeyRef } from './unlock-key.ts';
 import { WatcherRef } from './watcher.ts';
 
 const CountsRef = builder.objectRef<Cluster>('ClusterCounts').implement({
-  ...ofProjection({ itself: ['nodes', 'ready', 'managers', 'active'] }),
+  ...projectionFields({ itself: ['nodes', 'ready', 'managers', 'active'] }),
   fields: (t) => ({
     nodes: t.int({ resolve: ({ nodes }) => nodes.size }),
     ready: t.int({
@@ -35,7 +35,7 @@ const CountsRef = builder.objectRef<Cluster>('ClusterCounts').implement({
 
 export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
   // Excludes fields that depend on time (reminders), hosts (quorum) or freshness (watcher).
-  ...ofProjection({
+  ...projectionFields({
     itself: [
       'id',
       'name',

@@ -1,5 +1,5 @@
 // Enums of clusters.
-import { builder, described } from '../../../graphql/builder.ts';
+import { builder, toEnumValues } from '../../../graphql/builder.ts';
 import type { clusterStates } from '../cluster.ts';
 import { reminderCodes } from '../health/reminders.ts';
 import { memberships } from '../observe/host-membership.ts';
@@ -29,5 +29,5 @@ export const MembershipEnum = builder.enumType('Membership', {
 
 export const ReminderCodeEnum = builder.enumType('ReminderCode', {
   description: 'More values may be added.',
-  values: described(reminderCodes),
+  values: toEnumValues(reminderCodes),
 });

@@ -1,6 +1,6 @@
 // Queries of clusters.
 
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import type { Cluster } from '../cluster.ts';
@@ -19,7 +19,7 @@ builder.queryFields((t) => ({
   clusters: t.field({
     type: [ClusterRef],
     ...dependsOn('clusters'),
-    ...guarded('cluster:read', 'All clusters that you can see, sorted by name.'),
+    ...withPermission('cluster:read', 'All clusters that you can see, sorted by name.'),
     resolve: (_, __, { clusters, scopeOf, requester }) =>
       [...listClustersInScope(clusters, scopeOf(requester))].sort((a, b) => (a.name < b.name ? -1 : 1)),
   }),
@@ -27,7 +27,7 @@ builder.queryFields((t) => ({
     type: ClusterRef,
     ...dependsOn('clusters'),
     nullable: true,
-    ...guarded('cluster:read', 'One cluster. Null if it does not exist or you may not see it.'),
+    ...withPermission('cluster:read', 'One cluster. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
     resolve: (_, { id }, context) => findVisibleCluster(id, context),
   }),

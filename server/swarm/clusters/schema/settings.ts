@@ -1,10 +1,10 @@
 // The ClusterSettings type: the configurable part of a swarm's spec.
 import { builder } from '../../../graphql/builder.ts';
-import { ofProjection } from '../../../graphql/projection.ts';
+import { projectionFields } from '../../../graphql/projection.ts';
 import type { SwarmSettings } from '../settings.ts';
 
 export const SettingsRef = builder.objectRef<SwarmSettings>('ClusterSettings').implement({
-  ...ofProjection({
+  ...projectionFields({
     itself: [
       'autolock',
       'certificateExpirySeconds',

@@ -1,5 +1,5 @@
 // The Watcher type: which host a cluster is read through, and how old the data is.
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { findVisibleHost, HostRef } from '../../../hosts/schema/host.ts';
 import type { Cluster } from '../cluster.ts';
 
@@ -9,7 +9,7 @@ export const WatcherRef = builder.objectRef<Cluster>('Watcher').implement({
     host: t.field({
       type: HostRef,
       nullable: true,
-      ...guarded('host:read', 'The host that answered last. Null if none has, or you may not see it.'),
+      ...withPermission('host:read', 'The host that answered last. Null if none has, or you may not see it.'),
       resolve: ({ watchedThrough }, _, context) => findVisibleHost(watchedThrough, context),
     }),
     observedAt: t.expose('observedAt', {

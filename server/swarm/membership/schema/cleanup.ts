@@ -1,5 +1,5 @@
 // The CleanupAdvice type: a leftover node or host in a cluster.
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { isHostInScope } from '../../../hosts/actions.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { toNodeView } from '../../nodes/node.ts';
@@ -26,7 +26,7 @@ export const CleanupAdviceRef = builder
       host: t.field({
         type: HostRef,
         nullable: true,
-        ...guarded(
+        ...withPermission(
           'host:read',
           'The node’s current or last host. Null if Skep does not know it or you may not see it.',
         ),

@@ -1,8 +1,8 @@
 // The Network type and its nested types.
 
 import type { AttachedService, Network, Subnet } from '../../../../protocol/results/networks.ts';
-import { builder, guarded } from '../../../graphql/builder.ts';
-import { counted } from '../../../graphql/pagination.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
+import { totalCountField } from '../../../graphql/pagination.ts';
 import { getHostClusterId } from '../../../hosts/host.ts';
 import { getKernelFeatureState } from '../../../hosts/kernel.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
@@ -48,7 +48,7 @@ const DiscoveryRef = builder.objectRef<DiscoveryName & { clusterId: string }>('S
     missingOn: t.field({
       type: [HostRef],
       nullable: true,
-      ...guarded(
+      ...withPermission(
         'host:read',
         'Hosts where the name resolves but connections fail, because the kernel lacks IPVS.',
       ),
@@ -133,6 +133,6 @@ export const NetworkConnection = builder.connectionObject({
   type: NetworkRef,
   name: 'NetworkConnection',
   fields: (t) => ({
-    totalCount: t.int(counted),
+    totalCount: t.int(totalCountField),
   }),
 });

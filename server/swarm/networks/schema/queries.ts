@@ -1,9 +1,9 @@
 // Queries of networks.
 
 import type { Network } from '../../../../protocol/results/networks.ts';
-import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import { builder, pageArgs, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
-import { pageOfSorted } from '../../../graphql/pagination.ts';
+import { paginateSorted } from '../../../graphql/pagination.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
 import { filterByStackScope } from '../../clusters/object-rules/stack-scope.ts';
 import { listQueriedClusters } from '../../clusters/query-scope.ts';
@@ -47,7 +47,7 @@ const readVisibleNetworks = async (
 builder.queryFields((t) => ({
   networks: t.field({
     type: NetworkConnection,
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       'Networks, sorted by name, read live from a manager. `first`: 1 to 1,000. CLUSTER_UNREACHABLE: no manager can be reached.',
     ),
@@ -61,13 +61,16 @@ builder.queryFields((t) => ({
       const found = (await readVisibleNetworks(context, cluster)).filter(
         (network) => !filter || matchesFilter(filter, network),
       );
-      return pageOfSorted(sortedBy(found, byName), byName, page);
+      return paginateSorted(sortedBy(found, byName), byName, page);
     },
   }),
   network: t.field({
     type: NetworkRef,
     nullable: true,
-    ...guarded('cluster:read', 'One network, read live. Null if it does not exist or you may not see it.'),
+    ...withPermission(
+      'cluster:read',
+      'One network, read live. Null if it does not exist or you may not see it.',
+    ),
     extensions: { cost: 500 },
     args: { id: t.arg.id({ required: true }), cluster: t.arg.id({ description: clusterArgDescription }) },
     resolve: async (_, { id, cluster }, context) =>

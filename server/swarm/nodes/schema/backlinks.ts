@@ -1,6 +1,6 @@
 // Fields that link clusters, hosts and operations to their nodes.
 
-import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import { builder, pageArgs, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
@@ -36,7 +36,7 @@ const findVisibleNode = (id: string | null, { clusters, scopeOf, requester }: Co
   return null;
 };
 
-const nodeFieldOptions = guarded('cluster:read', 'The node as it is now. Null if it is gone.');
+const nodeFieldOptions = withPermission('cluster:read', 'The node as it is now. Null if it is gone.');
 builder.objectField(OperationTargetRef, 'node', (t) =>
   t.field({
     type: NodeRef,

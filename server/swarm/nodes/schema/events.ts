@@ -1,7 +1,7 @@
 // The nodeChanged subscription and the Node.events field.
 
-import { builder, guarded } from '../../../graphql/builder.ts';
-import { pageSize } from '../../../graphql/pagination.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
+import { validatePageSize } from '../../../graphql/pagination.ts';
 import {
   addChangeSubscription,
   type ChangeEvent,
@@ -31,7 +31,7 @@ const NodeEvent = builder
 builder.objectField(NodeRef, 'events', (t) =>
   t.field({
     type: [NodeEvent],
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       'Observed changes of the node, including status changes, newest first. `first`: at most 100. Old events are deleted; status changes are not in the audit log.',
     ),
@@ -42,7 +42,7 @@ builder.objectField(NodeRef, 'events', (t) =>
         await readPastEvents(context.db.sql, {
           topic: 'NODE',
           subjectId: id,
-          first: pageSize('first', first ?? 20, 100),
+          first: validatePageSize('first', first ?? 20, 100),
         })
       )
         .filter((event) => event.clusterId === clusterId)

@@ -1,9 +1,9 @@
 // The Node type and its nested types.
 
 import { AuditRecordRef, readTargetAuditRecords } from '../../../audit/schema/record.ts';
-import { builder, guarded } from '../../../graphql/builder.ts';
-import { counted, followed } from '../../../graphql/pagination.ts';
-import { ofProjection } from '../../../graphql/projection.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
+import { eventCursorField, totalCountField } from '../../../graphql/pagination.ts';
+import { projectionFields } from '../../../graphql/projection.ts';
 import { findVisibleHost, HostRef } from '../../../hosts/schema/host.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
@@ -13,7 +13,7 @@ import { AvailabilityEnum, NodeStateEnum, ReachabilityEnum } from './enums.ts';
 import { TaskRef } from './task.ts';
 
 export const LabelRef = builder.objectRef<{ key: string; value: string }>('Label').implement({
-  ...ofProjection({ itself: ['key', 'value'] }),
+  ...projectionFields({ itself: ['key', 'value'] }),
   fields: (t) => ({
     key: t.exposeString('key'),
     value: t.exposeString('value', { description: 'Empty for a label without a value.' }),
@@ -25,7 +25,7 @@ export const toLabelList = (labels: Record<string, string>) =>
 const ManagerStatusRef = builder
   .objectRef<NonNullable<NodeView['managerStatus']>>('ManagerStatus')
   .implement({
-    ...ofProjection({ itself: ['leader', 'reachability', 'address'] }),
+    ...projectionFields({ itself: ['leader', 'reachability', 'address'] }),
     description: 'A manager’s state in the raft group.',
     fields: (t) => ({
       leader: t.exposeBoolean('leader'),
@@ -34,7 +34,7 @@ const ManagerStatusRef = builder
     }),
   });
 const NodeStatusRef = builder.objectRef<NodeView['status']>('NodeStatus').implement({
-  ...ofProjection({ itself: ['state', 'message', 'address'] }),
+  ...projectionFields({ itself: ['state', 'message', 'address'] }),
   fields: (t) => ({
     state: t.expose('state', { type: NodeStateEnum }),
     message: t.exposeString('message'),
@@ -42,22 +42,22 @@ const NodeStatusRef = builder.objectRef<NodeView['status']>('NodeStatus').implem
   }),
 });
 const PlatformRef = builder.objectRef<NodeView['platform']>('Platform').implement({
-  ...ofProjection({ itself: ['os', 'architecture'] }),
+  ...projectionFields({ itself: ['os', 'architecture'] }),
   fields: (t) => ({ os: t.exposeString('os'), architecture: t.exposeString('architecture') }),
 });
 const ResourcesRef = builder.objectRef<NodeView['resources']>('Resources').implement({
-  ...ofProjection({ itself: ['cpus', 'memoryBytes'] }),
+  ...projectionFields({ itself: ['cpus', 'memoryBytes'] }),
   fields: (t) => ({ cpus: t.exposeFloat('cpus'), memoryBytes: t.exposeFloat('memoryBytes') }),
 });
 const PluginRef = builder.objectRef<NodeView['plugins'][number]>('Plugin').implement({
-  ...ofProjection({ itself: ['type', 'name'] }),
+  ...projectionFields({ itself: ['type', 'name'] }),
   fields: (t) => ({
     type: t.exposeString('type', { description: 'Network, Volume, Log, Authorization.' }),
     name: t.exposeString('name'),
   }),
 });
 const TlsInfoRef = builder.objectRef<NonNullable<NodeView['tlsInfo']>>('TLSInfo').implement({
-  ...ofProjection({ itself: ['trustRoot', 'certIssuerSubject', 'certIssuerPublicKey'] }),
+  ...projectionFields({ itself: ['trustRoot', 'certIssuerSubject', 'certIssuerPublicKey'] }),
   description: 'The root CA that the node trusts, and the issuer of its certificate.',
   fields: (t) => ({
     trustRoot: t.exposeString('trustRoot', { description: 'PEM.' }),
@@ -67,7 +67,7 @@ const TlsInfoRef = builder.objectRef<NonNullable<NodeView['tlsInfo']>>('TLSInfo'
 });
 
 export const NodeRef = builder.objectRef<NodeView>('Node').implement({
-  ...ofProjection({
+  ...projectionFields({
     itself: [
       'id',
       'hostname',
@@ -102,7 +102,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
     host: t.field({
       type: HostRef,
       nullable: true,
-      ...guarded('host:read', 'The node’s host. Null if it has no agent.'),
+      ...withPermission('host:read', 'The node’s host. Null if it has no agent.'),
       resolve: ({ id }, _, context) => findVisibleHost(context.hosts.findByNode(id)?.id ?? null, context),
     }),
     role: t.expose('role', { type: NodeRoleEnum, description: 'The desired role (Spec.Role).' }),
@@ -163,7 +163,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
     history: t.field({
       type: [AuditRecordRef],
       nullable: true,
-      ...guarded('audit:read', 'Audit records about the node, newest first.'),
+      ...withPermission('audit:read', 'Audit records about the node, newest first.'),
       extensions: { cost: 200 },
       args: { first: t.arg.int({ defaultValue: 20 }) },
       resolve: ({ id }, { first }, context) => readTargetAuditRecords(context, id, first),
@@ -175,11 +175,11 @@ export const NodeConnection = builder.connectionObject(
   {
     type: NodeRef,
     name: 'NodeConnection',
-    ...ofProjection({ itself: ['edges', 'pageInfo', 'totalCount'], events: ['eventCursor'] }),
+    ...projectionFields({ itself: ['edges', 'pageInfo', 'totalCount'], events: ['eventCursor'] }),
     fields: (t) => ({
-      totalCount: t.int(counted),
-      eventCursor: t.string(followed),
+      totalCount: t.int(totalCountField),
+      eventCursor: t.string(eventCursorField),
     }),
   },
-  ofProjection({ itself: ['cursor', 'node'] }),
+  projectionFields({ itself: ['cursor', 'node'] }),
 );

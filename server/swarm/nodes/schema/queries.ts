@@ -1,8 +1,8 @@
 // Queries of nodes.
 
-import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import { builder, pageArgs, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
-import { type PageArgs, pageOfSorted } from '../../../graphql/pagination.ts';
+import { type PageArgs, paginateSorted } from '../../../graphql/pagination.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
@@ -28,14 +28,14 @@ export const paginateNodes = (
     descending: orderBy?.direction === 'DESC',
   });
   const found = filter ? nodes.filter((node) => matchesNodeFilter(filter, node)) : nodes;
-  return { ...pageOfSorted(found, order, page), eventCursor: events.head() };
+  return { ...paginateSorted(found, order, page), eventCursor: events.head() };
 };
 
 builder.queryFields((t) => ({
   nodes: t.field({
     type: NodeConnection,
     ...dependsOn('clusters'),
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       'Nodes of all clusters that you can see. `first`: 1 to 1,000. Sorted by hostname by default, then by id.',
     ),
@@ -51,7 +51,7 @@ builder.queryFields((t) => ({
     type: NodeRef,
     ...dependsOn('clusters'),
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       'One node. Null if it does not exist or you may not see it. AMBIGUOUS_REFERENCE: several nodes fit.',
     ),

@@ -1,11 +1,11 @@
 // The Task type, which mirrors Docker's task.
 import { builder } from '../../../graphql/builder.ts';
-import { ofProjection } from '../../../graphql/projection.ts';
+import { projectionFields } from '../../../graphql/projection.ts';
 import type { Task } from '../tasks.ts';
 
 export const TaskRef = builder.objectRef<Task>('Task').implement({
   description: 'A task of a service, as in `docker service ps`.',
-  ...ofProjection({
+  ...projectionFields({
     itself: [
       ...['id', 'serviceId', 'nodeId', 'slot', 'image', 'state', 'desiredState', 'message', 'error'],
       ...['exitCode', 'outOfMemory', 'createdAt', 'updatedAt'],

@@ -1,6 +1,6 @@
 // GraphQL schema of registry credentials: those that a caller sends with an image, and those saved for a
 // cluster.
-import { builder, guarded } from '../../../graphql/builder.ts';
+import { builder, withPermission } from '../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { listQueriedClusters } from '../../clusters/query-scope.ts';
@@ -47,7 +47,7 @@ const RegistryCredentialsRef = builder.objectRef<SavedCredentials>('RegistryCred
 builder.queryFields((t) => ({
   registryCredentials: t.field({
     type: [RegistryCredentialsRef],
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       'Saved registry credentials without their passwords, by cluster and registry.',
     ),

@@ -1,8 +1,8 @@
 // Queries of secrets and configs.
 
-import { type Arg, builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import { builder, type FieldArgBuilder, pageArgs, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
-import { type PageArgs, pageOfSorted } from '../../../graphql/pagination.ts';
+import { type PageArgs, paginateSorted } from '../../../graphql/pagination.ts';
 import { sortedBy } from '../../../platform/order.ts';
 import { filterByStackScope } from '../../clusters/object-rules/stack-scope.ts';
 import { listQueriedClusters } from '../../clusters/query-scope.ts';
@@ -22,15 +22,15 @@ const pageOfKept = async (context: Context, kind: KeptKind, { cluster, text, ...
   const wanted = (text ?? '').toLowerCase();
   const seen = filterByStackScope(context, all.flat(), ({ object }) => object.labels);
   const found = seen.filter(({ object }) => object.name.toLowerCase().includes(wanted));
-  return pageOfSorted(sortedBy(found, order), order, page);
+  return paginateSorted(sortedBy(found, order), order, page);
 };
 
 const described = (what: string) =>
-  guarded(
+  withPermission(
     'cluster:read',
     `${what} without their values, sorted by name, read live from a manager. \`first\`: 1 to 1,000. CLUSTER_UNREACHABLE: no manager can be reached.`,
   );
-const args = (arg: Arg) => ({
+const args = (arg: FieldArgBuilder) => ({
   cluster: arg.id({
     description: 'Default: all clusters that you can see. If one cannot be read, the query fails.',
   }),

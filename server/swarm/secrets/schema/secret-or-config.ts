@@ -2,7 +2,7 @@
 
 import type { UsingService } from '../../../../protocol/results/secrets.ts';
 import { builder } from '../../../graphql/builder.ts';
-import { counted } from '../../../graphql/pagination.ts';
+import { totalCountField } from '../../../graphql/pagination.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
@@ -68,7 +68,7 @@ export const SecretRef = defineSecretOrConfigType(
 export const SecretConnection = builder.connectionObject({
   type: SecretRef,
   name: 'SecretConnection',
-  fields: (t) => ({ totalCount: t.int(counted) }),
+  fields: (t) => ({ totalCount: t.int(totalCountField) }),
 });
 export const ConfigRef = defineSecretOrConfigType(
   'Config',
@@ -77,5 +77,5 @@ export const ConfigRef = defineSecretOrConfigType(
 export const ConfigConnection = builder.connectionObject({
   type: ConfigRef,
   name: 'ConfigConnection',
-  fields: (t) => ({ totalCount: t.int(counted) }),
+  fields: (t) => ({ totalCount: t.int(totalCountField) }),
 });

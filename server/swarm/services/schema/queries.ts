@@ -1,8 +1,8 @@
 // The GraphQL queries for services.
 
-import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import { builder, pageArgs, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
-import { pageOfSorted } from '../../../graphql/pagination.ts';
+import { paginateSorted } from '../../../graphql/pagination.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
@@ -70,7 +70,7 @@ builder.queryFields((t) => ({
   services: t.field({
     type: ServiceConnection,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       `The services of a cluster, sorted by name. Null if the cluster does not exist or you may not see it. \`first\`: 1 to 1,000. ${cacheNote}`,
     ),
@@ -89,7 +89,7 @@ builder.queryFields((t) => ({
         const found = all.filter(
           (service) => matchesServiceFilter(filter, service) && canSeeService(context, service),
         );
-        return { ...pageOfSorted(found, byName, page), clusterId, observedAt };
+        return { ...paginateSorted(found, byName, page), clusterId, observedAt };
       };
       if (canServeFromCache(context, clusterId, allowStale))
         return toPage(state.services(clusterId), state.readAt(clusterId).services);
@@ -104,7 +104,7 @@ builder.queryFields((t) => ({
   service: t.field({
     type: ServiceRef,
     nullable: true,
-    ...guarded(
+    ...withPermission(
       'cluster:read',
       `One service, by id or exact name. Null if it or the cluster does not exist, or you may not see the cluster. ${cacheNote}`,
     ),

@@ -1,7 +1,7 @@
 // The GraphQL types of a Docker service.
 import { builder } from '../../../graphql/builder.ts';
-import { counted } from '../../../graphql/pagination.ts';
-import { ofProjection } from '../../../graphql/projection.ts';
+import { totalCountField } from '../../../graphql/pagination.ts';
+import { projectionFields } from '../../../graphql/projection.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { LabelRef } from '../../nodes/schema/node.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
@@ -96,7 +96,7 @@ const PolicyRef = builder.objectRef<ServiceField<'updateConfig'>>('UpdatePolicy'
   }),
 });
 export const PortRef = builder.objectRef<ServiceField<'ports'>[number]>('PublishedPort').implement({
-  ...ofProjection({ itself: ['target', 'published', 'protocol', 'mode'] }),
+  ...projectionFields({ itself: ['target', 'published', 'protocol', 'mode'] }),
   fields: (t) => ({
     target: t.exposeInt('target', { description: 'Port in the container.' }),
     published: t.exposeInt('published', { nullable: true, description: 'Null: Docker chooses.' }),
@@ -106,7 +106,7 @@ export const PortRef = builder.objectRef<ServiceField<'ports'>[number]>('Publish
 });
 const UpdateStatusRef = builder.objectRef<ServiceField<'updateStatus'>>('ServiceUpdateStatus').implement({
   description: 'State of the latest update or rollback.',
-  ...ofProjection({ itself: ['state', 'startedAt', 'completedAt', 'message'] }),
+  ...projectionFields({ itself: ['state', 'startedAt', 'completedAt', 'message'] }),
   fields: (t) => ({
     state: t.string({
       description: 'UPDATING, PAUSED, COMPLETED, ROLLBACK_STARTED, ROLLBACK_PAUSED or ROLLBACK_COMPLETED.',
@@ -137,7 +137,7 @@ const sortNewestFirst = (tasks: readonly Task[]): Task[] =>
 export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
   description: 'A service of a swarm.',
   // These are the fields that lists display.
-  ...ofProjection({
+  ...projectionFields({
     itself: [
       ...['id', 'name', 'clusterId', 'labels', 'mode', 'replicas', 'image', 'ports', 'updateStatus'],
       ...[
@@ -263,9 +263,9 @@ export const ServiceConnection = builder.connectionObject(
   {
     type: ServiceRef,
     name: 'ServiceConnection',
-    ...ofProjection({ itself: ['edges', 'pageInfo', 'totalCount', 'observedAt'], now: ['stale'] }),
+    ...projectionFields({ itself: ['edges', 'pageInfo', 'totalCount', 'observedAt'], now: ['stale'] }),
     fields: (t) => ({
-      totalCount: t.int(counted),
+      totalCount: t.int(totalCountField),
       observedAt: t.field({
         type: 'DateTime',
         nullable: true,
@@ -280,5 +280,5 @@ export const ServiceConnection = builder.connectionObject(
       }),
     }),
   },
-  ofProjection({ itself: ['cursor', 'node'] }),
+  projectionFields({ itself: ['cursor', 'node'] }),
 );

@@ -1,4 +1,5 @@
-// A shell and logs in the console, in a real browser, on the real engines of logs.real.test.ts with its services.
+// Tests the console's shell and logs in a real browser, using the real engines and services of
+// logs.real.test.ts.
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
@@ -13,26 +14,26 @@ import { createPerform } from '../../../support/perform.ts';
 import type { System } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-export const consoleStories = (of: { system: () => System; cluster: () => string }): void => {
+export const defineConsoleScenarios = (context: { system: () => System; cluster: () => string }): void => {
   let browser: Browser;
   beforeAll(async () => {
     if (browserSkipReason === null) browser = await openBrowser();
   });
   afterAll(() => browser?.close());
 
-  const open = async (page: Page): Promise<void> => {
+  const submitReason = async (page: Page): Promise<void> => {
     await page.getByRole('textbox', { name: 'Reason' }).fill('requests are slow');
     await page.keyboard.press('Enter');
   };
-  const shownOn = async (page: Page): Promise<string> =>
+  const readTerminal = async (page: Page): Promise<string> =>
     (await page.locator('.xterm-rows').innerText()).replaceAll('\u00a0', ' ');
-  const shows = (page: Page, text: RegExp) =>
-    until(async () => text.test(await shownOn(page)), `the terminal shows ${text}`);
+  const waitForOutput = (page: Page, text: RegExp) =>
+    until(async () => text.test(await readTerminal(page)), `the terminal shows ${text}`);
 
   it.skipIf(browserSkipReason)(
     'a shell opens in the page, is refused with the reason, and ends with it',
     async () => {
-      const system = of.system();
+      const system = context.system();
       const url = getConsoleUrl(system);
       const { page, faults } = await openBrowserSession(browser);
       await signIn(page, url, system.server.adminKey);
@@ -40,18 +41,18 @@ export const consoleStories = (of: { system: () => System; cluster: () => string
       await page.keyboard.type('shell many');
       await page.getByRole('option', { name: /^Open a shell in many/ }).click();
       await page.getByRole('button', { name: 'bash' }).click();
-      await open(page);
+      await submitReason(page);
       await page.getByText('The image of many.1 has no program bash.').waitFor();
 
       await page.getByRole('button', { name: 'sh', exact: true }).click();
-      await open(page);
-      await shows(page, /# /);
-      // What is written quickly waits for the page, and arrives whole.
+      await submitReason(page);
+      await waitForOutput(page, /# /);
+      // Fast output waits for the page to catch up, and arrives complete.
       await page.keyboard.type(
         'stty size; seq 30000; printf "\\342\\202"; sleep 0.1; printf "\\254 la""st\\n"\n',
       );
-      await shows(page, /29999\n30000\n€ last/);
-      // Lines that would run at once are asked for.
+      await waitForOutput(page, /29999\n30000\n€ last/);
+      // Pasting lines that would run immediately requires a confirmation.
       await page.evaluate(() => {
         const clipboardData = new DataTransfer();
         clipboardData.setData('text/plain', 'clear\necho o""ne\necho t""wo\u001b\n');
@@ -62,25 +63,26 @@ export const consoleStories = (of: { system: () => System; cluster: () => string
         .getByRole('dialog', { name: 'Paste 3 lines?' })
         .getByRole('button', { name: 'Paste' })
         .click();
-      await shows(page, /one\n.*echo t""wo/);
+      await waitForOutput(page, /one\n.*echo t""wo/);
       await page.keyboard.press('Enter');
-      await shows(page, /two/);
+      await waitForOutput(page, /two/);
       expect(await findViolations(page)).toEqual([]);
-      // As a person does: a shell takes what follows at once for the same key.
+      // The delay imitates a user. A shell treats input that immediately follows Escape as part of the same
+      // key.
       await page.keyboard.press('Escape', { delay: 100 });
       await page.keyboard.press('Tab');
       expect(await page.evaluate(() => document.activeElement?.textContent)).toBe('What runs here?');
       await page.keyboard.press('Enter');
-      await shows(page, /PID/);
-      // Who leaves the page ends the program.
+      await waitForOutput(page, /PID/);
+      // Leaving the page ends the program.
       await page.keyboard.type('sleep 4343\n');
       await page.getByLabel('Above this page').getByText('many').click();
       await page.getByRole('link', { name: 'Open a shell in many.1' }).click();
-      await open(page);
-      await shows(page, /# /);
+      await submitReason(page);
+      await waitForOutput(page, /# /);
       await until(async () => {
         await page.keyboard.type('clear; ps | grep -c "[s]leep 4343"\n');
-        return /^0$/m.test(await shownOn(page));
+        return /^0$/m.test(await readTerminal(page));
       }, 'nothing of it runs');
       await page.keyboard.type('exit 3\n');
       await page.getByText('sh has ended with code 3.').waitFor();
@@ -89,7 +91,7 @@ export const consoleStories = (of: { system: () => System; cluster: () => string
       const { payload } = await perform('createApiKey', { name: 'looks', role: 'ADMIN' });
       const { page: other } = await openBrowserSession(browser);
       await signIn(other, url, payload.key);
-      await other.goto(new URL(`/services/${of.cluster()}/many/shell`, url).href);
+      await other.goto(new URL(`/services/${context.cluster()}/many/shell`, url).href);
       await other.getByText('does not have task:exec').waitFor();
       expect(faults).toEqual([]);
     },
@@ -97,9 +99,9 @@ export const consoleStories = (of: { system: () => System; cluster: () => string
 
   it.skipIf(browserSkipReason)('logs stay in place while one reads earlier lines', async () => {
     const { page } = await openBrowserSession(browser, { viewport: { width: 1280, height: 600 } });
-    const url = getConsoleUrl(of.system());
-    await signIn(page, url, of.system().server.adminKey);
-    await page.goto(new URL(`/services/${of.cluster()}/pair?tab=logs`, url).href);
+    const url = getConsoleUrl(context.system());
+    await signIn(page, url, context.system().server.adminKey);
+    await page.goto(new URL(`/services/${context.cluster()}/pair?tab=logs`, url).href);
     await page.locator('.log .line').first().waitFor();
     await page.getByLabel('From when on').selectOption('all');
     await page.locator('.log .line').nth(30).waitFor();

@@ -7,9 +7,9 @@ import { createService, listRunningTasks } from '../../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
-import { consoleStories } from './console-scenarios.ts';
-import { execStories } from './exec-scenarios.ts';
-import { subscribeByHand } from './slow-reader.ts';
+import { defineConsoleScenarios } from './console-scenarios.ts';
+import { defineExecScenarios } from './exec-scenarios.ts';
+import { subscribeWithRawSocket } from './slow-reader.ts';
 
 const sleeps = 'sleep 100000 & wait';
 
@@ -55,7 +55,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
   it('100,000 lines arrive complete and in order, also while and after another client stalls', async () => {
     await ending('many', '100000');
     const late: string[] = [];
-    const slow = await subscribeByHand(
+    const slow = await subscribeWithRawSocket(
       system,
       'subscription($cluster: ID!) { logs: logLines(cluster: $cluster, service: "many", follow: false, tail: 40000) { lines { at text task { id serviceId service nodeId node } } } }',
       { cluster },
@@ -108,8 +108,8 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
     following.kill('SIGINT');
   });
 
-  execStories({ system: () => system, skep: () => skep });
-  consoleStories({ system: () => system, cluster: () => cluster });
+  defineExecScenarios({ system: () => system, skep: () => skep });
+  defineConsoleScenarios({ system: () => system, cluster: () => cluster });
 
   it('a node that dies while its logs are followed is named, and the others continue', async () => {
     const [first, second] = [at(system.members, 0), at(system.members, 1)];

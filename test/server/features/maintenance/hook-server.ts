@@ -1,33 +1,33 @@
-// An HTTP server that stands where an operator's own would: it keeps what it was told and answers as the test wants.
+// A stand-in for an operator's maintenance hook. It records each request and responds as the test configures.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-type Answer = number | 'never' | 'hang up';
+type ResponseMode = number | 'never' | 'hang up';
 
 export type HookServer = {
   url: string;
   calls: { key: string; body: Record<string, any> }[];
-  /** How it answers from now on. */
-  answer(how: Answer): void;
+  /** Sets the response to future requests. */
+  respondWith(mode: ResponseMode): void;
   stop(): Promise<void>;
 };
 
 export const startHookServer = async (): Promise<HookServer> => {
-  let how: Answer = 204;
+  let mode: ResponseMode = 204;
   const calls: HookServer['calls'] = [];
   const server = createServer(async (request, response) => {
     let text = '';
-    for await (const part of request) text += part;
+    for await (const chunk of request) text += chunk;
     calls.push({ key: String(request.headers['idempotency-key']), body: JSON.parse(text) });
-    if (how === 'hang up') request.socket.destroy();
-    else if (how !== 'never') response.writeHead(how, how === 302 ? { location: '/elsewhere' } : {}).end();
+    if (mode === 'hang up') request.socket.destroy();
+    else if (mode !== 'never') response.writeHead(mode, mode === 302 ? { location: '/elsewhere' } : {}).end();
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook`,
     calls,
-    answer: (next) => {
-      how = next;
+    respondWith: (next) => {
+      mode = next;
     },
     stop: async () => {
       server.closeAllConnections();

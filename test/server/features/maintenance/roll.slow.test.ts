@@ -370,7 +370,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
   });
 
   it('HOOK: is called once per node and continues on 2xx; any other status or a timeout stops it', async () => {
-    hook.answer(204);
+    hook.respondWith(204);
     const done = await perform('rollMaintenance', {
       cluster,
       nodes: ids.slice(3),
@@ -396,7 +396,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
         await system.server.start();
         await waitForAgents(system.graphql);
       }
-      hook.answer(answer);
+      hook.respondWith(answer);
       const failed = await perform('rollMaintenance', {
         cluster,
         nodes: [at(ids, 3)],

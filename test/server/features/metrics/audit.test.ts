@@ -5,10 +5,10 @@ import { createAudit } from '../../../../server/audit/record.ts';
 import { createMetricRecorders } from '../../../../server/features/metrics/counts.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createClock } from '../../../../shared/clock.ts';
-import { temporaryDatabase } from '../../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../../platform/temporary-database.ts';
 
 it('counts committed records by phase, and none that was rolled back', async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   const clock = createClock();
   const events = await createEvents({ db, clock, generation: 'g' });
   const { audit: counted } = createMetricRecorders();

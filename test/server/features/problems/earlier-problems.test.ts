@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { loadPublishedProblems } from '../../../../server/features/problems/watch.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createClock } from '../../../../shared/clock.ts';
-import { temporaryDatabase } from '../../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../../platform/temporary-database.ts';
 
 it('finds the open ones among 2,000', async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   const events = await createEvents({ db, clock: createClock(), generation: 'g' });
   const since = new Date('2026-01-01T00:00:00Z');
   await events.transact(async (_, emit) => {

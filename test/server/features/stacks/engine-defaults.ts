@@ -1,15 +1,15 @@
-// What an engine adds to a service's specification that it was sent: a case of what `docker service inspect` shows.
+// Simulates the defaults that an engine adds to a service spec, as `docker service inspect` shows them.
 
-const policy = { FailureAction: 'pause', Monitor: 5e9, MaxFailureRatio: 0, Order: 'stop-first' };
-const filledIn = (given: any): any => ({
-  ...policy,
-  ...Object.fromEntries(Object.entries(given ?? { Parallelism: 1 }).filter(([, value]) => value !== '')),
+const defaultUpdateConfig = { FailureAction: 'pause', Monitor: 5e9, MaxFailureRatio: 0, Order: 'stop-first' };
+const withUpdateDefaults = (config: any): any => ({
+  ...defaultUpdateConfig,
+  ...Object.fromEntries(Object.entries(config ?? { Parallelism: 1 }).filter(([, value]) => value !== '')),
 });
 
 const withIds = (kind: string, files: any[] = []) =>
   files.map((file) => ({ ...file, [`${kind}ID`]: file[`${kind}Name`] }));
 
-/** The specification as the engine shows it, with names for ids. */
+/** Returns the spec as the engine would show it, using names in place of ids. */
 export const withEngineDefaults = (spec: any): any => {
   const { TaskTemplate: task, Mode, EndpointSpec } = spec;
   const container = task.ContainerSpec;
@@ -40,8 +40,8 @@ export const withEngineDefaults = (spec: any): any => {
         ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1, ...Mode.ReplicatedJob },
       }),
     },
-    UpdateConfig: filledIn(spec.UpdateConfig),
-    RollbackConfig: filledIn(spec.RollbackConfig),
+    UpdateConfig: withUpdateDefaults(spec.UpdateConfig),
+    RollbackConfig: withUpdateDefaults(spec.RollbackConfig),
     EndpointSpec: {
       Mode: 'vip',
       ...EndpointSpec,

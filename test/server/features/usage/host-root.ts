@@ -1,4 +1,4 @@
-// A made-up host as its kernel’s files tell of it: proc, the engine’s folder and control groups, in a folder of a test.
+// A fake host root in a temporary folder, with /proc, the engine's data folder and cgroups.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -7,20 +7,20 @@ export const gib = 1024 ** 3;
 
 export type HostRoot = {
   path: string;
-  /** So many seconds pass, in which this happens. */
-  pass(
+  /** Advances time by a number of seconds, during which the activity takes place. */
+  advance(
     seconds: number,
-    did?: { busyPercent?: number; receivedBytes?: number; tasks?: Record<string, number> },
+    activity?: { busyPercent?: number; receivedBytes?: number; tasks?: Record<string, number> },
   ): void;
-  /** A container with its group; later `pass` gives it CPU, in percent of a core. */
-  container(id: string, memory: { used: number; cache: number; limit?: number }): void;
-  /** It ended: the kernel removes its group. */
-  end(id: string): void;
-  /** Freezes all containers that had CPU, as `docker pause` does. */
+  /** Creates the cgroup of a container. Use `advance` to give it CPU usage, in percent of one core. */
+  addContainer(id: string, memory: { used: number; cache: number; limit?: number }): void;
+  /** Removes the cgroup of a container, as the kernel does when the container exits. */
+  removeContainer(id: string): void;
+  /** Freezes all containers that have used CPU, as `docker pause` does. */
   freeze(): void;
 };
 
-/** @param version of the control groups */
+/** @param version the cgroup version. */
 export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot => {
   const path = mkdtempSync(join(tmpdir(), 'skep-host-'));
   const write = (name: string, text: string): void => {
@@ -30,30 +30,30 @@ export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot 
   const cores = 4;
   const state = { seconds: 1_000, busy: 5_000, idle: 95_000, received: 0 };
   const cpuSeconds = new Map<string, number>();
-  const groupOf = (id: string): string =>
+  const getCgroupPath = (id: string): string =>
     version === 2 ? `${parent}/docker-${id}.scope` : `${parent}/${id}`;
-  const cpu = (id: string): void => {
+  const writeCpuUsage = (id: string): void => {
     const seconds = cpuSeconds.get(id) ?? 0;
     if (version === 2)
       write(
-        `sys/fs/cgroup/${groupOf(id)}/cpu.stat`,
+        `sys/fs/cgroup/${getCgroupPath(id)}/cpu.stat`,
         `usage_usec ${Math.round(seconds * 1e6)}\nuser_usec 1\n`,
       );
-    else write(`sys/fs/cgroup/cpuacct/${groupOf(id)}/cpuacct.usage`, `${Math.round(seconds * 1e9)}\n`);
+    else write(`sys/fs/cgroup/cpuacct/${getCgroupPath(id)}/cpuacct.usage`, `${Math.round(seconds * 1e9)}\n`);
   };
-  const kernel = (): void => {
+  const writeProcFiles = (): void => {
     write('proc/uptime', `${state.seconds.toFixed(2)} 1.00\n`);
     write('proc/stat', `cpu  ${state.busy} 0 0 ${state.idle} 0 0 0 0 0 0\ncpu0 1 1 1 1 1 1 1 1 0 0\n`);
-    const card = (name: string, received: number) =>
+    const formatInterface = (name: string, received: number) =>
       `${name}: ${received} 1 0 0 0 0 0 0 ${received / 2} 1 0 0 0 0 0 0`;
     write(
       'proc/1/net/dev',
       [
         'Inter-|  Receive',
         ' face |bytes',
-        card('    lo', 9e9),
-        card('  eth0', state.received),
-        card('veth12', 7e9),
+        formatInterface('    lo', 9e9),
+        formatInterface('  eth0', state.received),
+        formatInterface('veth12', 7e9),
         '',
       ].join('\n'),
     );
@@ -64,33 +64,33 @@ export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot 
   };
   mkdirSync(join(path, 'var/lib/docker'), { recursive: true });
   if (version === 2) write('sys/fs/cgroup/cgroup.controllers', 'cpu memory\n');
-  kernel();
+  writeProcFiles();
   return {
     path,
-    container: (id, { used, cache, limit }) => {
-      const [own, names] =
+    addContainer: (id, { used, cache, limit }) => {
+      const [memoryDir, names] =
         version === 2
-          ? [`sys/fs/cgroup/${groupOf(id)}`, ['memory.current', 'memory.max', 'inactive_file']]
+          ? [`sys/fs/cgroup/${getCgroupPath(id)}`, ['memory.current', 'memory.max', 'inactive_file']]
           : [
-              `sys/fs/cgroup/memory/${groupOf(id)}`,
+              `sys/fs/cgroup/memory/${getCgroupPath(id)}`,
               ['memory.usage_in_bytes', 'memory.limit_in_bytes', 'inactive_file 1\ntotal_inactive_file'],
             ];
-      write(`${own}/${names[0]}`, `${used + cache}\n`);
-      write(`${own}/${names[1]}`, `${limit ?? (version === 2 ? 'max' : '9223372036854771712')}\n`);
-      write(`${own}/memory.stat`, `anon 5\n${names[2]} ${cache}\n`);
-      cpu(id);
+      write(`${memoryDir}/${names[0]}`, `${used + cache}\n`);
+      write(`${memoryDir}/${names[1]}`, `${limit ?? (version === 2 ? 'max' : '9223372036854771712')}\n`);
+      write(`${memoryDir}/memory.stat`, `anon 5\n${names[2]} ${cache}\n`);
+      writeCpuUsage(id);
     },
-    end: (id) => {
+    removeContainer: (id) => {
       cpuSeconds.delete(id);
       for (const kind of version === 2 ? [''] : ['cpuacct', 'memory'])
-        rmSync(join(path, 'sys/fs/cgroup', kind, groupOf(id)), { recursive: true, force: true });
+        rmSync(join(path, 'sys/fs/cgroup', kind, getCgroupPath(id)), { recursive: true, force: true });
     },
     freeze: () => {
       for (const id of cpuSeconds.keys())
-        if (version === 2) write(`sys/fs/cgroup/${groupOf(id)}/cgroup.freeze`, '1\n');
-        else write(`sys/fs/cgroup/freezer/${groupOf(id)}/freezer.state`, 'FROZEN\n');
+        if (version === 2) write(`sys/fs/cgroup/${getCgroupPath(id)}/cgroup.freeze`, '1\n');
+        else write(`sys/fs/cgroup/freezer/${getCgroupPath(id)}/freezer.state`, 'FROZEN\n');
     },
-    pass: (seconds, { busyPercent = 0, receivedBytes = 0, tasks = {} } = {}) => {
+    advance: (seconds, { busyPercent = 0, receivedBytes = 0, tasks = {} } = {}) => {
       const ticks = seconds * cores * 100;
       state.seconds += seconds;
       state.busy += (ticks * busyPercent) / 100;
@@ -98,9 +98,9 @@ export const createHostRoot = (version: 1 | 2 = 1, parent = 'docker'): HostRoot 
       state.received += receivedBytes;
       for (const [id, percent] of Object.entries(tasks)) {
         cpuSeconds.set(id, (cpuSeconds.get(id) ?? 0) + (seconds * percent) / 100);
-        cpu(id);
+        writeCpuUsage(id);
       }
-      kernel();
+      writeProcFiles();
     },
   };
 };

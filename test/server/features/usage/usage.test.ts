@@ -42,7 +42,7 @@ describe('usage on simulated engines', () => {
 
   it('reports CPU, memory, disk and network of a host', async () => {
     const seen = await until(async () => {
-      roots[0]?.pass(10, { busyPercent: 25, receivedBytes: 50_000 });
+      roots[0]?.advance(10, { busyPercent: 25, receivedBytes: 50_000 });
       const usage = await usageOf(0);
       return usage?.cpuPercent ? usage : undefined;
     }, 'the host has told its CPU');
@@ -81,10 +81,10 @@ describe('usage on simulated engines', () => {
     // As the simulated engine names them.
     const containerOf = (task: string): string => createHash('sha256').update(task).digest('hex');
     for (const { ID, NodeID } of tasks)
-      rootOf(NodeID)?.container(containerOf(ID), { used: gib / 4, cache: gib, limit: 2 * gib });
+      rootOf(NodeID)?.addContainer(containerOf(ID), { used: gib / 4, cache: gib, limit: 2 * gib });
     const usage = 'usage { cpuPercent memoryUsedBytes memoryLimitBytes }';
     const seen = await until(async () => {
-      for (const { ID, NodeID } of tasks) rootOf(NodeID)?.pass(10, { tasks: { [containerOf(ID)]: 150 } });
+      for (const { ID, NodeID } of tasks) rootOf(NodeID)?.advance(10, { tasks: { [containerOf(ID)]: 150 } });
       const { service: web } = await system.graphql(
         `query($cluster: ID!, $id: ID!) { service(cluster: $cluster, id: $id) { ${usage.replace('{', '{ tasks')} tasks { id ${usage} } usageHistory { memoryUsedBytes } } }`,
         { cluster, id: service },

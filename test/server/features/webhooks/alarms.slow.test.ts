@@ -9,7 +9,7 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { waitForClusterState } from '../../swarm/membership/recovery-steps.ts';
-import { type Received, type Receiver, startReceiver, verified } from './receiver.ts';
+import { type ReceivedWebhook, type Receiver, startReceiver, verifyWebhook } from './receiver.ts';
 
 describe('alarms, on SIMULATED engines', () => {
   let system: System;
@@ -25,10 +25,10 @@ describe('alarms, on SIMULATED engines', () => {
   const nodeOf = async (index: number): Promise<string> =>
     (await createEngineApi(host(0)).nodes())[host(index).hostname].ID;
   /** Both are of one alarm, and signed. */
-  const areOne = (first: Received, last: Received): void => {
+  const areOne = (first: ReceivedWebhook, last: ReceivedWebhook): void => {
     expect(last.body.data.alarm).toEqual(first.body.data.alarm);
     expect(last.id).not.toBe(first.id);
-    for (const each of [first, last]) expect(verified(secret, each)).toEqual(each.body);
+    for (const each of [first, last]) expect(verifyWebhook(secret, each)).toEqual(each.body);
   };
 
   beforeAll(async () => {
@@ -58,7 +58,7 @@ describe('alarms, on SIMULATED engines', () => {
   it('an agent that is stopped, and started again', async () => {
     const { agent, hostId } = at(system.members, 3);
     await agent.stop();
-    const silent = await receiver.of('agent.silent', (data) => data.host.id === hostId);
+    const silent = await receiver.waitFor('agent.silent', (data) => data.host.id === hostId);
     expect(silent.body.data).toMatchObject({
       alarm: { kind: 'AGENT_SILENT' },
       cluster: { id: cluster, name: 'test' },
@@ -69,7 +69,7 @@ describe('alarms, on SIMULATED engines', () => {
       url: null,
     });
     await agent.start();
-    areOne(silent, await receiver.of('agent.back', (data) => data.host.id === hostId));
+    areOne(silent, await receiver.waitFor('agent.back', (data) => data.host.id === hostId));
   });
 
   it('an operation that an engine refuses', async () => {
@@ -79,8 +79,8 @@ describe('alarms, on SIMULATED engines', () => {
     const failed = await perform('updateNodeLabels', { cluster, nodes, set: [{ key: 'a', value: 'b' }] });
     for (const each of system.machines.world?.engines() ?? []) each.clearFaults();
     expect(failed).toMatchObject({ state: 'FAILED' });
-    const told = await receiver.of('operation.failed');
-    expect(verified(secret, told)).toMatchObject({
+    const told = await receiver.waitFor('operation.failed');
+    expect(verifyWebhook(secret, told)).toMatchObject({
       data: {
         alarm: { kind: 'OPERATION_FAILED' },
         cluster: { id: cluster },
@@ -95,7 +95,7 @@ describe('alarms, on SIMULATED engines', () => {
         to: 'FAILED',
       },
     });
-    expect((await ofCluster.of('operation.failed')).body.data).toEqual(told.body.data);
+    expect((await ofCluster.waitFor('operation.failed')).body.data).toEqual(told.body.data);
   });
 
   it('a cluster that drifts from its document, and is in sync again', async () => {
@@ -113,7 +113,7 @@ describe('alarms, on SIMULATED engines', () => {
     });
     expect(applied).toMatchObject({ state: 'SUCCEEDED' });
     await changeNode(host(0), id, () => ({ Labels: { zone: 'value-of-a-label' } }));
-    const drift = await receiver.of('fleet.drift');
+    const drift = await receiver.waitFor('fleet.drift');
     expect(drift.body.data).toMatchObject({
       cluster: { id: cluster },
       from: 'IN_SYNC',
@@ -125,7 +125,7 @@ describe('alarms, on SIMULATED engines', () => {
     });
     expect(drift.text).not.toContain('value-of-a-label');
     await changeNode(host(0), id, () => ({ Labels: { zone: 'a' } }));
-    areOne(drift, await receiver.of('fleet.in_sync'));
+    areOne(drift, await receiver.waitFor('fleet.in_sync'));
   });
 
   it('a token that has not been rotated for half a year, and then is', async () => {
@@ -143,7 +143,7 @@ describe('alarms, on SIMULATED engines', () => {
     );
     await system.server.start();
     await waitForAgents(system.graphql);
-    const overdue = await receiver.of('token.overdue');
+    const overdue = await receiver.waitFor('token.overdue');
     expect(overdue.body.data).toMatchObject({
       alarm: { kind: 'TOKEN_OVERDUE', since: '2020-07-31T00:00:00.000Z' },
       cluster: { id: cluster },
@@ -152,39 +152,39 @@ describe('alarms, on SIMULATED engines', () => {
     expect(await perform('rotateJoinToken', { cluster, role: 'WORKER' })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    areOne(overdue, await receiver.of('token.rotated'));
+    areOne(overdue, await receiver.waitFor('token.rotated'));
   });
 
   it('an action that could not be recorded: delivered while the database rejects writes', async () => {
     const recordAgain = await blockAuditWrites(system.dir);
-    let posted: Received;
+    let posted: ReceivedWebhook;
     try {
       const input = { name: 'x', role: 'VIEWER' };
       expect(await perform.error('createApiKey', input)).toMatchObject({ code: 'AUDIT_UNAVAILABLE' });
-      posted = await receiver.of('audit.unavailable');
-      expect(verified(secret, posted)).toMatchObject({ data: { cluster: null, to: 'UNAVAILABLE' } });
+      posted = await receiver.waitFor('audit.unavailable');
+      expect(verifyWebhook(secret, posted)).toMatchObject({ data: { cluster: null, to: 'UNAVAILABLE' } });
     } finally {
       await recordAgain();
     }
     await perform('createApiKey', { name: 'y', role: 'VIEWER' });
-    areOne(posted, await receiver.of('audit.available'));
+    areOne(posted, await receiver.waitFor('audit.available'));
     // It is of no cluster.
     expect(ofCluster.received.filter(({ body }) => body.type.startsWith('audit.'))).toEqual([]);
   });
 
   it('a node that is Down, and is removed before it is back', async () => {
     await host(3).kill9();
-    const down = await receiver.of('node.down', (data) => data.node.hostname === host(3).hostname);
+    const down = await receiver.waitFor('node.down', (data) => data.node.hostname === host(3).hostname);
     const removed = await perform('removeNodes', { cluster, nodes: [down.body.data.node.id] });
     expect(removed).toMatchObject({ state: 'SUCCEEDED' });
-    const withdrawn = await receiver.of('alarm.withdrawn', (data) => data.alarm.kind === 'NODE_DOWN');
+    const withdrawn = await receiver.waitFor('alarm.withdrawn', (data) => data.alarm.kind === 'NODE_DOWN');
     areOne(down, withdrawn);
     expect(withdrawn.body.data).toMatchObject({ reason: 'NODE_REMOVED', node: down.body.data.node });
   });
 
   it('a cluster that tolerates no failure any more, then loses its quorum, and has both again', async () => {
     await host(1).kill9();
-    const risk = await receiver.of('quorum.at_risk');
+    const risk = await receiver.waitFor('quorum.at_risk');
     expect(risk.body.data).toMatchObject({
       cluster: { id: cluster },
       detail: { managers: 3, reachable: 2, tolerates: 0 },
@@ -198,8 +198,8 @@ describe('alarms, on SIMULATED engines', () => {
     );
     expect(lost.body.data).toMatchObject({ alarm: { kind: 'QUORUM_LOST' }, to: 'QUORUM_LOST' });
     await Promise.all([host(1).start(), host(2).start()]);
-    areOne(lost, await receiver.of('quorum.recovered'));
-    areOne(risk, await receiver.of('quorum.safe'));
+    areOne(lost, await receiver.waitFor('quorum.recovered'));
+    areOne(risk, await receiver.waitFor('quorum.safe'));
     await waitForClusterState(system.graphql, cluster, 'HEALTHY');
   });
 
@@ -212,11 +212,11 @@ describe('alarms, on SIMULATED engines', () => {
     );
     const forced = { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true };
     expect((await createEngineApi(host(0)).post('/swarm/init', forced)).status).toBe(200);
-    const split = await receiver.of('cluster.split');
+    const split = await receiver.waitFor('cluster.split');
     expect(split.body.data).toMatchObject({ cluster: { id: cluster }, to: 'SPLIT' });
     const hosts = [at(system.members, 0).hostId];
     expect(await perform('leaveSwarm', { hosts, force: true })).toMatchObject({ state: 'SUCCEEDED' });
-    areOne(split, await receiver.of('cluster.whole'));
+    areOne(split, await receiver.waitFor('cluster.whole'));
     await host(0).heal();
   });
 

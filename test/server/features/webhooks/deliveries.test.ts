@@ -8,7 +8,7 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
-import { type Receiver, secretOfAddress, startReceiver, verified } from './receiver.ts';
+import { type Receiver, startReceiver, urlSecret, verifyWebhook } from './receiver.ts';
 
 describe(`deliveries (${enginesLabel})`, () => {
   let system: System;
@@ -44,7 +44,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     await system?.stop();
   });
   afterEach(() => {
-    for (const one of [receiver, other]) one.answer(204);
+    for (const one of [receiver, other]) one.respondWith(204);
   });
 
   const deliveryFields =
@@ -106,12 +106,15 @@ describe(`deliveries (${enginesLabel})`, () => {
       },
     });
     const got = at(came(tested.payload.delivery.id), 0);
-    expect(verified(secret, got)).toMatchObject({ type: 'webhook.test', data: { version: 1, alarm: null } });
+    expect(verifyWebhook(secret, got)).toMatchObject({
+      type: 'webhook.test',
+      data: { version: 1, alarm: null },
+    });
     expect(got.text).toBe(tested.payload.delivery.body);
     const history = JSON.stringify(await readAuditRecords(system.graphql));
     expect(history).toContain('createWebhook');
     expect(history).toContain(`127.0.0.1:${receiver.port}`);
-    expect(history).not.toContain(secretOfAddress);
+    expect(history).not.toContain(urlSecret);
   });
 
   /** A restart raises an alarm only if the agent is slow to reconnect. So it happens during one whose end can be awaited. */
@@ -124,10 +127,10 @@ describe(`deliveries (${enginesLabel})`, () => {
     answer,
     attempt,
   }: {
-    answer: Parameters<Receiver['answer']>[0];
+    answer: Parameters<Receiver['respondWith']>[0];
     attempt: object;
   }) => {
-    receiver.answer(answer);
+    receiver.respondWith(answer);
     const count = receiver.received.length;
     expect(await perform('testWebhook', { id })).toMatchObject({
       state: 'FAILED',
@@ -146,13 +149,13 @@ describe(`deliveries (${enginesLabel})`, () => {
   ] as const)('a test that gets $answer fails, once, and follows no redirect', expectFailedTest);
 
   it('is retried until it is accepted, with the same id and a new signature', async () => {
-    receiver.answer(500, 2);
+    receiver.respondWith(500, 2);
     const taken = await alarm('SUCCEEDED');
     expect(taken.attempts.map(({ status }: any) => status)).toEqual([500, 500, 204]);
     expect(taken).toMatchObject({ nextAttemptAt: null, webhook: { name: 'pager' } });
     const got = came(taken.id);
     expect(got).toHaveLength(3);
-    for (const each of got) expect(verified(secret, each)).toEqual(JSON.parse(taken.body));
+    for (const each of got) expect(verifyWebhook(secret, each)).toEqual(JSON.parse(taken.body));
     expect(new Set(got.map(({ text }) => text))).toEqual(new Set([taken.body]));
     expect(await webhook()).toMatchObject({ failingSince: null });
   });
@@ -169,7 +172,7 @@ describe(`deliveries (${enginesLabel})`, () => {
       targets: [{ kind: 'WEBHOOK_DELIVERY', id: failed.id, name: 'pager agent.silent' }],
     });
     const got = await until(() => came(failed.id)[0], 'it comes again');
-    expect(verified(secret, got)).toEqual(JSON.parse(failed.body));
+    expect(verifyWebhook(secret, got)).toEqual(JSON.parse(failed.body));
     await until(
       async () => (await deliveries()).find((each) => each.id === failed.id)?.state === 'SUCCEEDED',
       'it is on record',
@@ -192,22 +195,22 @@ describe(`deliveries (${enginesLabel})`, () => {
     const rotated = await perform('rotateWebhookSecret', { id });
     const both = at(came((await perform('testWebhook', { id })).payload.delivery.id), 0);
     expect(both.headers['webhook-signature']?.split(' ')).toHaveLength(2);
-    expect(verified(secret, both)).toEqual(verified(rotated.payload.secret, both));
+    expect(verifyWebhook(secret, both)).toEqual(verifyWebhook(rotated.payload.secret, both));
     expect((await webhook()).secretsUntil).toHaveLength(1);
     const last = await perform('rotateWebhookSecret', { id, overlapHours: 0 });
     const one = at(came((await perform('testWebhook', { id })).payload.delivery.id), 0);
-    expect(verified(last.payload.secret, one)).toBeTruthy();
+    expect(verifyWebhook(last.payload.secret, one)).toBeTruthy();
     for (const old of [secret, rotated.payload.secret])
-      expect(() => verified(old, one)).toThrow('No matching');
+      expect(() => verifyWebhook(old, one)).toThrow('No matching');
     expect((await webhook()).secretsUntil).toHaveLength(0);
     secret = last.payload.secret;
   });
 
   it('an unresponsive receiver does not block others', async () => {
-    receiver.answer('never');
+    receiver.respondWith('never');
     const fast = await perform('createWebhook', { name: 'fast', url: other.url, alarms: ['AGENT_SILENT'] });
     const seen = alarm('FAILED');
-    await other.of('agent.silent');
+    await other.waitFor('agent.silent');
     const slow = await deliveries(id, ['PENDING']);
     expect(slow.map(({ type }) => type)).toContain('agent.silent');
     await receiver.close();
@@ -221,7 +224,7 @@ describe(`deliveries (${enginesLabel})`, () => {
   });
 
   it('410 Gone disables it, recorded with the server as actor; once enabled again it gets deliveries', async () => {
-    receiver.answer(410);
+    receiver.respondWith(410);
     const gone = await alarm('FAILED');
     expect(gone.attempts.map(({ status }: any) => status)).toEqual([410]);
     expect(await webhook()).toMatchObject({ disabledReason: 'GONE', disabledAt: expect.any(String) });
@@ -238,7 +241,7 @@ describe(`deliveries (${enginesLabel})`, () => {
       state: 'REFUSED',
       failure: { code: 'WEBHOOK_DISABLED' },
     });
-    receiver.answer(204);
+    receiver.respondWith(204);
     expect(await perform('testWebhook', { id })).toMatchObject({ state: 'SUCCEEDED' });
     expect(await perform('updateWebhook', { id, enabled: true })).toMatchObject({ state: 'SUCCEEDED' });
     await alarm('SUCCEEDED');
@@ -249,7 +252,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     env.SKEP_WEBHOOK_SECONDS = '1';
     await restart();
     await expectFailedTest({ answer: 'never', attempt: { status: null, error: 'TIMEOUT' } });
-    const { attempts } = await alarm('FAILED', async () => receiver.answer(204));
+    const { attempts } = await alarm('FAILED', async () => receiver.respondWith(204));
     expect(attempts.map(({ error }: any) => error)).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
   });
 
@@ -257,7 +260,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     env.SKEP_WEBHOOK_DISABLE_HOURS = '0';
     delete env.SKEP_WEBHOOK_SECONDS;
     await restart();
-    receiver.answer(503);
+    receiver.respondWith(503);
     await alarm('FAILED');
     expect(await webhook()).toMatchObject({ disabledReason: 'FAILING' });
     const records = (await readAuditRecords(system.graphql)).filter(

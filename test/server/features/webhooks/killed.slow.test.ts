@@ -8,7 +8,7 @@ import { createPerform } from '../../../support/perform.ts';
 import { repetitions } from '../../../support/repetitions.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
-import { type Receiver, startReceiver, verified } from './receiver.ts';
+import { type Receiver, startReceiver, verifyWebhook } from './receiver.ts';
 
 describe('servers killed with an alarm under way, on SIMULATED engines', () => {
   let system: System;
@@ -62,7 +62,7 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     await host.start();
     const up = await until(() => news().find(({ body }) => body.type === 'node.up'), 'and its end', 30_000);
     expect(up.body.data.alarm).toEqual(down.body.data.alarm);
-    for (const each of news()) verified(secret, each);
+    for (const each of news()) verifyWebhook(secret, each);
     expect([...new Set(news().map(({ id }) => id))]).toEqual([down.id, up.id]);
     const { webhooks } = await system.graphql(
       '{ webhooks { deliveries(first: 2) { edges { node { id state } } } } }',

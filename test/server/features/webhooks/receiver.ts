@@ -1,89 +1,92 @@
-// A receiver of webhooks, as somebody would run one: it keeps what came, to the byte, and answers as the test wants.
+// A webhook receiver for tests. It records each request byte for byte and responds as the test configures.
 import { createServer } from 'node:http';
 import { Webhook } from 'standardwebhooks';
 import { reservePort } from '../../../../lab/processes.ts';
 import { until } from '../../../support/until.ts';
 
-type Answer = number | 'never' | 'hang up';
+type ResponseMode = number | 'never' | 'hang up';
 
-export type Received = {
+export type ReceivedWebhook = {
   id: string;
   headers: Record<string, string>;
-  /** As it came. */
+  /** The raw request body. */
   text: string;
-  /** `type`, `timestamp`, `data`. */
+  /** The parsed body, with the keys `type`, `timestamp` and `data`. */
   body: Record<string, any>;
 };
 
 export type Receiver = {
-  /** It has a secret in it, which nothing may tell. */
+  /** The URL contains a secret that must never be revealed. */
   url: string;
   port: number;
-  received: Received[];
-  /** How it answers from now on; `times`: so often, then 204 again. */
-  answer(how: Answer, times?: number): void;
-  /** The first of a type that has come, or comes. */
-  of(type: string, matches?: (data: Record<string, any>) => boolean): Promise<Received>;
-  /** Takes no connection any more. */
+  received: ReceivedWebhook[];
+  /** Sets the response to future requests. After `times` requests, the receiver returns 204 again. */
+  respondWith(mode: ResponseMode, times?: number): void;
+  /** Waits for the first matching webhook of a type, which may already have arrived. */
+  waitFor(type: string, matches?: (data: Record<string, any>) => boolean): Promise<ReceivedWebhook>;
+  /** Stops accepting connections. */
   close(): Promise<void>;
-  /** Takes them again, on the same port. */
+  /** Accepts connections again, on the same port. */
   open(): Promise<void>;
 };
 
-export const secretOfAddress = 'path-that-nobody-may-see';
+export const urlSecret = 'path-that-nobody-may-see';
 
 /**
- * What the package of the specification says of it.
- * @param nowMs of the server, whose clock may be faster than this process's. Without it a message may be old.
- * @throws Error: it is not signed by the secret, or not of now.
+ * Verifies a webhook with the reference library of the Standard Webhooks specification.
+ * @param nowMs the server's time, whose clock may run faster than that of this process. If it is omitted, the
+ * age of the message is not checked.
+ * @throws Error if the message is not signed with the secret, or its timestamp is not current.
  */
-export const verified = (
+export const verifyWebhook = (
   secret: string,
-  { text, headers }: Received,
+  { text, headers }: ReceivedWebhook,
   nowMs = Number(headers['webhook-timestamp']) * 1_000,
 ): any => {
-  const { now: own } = Date;
-  // The package knows no other clock.
+  const { now: originalNow } = Date;
+  // The library only uses `Date.now` as its clock.
   Date.now = () => nowMs;
   try {
     return new Webhook(secret).verify(text, headers);
   } finally {
-    Date.now = own;
+    Date.now = originalNow;
   }
 };
 
 export const startReceiver = async (): Promise<Receiver> => {
-  let how: Answer = 204;
-  let left = Number.POSITIVE_INFINITY;
-  const received: Received[] = [];
-  const make = () =>
+  let mode: ResponseMode = 204;
+  let remaining = Number.POSITIVE_INFINITY;
+  const received: ReceivedWebhook[] = [];
+  const createHttpServer = () =>
     createServer(async (request, response) => {
       let text = '';
-      for await (const part of request) text += part;
+      for await (const chunk of request) text += chunk;
       const headers = Object.fromEntries(
         Object.entries(request.headers).map(([name, value]) => [name, String(value)]),
       );
       received.push({ id: headers['webhook-id'] ?? '', headers, text, body: JSON.parse(text) });
-      const now = left > 0 ? how : 204;
-      left -= 1;
-      if (now === 'hang up') request.socket.destroy();
-      else if (now !== 'never') response.writeHead(now, now === 302 ? { location: '/elsewhere' } : {}).end();
+      const currentMode = remaining > 0 ? mode : 204;
+      remaining -= 1;
+      if (currentMode === 'hang up') request.socket.destroy();
+      else if (currentMode !== 'never')
+        response.writeHead(currentMode, currentMode === 302 ? { location: '/elsewhere' } : {}).end();
     });
-  let server = make();
+  let server = createHttpServer();
   const listen = (port: number): Promise<void> =>
     new Promise((resolve) => server.listen(port, '127.0.0.1', resolve));
-  // The system could give a port of its own choice to somebody else between `close` and `open`.
+  // The port is reserved, because the OS could assign an ephemeral port to another process between `close`
+  // and `open`.
   const port = await reservePort();
   await listen(port);
   return {
-    url: `http://127.0.0.1:${port}/${secretOfAddress}?token=also-secret`,
+    url: `http://127.0.0.1:${port}/${urlSecret}?token=also-secret`,
     port,
     received,
-    answer: (next, times = Number.POSITIVE_INFINITY) => {
-      how = next;
-      left = times;
+    respondWith: (next, times = Number.POSITIVE_INFINITY) => {
+      mode = next;
+      remaining = times;
     },
-    of: (type, matches = () => true) =>
+    waitFor: (type, matches = () => true) =>
       until(
         () => received.find(({ body }) => body.type === type && matches(body.data)),
         `a message of the type ${type}; there are ${received.map(({ body }) => body.type)}`,
@@ -94,7 +97,7 @@ export const startReceiver = async (): Promise<Receiver> => {
       await new Promise((resolve) => server.close(resolve));
     },
     open: async () => {
-      server = make();
+      server = createHttpServer();
       await listen(port);
     },
   };

@@ -10,7 +10,7 @@ import { createLog } from '../../../../server/platform/log.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { until } from '../../../support/until.ts';
-import { temporaryDatabase } from '../../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../../platform/temporary-database.ts';
 
 const graceMs = 100;
 const hourMs = 3_600_000;
@@ -79,7 +79,7 @@ const world = {
 const opened = async () => {
   problems = [];
   listeners.clear();
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   let offsetMs = 0;
   const clock = { ...createClock(), now: () => new Date(Date.now() + offsetMs) };
   const events = await createEvents({ db, clock, generation: 'g' });

@@ -4,7 +4,7 @@ import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
-import { type Receiver, startReceiver, verified } from './receiver.ts';
+import { type Receiver, startReceiver, verifyWebhook } from './receiver.ts';
 
 describe(`webhooks (${enginesLabel})`, () => {
   let system: System;
@@ -84,8 +84,8 @@ describe(`webhooks (${enginesLabel})`, () => {
 
     const worker = at(system.members, 2);
     await worker.host.kill9();
-    const down = await receiver.of('node.down');
-    expect(verified(secret, down, system.now().getTime())).toEqual(down.body);
+    const down = await receiver.waitFor('node.down');
+    expect(verifyWebhook(secret, down, system.now().getTime())).toEqual(down.body);
     expect(down.body).toMatchObject({
       timestamp: expect.any(String),
       data: {
@@ -102,14 +102,14 @@ describe(`webhooks (${enginesLabel})`, () => {
     expect(down.headers).toMatchObject({ 'content-type': 'application/json', 'webhook-id': down.id });
 
     await worker.host.start();
-    const up = await receiver.of('node.up');
-    expect(verified(secret, up)).toEqual(up.body);
+    const up = await receiver.waitFor('node.up');
+    expect(verifyWebhook(secret, up)).toEqual(up.body);
     expect(up.body.data.alarm).toEqual(down.body.data.alarm);
     expect(up.id).not.toBe(down.id);
 
     const tampered = { ...down, text: down.text.replace('DOWN', 'GONE') };
-    expect(() => verified(secret, tampered)).toThrow('No matching signature');
-    expect(() => verified(`whsec_${Buffer.alloc(32).toString('base64')}`, down)).toThrow(
+    expect(() => verifyWebhook(secret, tampered)).toThrow('No matching signature');
+    expect(() => verifyWebhook(`whsec_${Buffer.alloc(32).toString('base64')}`, down)).toThrow(
       'No matching signature',
     );
   });

@@ -7,7 +7,7 @@ import { createConfirmedRead } from '../../../../server/swarm/clusters/observe/c
 import { createListCluster } from '../../../../server/swarm/clusters/observe/read-from-host.ts';
 import { createRoleSettler } from '../../../../server/swarm/nodes/settle.ts';
 import { createClock } from '../../../../shared/clock.ts';
-import { temporaryDatabase } from '../../platform/temporary-database.ts';
+import { createTemporaryDatabase } from '../../platform/temporary-database.ts';
 
 /** A node as GET /nodes has it. */
 const engineNode = (ID: string, leader: boolean) => ({
@@ -68,7 +68,7 @@ it('two managers that name different leaders are NO_LEADER, and an unresponsive 
 });
 
 it('a demotion some seconds ago is found behind a thousand other events, and waited for', async () => {
-  const { db } = await temporaryDatabase();
+  const { db } = await createTemporaryDatabase();
   const began = new Date('2030-01-01T00:00:00Z').getTime();
   let now = began;
   const row = (subjectId: string, path: string, at: number) => ({
