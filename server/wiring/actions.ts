@@ -79,7 +79,7 @@ import type { FindNodes } from '../swarm/nodes/reference.ts';
 import { demoteNodesAction, promoteNodesAction } from '../swarm/nodes/roles.ts';
 import type { WorkloadReader } from '../swarm/nodes/workload.ts';
 import { createSecretOrConfigAction } from '../swarm/secrets/create.ts';
-import { removeKeptAction } from '../swarm/secrets/remove.ts';
+import { removeSecretOrConfigAction } from '../swarm/secrets/remove.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
 import { withRollbackWarning } from '../swarm/services/needed-to-roll-back.ts';
 import type { ServicesDeps } from '../swarm/services/parts.ts';
@@ -164,9 +164,9 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     unlockHostsAction(deps),
     decommissionNodesAction(deps),
     createSecretOrConfigAction(deps, 'SECRET'),
-    withRollbackWarning(deps, removeKeptAction(deps, 'SECRET')),
+    withRollbackWarning(deps, removeSecretOrConfigAction(deps, 'SECRET')),
     createSecretOrConfigAction(deps, 'CONFIG'),
-    withRollbackWarning(deps, removeKeptAction(deps, 'CONFIG')),
+    withRollbackWarning(deps, removeSecretOrConfigAction(deps, 'CONFIG')),
     createNetworkAction(deps),
     withRollbackWarning(deps, removeNetworkAction(deps)),
     saveRegistryCredentialsAction(deps),

@@ -8,7 +8,7 @@ import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts'
 import { namespaceLabel } from '../../../stack-file/converting.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
-import { type Kept, readKept } from '../../swarm/secrets/secret-or-config.ts';
+import { type Kept, readSecretsOrConfigs } from '../../swarm/secrets/secret-or-config.ts';
 
 const serviceSchema = z
   .looseObject({
@@ -69,8 +69,8 @@ export const readStackState = async (
   const [services, { networks }, { kept: secrets }, { kept: configs }] = await Promise.all([
     readStackServices(deps, clusterId, stack),
     readNetworks(deps, clusterId, true),
-    readKept(deps, 'SECRET', clusterId, true),
-    readKept(deps, 'CONFIG', clusterId, true),
+    readSecretsOrConfigs(deps, 'SECRET', clusterId, true),
+    readSecretsOrConfigs(deps, 'CONFIG', clusterId, true),
   ]);
   return { services, networks, secrets, configs };
 };

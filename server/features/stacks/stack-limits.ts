@@ -9,7 +9,7 @@ import { Failure } from '../../platform/failure.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
-import { readKept } from '../../swarm/secrets/secret-or-config.ts';
+import { readSecretsOrConfigs } from '../../swarm/secrets/secret-or-config.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { getStackLabel } from './present.ts';
 
@@ -101,7 +101,8 @@ export const createStackLimits = ({
     const found =
       kind === 'NETWORK'
         ? (await readNetworks(managerDeps, clusterId, true)).networks
-        : (await readKept(managerDeps, kind === 'SECRET' ? 'SECRET' : 'CONFIG', clusterId, true)).kept;
+        : (await readSecretsOrConfigs(managerDeps, kind === 'SECRET' ? 'SECRET' : 'CONFIG', clusterId, true))
+            .kept;
     return new Map(found.map((object) => [object.id, getStackLabel(object)]));
   };
 

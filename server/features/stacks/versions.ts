@@ -8,9 +8,9 @@ import { Failure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import {
   type Kept,
-  type KeptKind,
-  longestName,
+  maxNameLength,
   rotationLabel,
+  type SecretOrConfigKind,
 } from '../../swarm/secrets/secret-or-config.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { withLocation } from './plan.ts';
@@ -19,14 +19,14 @@ import { getStackLabel, type StackState } from './present.ts';
 export const fileKinds = {
   SECRET: { listKey: 'secrets', typeName: 'Secret', compare: 'CompareSecret' },
   CONFIG: { listKey: 'configs', typeName: 'Config', compare: 'CompareConfig' },
-} as const satisfies Record<KeptKind, object>;
+} as const satisfies Record<SecretOrConfigKind, object>;
 const kinds = ['SECRET', 'CONFIG'] as const;
 
 export type ValueComparisonContext = {
   deps: ManagerDeps;
   clusterId: string;
   /** A caller without write permission must not learn whether a value matches. */
-  mayWrite: Readonly<Record<KeptKind, boolean>>;
+  mayWrite: Readonly<Record<SecretOrConfigKind, boolean>>;
 };
 
 const isVersionOf = (base: string, stack: string, { name, ...object }: Kept): boolean =>
@@ -36,14 +36,14 @@ const isVersionOf = (base: string, stack: string, { name, ...object }: Kept): bo
     name.startsWith(`${base}-v`) &&
     /^\d{1,9}$/.test(name.slice(base.length + 2)));
 
-const getFileReferences = (spec: Json, kind: KeptKind): readonly Json[] => {
+const getFileReferences = (spec: Json, kind: SecretOrConfigKind): readonly Json[] => {
   const found = getAtPath(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].typeName}s`);
   return Array.isArray(found) ? found : [];
 };
 
 /** Lists the existing versions, with those in use first: if one of them matches, no task restarts. */
 const findVersions = (
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   { name }: DesiredSecretOrConfig,
   stack: string,
   current: StackState,
@@ -60,7 +60,7 @@ const findVersions = (
 
 const hasSameValue = async (
   { deps, clusterId }: ValueComparisonContext,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   { id, name, labels }: Kept,
   data: Uint8Array,
 ): Promise<boolean> =>
@@ -77,12 +77,12 @@ const findFreeName = ({ name, place }: DesiredSecretOrConfig, taken: readonly Ke
   const isTaken = (candidate: string): boolean => taken.some((object) => object.name === candidate);
   let free = name;
   for (let next = 2; isTaken(free); next += 1) free = `${name}-v${next}`;
-  if (free.length <= longestName) return free;
+  if (free.length <= maxNameLength) return free;
   throw new Failure(
     'BAD_USER_INPUT',
     withLocation(
       place,
-      `${name} has another value now, and ${free} is longer than ${longestName} characters`,
+      `${name} has another value now, and ${free} is longer than ${maxNameLength} characters`,
     ),
     'give it a shorter name, with name:',
   );
@@ -101,7 +101,7 @@ const asVersion = (file: DesiredSecretOrConfig, name: string, replaces?: string)
 
 const resolveVersion = async (
   context: ValueComparisonContext,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   file: DesiredSecretOrConfig,
   stack: string,
   current: StackState,
@@ -114,7 +114,7 @@ const resolveVersion = async (
   return asVersion(file, findFreeName(file, current[fileKinds[kind].listKey]), preferred.name);
 };
 
-type RenamesByKind = Record<KeptKind, ReadonlyMap<string, string>>;
+type RenamesByKind = Record<SecretOrConfigKind, ReadonlyMap<string, string>>;
 
 const renameReferences = (spec: Json, names: RenamesByKind): Json => {
   const task = spec.TaskTemplate as Json;
@@ -144,7 +144,7 @@ export const withVersions = async (
   stack: Stack,
   current: StackState,
 ): Promise<Stack> => {
-  const resolveAll = (kind: KeptKind): Promise<DesiredSecretOrConfig[]> =>
+  const resolveAll = (kind: SecretOrConfigKind): Promise<DesiredSecretOrConfig[]> =>
     Promise.all(
       stack[fileKinds[kind].listKey].map((file) => resolveVersion(context, kind, file, stack.name, current)),
     );
@@ -188,7 +188,7 @@ export const warnOfUncomparedValues = (
         }));
     });
 
-export type UnusedVersion = Kept & { kind: KeptKind };
+export type UnusedVersion = Kept & { kind: SecretOrConfigKind };
 
 /**
  * Returns the versions of the stack's secrets and configs that no service uses in its current or previous

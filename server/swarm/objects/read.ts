@@ -3,7 +3,7 @@ import { createHmac } from 'node:crypto';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { readNetworks } from '../networks/network.ts';
-import { readKept } from '../secrets/secret-or-config.ts';
+import { readSecretsOrConfigs } from '../secrets/secret-or-config.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
 import { getEnvName, type Service } from '../services/swarm-service.ts';
 import type { ObjectKind, ObjectSnapshot } from './object.ts';
@@ -66,7 +66,7 @@ export const createReadObjects = ({
       );
     }
     return toFullRead(
-      (await readKept(deps, kind, clusterId, true)).kept.map((kept) => ({ ...kept, clusterId })),
+      (await readSecretsOrConfigs(deps, kind, clusterId, true)).kept.map((kept) => ({ ...kept, clusterId })),
     );
   };
 };

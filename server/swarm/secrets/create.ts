@@ -8,25 +8,30 @@ import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { labelsInputSchema } from '../nodes/labels.ts';
 import { createSecretOrConfig } from './make.ts';
-import { type KeptKind, keptKinds, keptName, readKept } from './secret-or-config.ts';
-import { withValue } from './value.ts';
+import {
+  readSecretsOrConfigs,
+  type SecretOrConfigKind,
+  secretOrConfigKinds,
+  secretOrConfigNameSchema,
+} from './secret-or-config.ts';
+import { withValueFields } from './value.ts';
 
 const pluginSchema = optional(z.string().trim().min(1).max(255));
 const fieldsSchema = z.object({
   cluster: z.string().min(1),
-  name: keptName,
+  name: secretOrConfigNameSchema,
   labels: labelsInputSchema,
   /** Applies only to secrets. */
   driver: pluginSchema,
   templateDriver: pluginSchema,
 });
 
-export const createSecretOrConfigAction = (deps: ObjectDeps, kind: KeptKind) => {
-  const { singular, most } = keptKinds[kind];
+export const createSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfigKind) => {
+  const { singular, maxBytes } = secretOrConfigKinds[kind];
   return defineAction({
     name: `create${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
     permission: `${singular}:write`,
-    input: withValue(fieldsSchema, most),
+    input: withValueFields(fieldsSchema, maxBytes),
     secrets: ['value'],
     namedTargets: ({ name }) => [{ kind, name }],
     resolve: async ({ cluster, name, labels, driver, templateDriver }, requester) => {
@@ -41,7 +46,7 @@ export const createSecretOrConfigAction = (deps: ObjectDeps, kind: KeptKind) => 
     isReachable: ({ cluster }) => canQueryManager(deps, cluster),
     validate: async ({ cluster, name }) => {
       getWritableCluster(deps, cluster);
-      const { kept } = await readKept(deps, kind, cluster, true);
+      const { kept } = await readSecretsOrConfigs(deps, kind, cluster, true);
       if (kept.some((existing) => existing.name === name))
         throw new Failure(
           'NAME_TAKEN',

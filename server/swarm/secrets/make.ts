@@ -6,7 +6,12 @@ import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
-import { type Kept, type KeptKind, keptKinds, readKept } from './secret-or-config.ts';
+import {
+  type Kept,
+  readSecretsOrConfigs,
+  type SecretOrConfigKind,
+  secretOrConfigKinds,
+} from './secret-or-config.ts';
 
 /**
  * Never contains the value. That is in `run.secrets.value` (base64), and only in the process that received
@@ -26,23 +31,23 @@ export const createCommands = { SECRET: 'CreateSecret', CONFIG: 'CreateConfig' }
 
 const observe = async (
   deps: ObjectDeps,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   run: Run,
   { cluster, name, labels }: CreatePlan,
   id: string | null,
 ): Promise<Kept> => {
-  const { singular, all } = keptKinds[kind];
+  const { singular, plural } = secretOrConfigKinds[kind];
   const observed = await waitUntilObserved(
     run,
     async () =>
-      (await readKept(deps, kind, cluster, true)).kept.find((item) =>
+      (await readSecretsOrConfigs(deps, kind, cluster, true)).kept.find((item) =>
         id === null ? item.name === name : item.id === id,
       ),
     () =>
       new Failure(
         id === null ? 'OUTCOME_UNKNOWN' : 'NOT_OBSERVED',
         `the ${singular} did not appear in time`,
-        `list ${all}, then decide`,
+        `list ${plural}, then decide`,
       ),
   );
   run.changed(observed.id, [
@@ -58,7 +63,7 @@ const observe = async (
  */
 const send = async (
   deps: ObjectDeps,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   run: Run,
   { cluster, name, labels, driver, templateDriver }: CreatePlan,
   setDetail: (detail: string) => void,
@@ -77,7 +82,7 @@ const send = async (
   } catch (error) {
     if (value === undefined && error instanceof Failure && error.code === 'INVALID_ARGUMENT')
       throw interrupted(
-        `the server restarted before it created the ${keptKinds[kind].singular}, and does not store the value`,
+        `the server restarted before it created the ${secretOrConfigKinds[kind].singular}, and does not store the value`,
       );
     throw error;
   }
@@ -89,7 +94,7 @@ const send = async (
  */
 export const createSecretOrConfig = async (
   deps: ObjectDeps,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   run: Run,
   target: Target,
   plan: CreatePlan,

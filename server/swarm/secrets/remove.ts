@@ -1,4 +1,4 @@
-// removeSecret and removeConfig: of one that no service uses any more.
+// The actions removeSecret and removeConfig, which remove one that no service uses.
 
 import * as z from 'zod';
 import type { CommandBody } from '../../../protocol/commands.ts';
@@ -9,51 +9,65 @@ import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
-import { findKept, type KeptKind, keptKinds, readKept, usersOf } from './secret-or-config.ts';
+import {
+  findSecretOrConfig,
+  findServicesUsing,
+  readSecretsOrConfigs,
+  type SecretOrConfigKind,
+  secretOrConfigKinds,
+} from './secret-or-config.ts';
 
-const ref = z.string().trim().min(1);
-const inputs = {
-  SECRET: z.object({ cluster: z.string().min(1), secret: ref }),
-  CONFIG: z.object({ cluster: z.string().min(1), config: ref }),
+const refSchema = z.string().trim().min(1);
+const inputSchemas = {
+  SECRET: z.object({ cluster: z.string().min(1), secret: refSchema }),
+  CONFIG: z.object({ cluster: z.string().min(1), config: refSchema }),
 };
-type Input = { cluster: string; secret?: string; config?: string };
+type RemoveInput = { cluster: string; secret?: string; config?: string };
 
-/** Removes it and waits until no manager lists it. @throws Failure of the engine, OUTCOME_UNKNOWN */
-export const dropKept = async (
+/**
+ * Removes a secret or config and waits until no manager lists it.
+ * @throws Failure from the engine, or OUTCOME_UNKNOWN.
+ */
+export const removeSecretOrConfig = async (
   deps: ObjectDeps,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   run: Run,
   cluster: string,
   id: string,
 ): Promise<void> => {
-  const { singular, all } = keptKinds[kind];
+  const { singular, plural } = secretOrConfigKinds[kind];
   const body: CommandBody =
     kind === 'SECRET' ? { kind: 'RemoveSecret', secret: id } : { kind: 'RemoveConfig', config: id };
-  await run.step('remove', id, (tell) =>
-    changeThroughManager(deps, run, cluster, { step: 'remove', body }, tell),
+  await run.step('remove', id, (reportProgress) =>
+    changeThroughManager(deps, run, cluster, { step: 'remove', body }, reportProgress),
   );
   await run.step('observe', id, async () => {
     await waitUntilObserved(
       run,
-      async () => !(await readKept(deps, kind, cluster, true)).kept.some((each) => each.id === id),
-      () => new Failure('OUTCOME_UNKNOWN', `the ${singular} still exists`, `list ${all}, then decide`),
+      async () =>
+        !(await readSecretsOrConfigs(deps, kind, cluster, true)).kept.some((object) => object.id === id),
+      () => new Failure('OUTCOME_UNKNOWN', `the ${singular} still exists`, `list ${plural}, then decide`),
     );
     run.changed(id, [{ path: 'listed', old: true, new: false }]);
   });
 };
 
-export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
-  const { singular, all } = keptKinds[kind];
-  const refOf = (input: Input): string => input[singular] ?? '';
+export const removeSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfigKind) => {
+  const { singular, plural } = secretOrConfigKinds[kind];
+  const getRef = (input: RemoveInput): string => input[singular] ?? '';
   return defineAction({
     name: `remove${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
     permission: `${singular}:write`,
-    input: inputs[kind] as z.ZodType<Input>,
-    namedTargets: (input) => [{ kind, name: refOf(input) }],
+    input: inputSchemas[kind] as z.ZodType<RemoveInput>,
+    namedTargets: (input) => [{ kind, name: getRef(input) }],
     resolve: async (input, requester) => {
       const { cluster } = input;
       findWritableCluster(deps, cluster, requester);
-      const { id, name } = findKept(kind, (await readKept(deps, kind, cluster, true)).kept, refOf(input));
+      const { id, name } = findSecretOrConfig(
+        kind,
+        (await readSecretsOrConfigs(deps, kind, cluster, true)).kept,
+        getRef(input),
+      );
       return {
         clusterId: cluster,
         plan: { cluster, id, name },
@@ -64,10 +78,10 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
     isReachable: ({ cluster }) => canQueryManager(deps, cluster),
     validate: async ({ cluster, id, name }, operation) => {
       getWritableCluster(deps, cluster);
-      const { kept, services } = await readKept(deps, kind, cluster);
-      if (!kept.some((each) => each.id === id))
-        throw new Failure('NOT_FOUND', `${singular} ${name} no longer exists`, `list ${all}`);
-      const users = usersOf(services, id);
+      const { kept, services } = await readSecretsOrConfigs(deps, kind, cluster);
+      if (!kept.some((object) => object.id === id))
+        throw new Failure('NOT_FOUND', `${singular} ${name} no longer exists`, `list ${plural}`);
+      const users = findServicesUsing(services, id);
       if (users.length > 0)
         throw new Failure(
           'IN_USE',
@@ -75,6 +89,7 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
           'remove it from these services, or remove the services',
         );
     },
-    execute: (run, { cluster, id }) => run.forEachTarget(() => dropKept(deps, kind, run, cluster, id)),
+    execute: (run, { cluster, id }) =>
+      run.forEachTarget(() => removeSecretOrConfig(deps, kind, run, cluster, id)),
   });
 };

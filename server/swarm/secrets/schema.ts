@@ -1,4 +1,4 @@
-// Swarm secrets and configs in GraphQL: the types, lists, and the mutations.
+// The GraphQL types, queries and mutations for swarm secrets and configs.
 import './schema/enums.ts';
 import './schema/secret-or-config.ts';
 import './schema/queries.ts';

@@ -1,4 +1,4 @@
-// What a swarm keeps for its services: secrets and configs, read live through a manager and without any value.
+// Reads a swarm's secrets and configs live through a manager, without their values.
 import * as z from 'zod';
 import type { SecretOrConfig, UsingService } from '../../../protocol/results/secrets.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
@@ -6,50 +6,60 @@ import { Failure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 
 /**
- * `most`: of a value in bytes, as the managers have it: less than 500 KiB and 1,000 KiB (Docker's documents say 500 kB and
- * 1,000 kB). swarmkit manager/controlapi/secret.go and config.go.
+ * `maxBytes` is the limit that the managers enforce: less than 500 KiB and 1,000 KiB (Docker's documentation
+ * states 500 kB and 1,000 kB). See swarmkit manager/controlapi/secret.go and config.go.
  */
-export const keptKinds = {
-  SECRET: { singular: 'secret', all: 'secrets', most: 511_999, read: 'ReadSecrets' },
-  CONFIG: { singular: 'config', all: 'configs', most: 1_023_999, read: 'ReadConfigs' },
+export const secretOrConfigKinds = {
+  SECRET: { singular: 'secret', plural: 'secrets', maxBytes: 511_999, read: 'ReadSecrets' },
+  CONFIG: { singular: 'config', plural: 'configs', maxBytes: 1_023_999, read: 'ReadConfigs' },
 } as const;
-export type KeptKind = keyof typeof keptKinds;
+export type SecretOrConfigKind = keyof typeof secretOrConfigKinds;
 
 /** swarmkit manager/controlapi/secret.go, isValidSecretOrConfigName. */
-export const longestName = 64;
-export const keptName = z
+export const maxNameLength = 64;
+export const secretOrConfigNameSchema = z
   .string()
   .trim()
-  .max(longestName, `is longer than ${longestName} characters`)
+  .max(maxNameLength, `is longer than ${maxNameLength} characters`)
   .regex(
     /^[a-zA-Z0-9]+(?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?$/,
     'must have letters and digits, with -, _ and . between them',
   );
 
-/** Label of a new version: the name of the one whose place it takes. */
+/** The label on a rotated version that names the one it replaces. */
 export const rotationLabel = 'skep.rotation-of';
 
 export type Kept = SecretOrConfig;
 
-/** A read begun now. @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's. */
-export const readKept = (
+/**
+ * Starts a fresh read. The result's `kept` field, a wire name, lists the secrets or configs.
+ * @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's failure.
+ */
+export const readSecretsOrConfigs = (
   deps: ManagerDeps,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   clusterId: string,
   withoutServices = false,
 ): Promise<ResultOf<'ReadSecrets' | 'ReadConfigs'>> =>
-  queryManager(deps, clusterId, { kind: keptKinds[kind].read, withoutServices });
+  queryManager(deps, clusterId, { kind: secretOrConfigKinds[kind].read, withoutServices });
 
-/** Those that use it, by name. */
-export const usersOf = (services: readonly UsingService[], id: string): UsingService[] =>
+/** Returns the services that use a secret or config, sorted by name. */
+export const findServicesUsing = (services: readonly UsingService[], id: string): UsingService[] =>
   services
-    .filter(({ uses }) => uses.some((each) => each.id === id))
+    .filter(({ uses }) => uses.some((reference) => reference.id === id))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
-/** By full id or exact name, as Docker does. @throws Failure NOT_FOUND */
-export const findKept = (kind: KeptKind, all: readonly Kept[], ref: string): Kept => {
-  const found = all.find(({ id }) => id === ref) ?? all.find(({ name }) => name === ref);
+/**
+ * Finds a secret or config by full id or exact name, as Docker does.
+ * @throws Failure NOT_FOUND
+ */
+export const findSecretOrConfig = (kind: SecretOrConfigKind, objects: readonly Kept[], ref: string): Kept => {
+  const found = objects.find(({ id }) => id === ref) ?? objects.find(({ name }) => name === ref);
   if (!found)
-    throw new Failure('NOT_FOUND', `no ${keptKinds[kind].singular} ${ref}`, `list ${keptKinds[kind].all}`);
+    throw new Failure(
+      'NOT_FOUND',
+      `no ${secretOrConfigKinds[kind].singular} ${ref}`,
+      `list ${secretOrConfigKinds[kind].plural}`,
+    );
   return found;
 };

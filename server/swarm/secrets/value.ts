@@ -1,42 +1,41 @@
-// A value that is given once and never told again: as text or in base64, and no longer than a swarm takes.
+// Validates the write-only value of a secret or config: text or base64, within the size that a swarm accepts.
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
 
 export const encodings = ['UTF8', 'BASE64'] as const;
 
-/** In bytes; null: it is not of its encoding. */
-const bytesOf = (value: string, encoding: (typeof encodings)[number]): Buffer | null => {
+/** Returns null if the value is not valid in its encoding. */
+const decodeValue = (value: string, encoding: (typeof encodings)[number]): Buffer | null => {
   if (encoding === 'UTF8') return Buffer.from(value, 'utf8');
   const bytes = Buffer.from(value, 'base64');
-  // Node skips over what is no base64: only what comes out as it went in was one.
+  // Node skips characters that are not base64, so only a value that survives a round trip is valid.
   return bytes.toString('base64').replace(/=+$/, '') === value.replace(/=+$/, '') ? bytes : null;
 };
 
 /**
- * Fields of an input: what comes out as `value` is in base64. Its messages never have the value.
- * A secret that a driver has needs no value.
- * @param most in bytes.
+ * Adds `value` and `encoding` to an input schema. The parsed `value` is base64, and error messages never
+ * contain it. A secret that a driver provides may have an empty value.
  */
-export const withValue = <Shape extends z.ZodRawShape>(shape: z.ZodObject<Shape>, most: number) =>
-  shape
+export const withValueFields = <Shape extends z.ZodRawShape>(schema: z.ZodObject<Shape>, maxBytes: number) =>
+  schema
     .extend({
       value: z.string(),
       encoding: optional(z.enum(encodings), 'UTF8'),
     })
     .transform((input, context) => {
       const { value, encoding } = input as { value: string; encoding: (typeof encodings)[number] };
-      const bytes = bytesOf(value, encoding);
-      const wrong =
+      const bytes = decodeValue(value, encoding);
+      const problem =
         bytes === null
           ? 'is not valid base64'
           : bytes.length === 0 && (input as { driver?: unknown }).driver == null
             ? 'must not be empty'
-            : bytes.length > most
-              ? `has ${bytes.length} bytes; the limit is ${most}`
+            : bytes.length > maxBytes
+              ? `has ${bytes.length} bytes; the limit is ${maxBytes}`
               : null;
-      if (bytes === null || wrong !== null) {
-        context.addIssue({ code: 'custom', message: wrong ?? '', path: ['value'] });
+      if (bytes === null || problem !== null) {
+        context.addIssue({ code: 'custom', message: problem ?? '', path: ['value'] });
         return z.NEVER;
       }
       return { ...input, value: bytes.toString('base64') };

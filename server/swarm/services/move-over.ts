@@ -9,8 +9,12 @@ import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { createSecretOrConfig } from '../secrets/make.ts';
-import { dropKept } from '../secrets/remove.ts';
-import { type KeptKind, readKept, usersOf } from '../secrets/secret-or-config.ts';
+import { removeSecretOrConfig } from '../secrets/remove.ts';
+import {
+  findServicesUsing,
+  readSecretsOrConfigs,
+  type SecretOrConfigKind,
+} from '../secrets/secret-or-config.ts';
 import { changeService } from './change.ts';
 import { replaceFileReference, usesSecretOrConfig } from './new-version.ts';
 import { toSpecChange } from './options.ts';
@@ -46,15 +50,15 @@ const optionByKind = { SECRET: 'secrets', CONFIG: 'configs' } as const;
  */
 const describeVersionUsage = async (
   deps: ObjectDeps,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   { clusterId, old, name }: RotationPlan,
   { operation }: Run,
 ): Promise<string> => {
-  const read = await readKept(deps, kind, clusterId).catch(ignoreFailure);
+  const read = await readSecretsOrConfigs(deps, kind, clusterId).catch(ignoreFailure);
   if (!read) return '';
   const newVersion = read.kept.find((version) => version.name === name);
   const descriptions = [old, ...(newVersion ? [newVersion] : [])].map((version) => {
-    const dependentServices = usersOf(read.services, version.id);
+    const dependentServices = findServicesUsing(read.services, version.id);
     return `${version.name} is used by ${dependentServices.length > 0 ? listServiceNames(deps, operation, dependentServices) : 'none'}`;
   });
   return `; ${descriptions.join(', ')}`;
@@ -62,7 +66,7 @@ const describeVersionUsage = async (
 
 export const executeRotation = async (
   deps: ServicesDeps,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   run: Run,
   plan: RotationPlan,
 ): Promise<void> => {
@@ -110,14 +114,17 @@ export const executeRotation = async (
   };
 
   const removeOld = async (): Promise<void> => {
-    const dependentServices = usersOf((await readKept(deps, kind, clusterId)).services, old.id);
+    const dependentServices = findServicesUsing(
+      (await readSecretsOrConfigs(deps, kind, clusterId)).services,
+      old.id,
+    );
     if (dependentServices.length > 0)
       throw new Failure(
         'IN_USE',
         `${old.name} was not removed, because it is in use by ${listServiceNames(deps, run.operation, dependentServices)}`,
         'update these services, then remove it',
       );
-    await dropKept(deps, kind, run, clusterId, old.id);
+    await removeSecretOrConfig(deps, kind, run, clusterId, old.id);
   };
 
   /** Appends to a failure's message which services use which version. */

@@ -1,7 +1,12 @@
 // The pure logic of a rotation: the name of the new version, and a service's file references after the
 // switch.
 import { Failure } from '../../platform/failure.ts';
-import { type Kept, type KeptKind, keptKinds, longestName } from '../secrets/secret-or-config.ts';
+import {
+  type Kept,
+  maxNameLength,
+  type SecretOrConfigKind,
+  secretOrConfigKinds,
+} from '../secrets/secret-or-config.ts';
 import type { FileReferenceInput } from './options.ts';
 import type { Service } from './swarm-service.ts';
 
@@ -16,10 +21,10 @@ export const chooseNextVersionName = (oldName: string, existing: readonly Kept[]
   for (let next = Number(number) + 1; ; next += 1) {
     const name = `${stem}-v${next}`;
     if (taken.has(name)) continue;
-    if (name.length <= longestName) return name;
+    if (name.length <= maxNameLength) return name;
     throw new Failure(
       'BAD_USER_INPUT',
-      `${name} is longer than ${longestName} characters`,
+      `${name} is longer than ${maxNameLength} characters`,
       'choose a shorter name for the new one',
     );
   }
@@ -32,11 +37,11 @@ export const chooseNextVersionName = (oldName: string, existing: readonly Kept[]
  */
 export const replaceFileReference = (
   service: Service,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
   oldId: string,
   newId: string,
 ): FileReferenceInput[] =>
-  service[keptKinds[kind].all].map(({ id, fileName, uid, gid, mode }) => ({
+  service[secretOrConfigKinds[kind].plural].map(({ id, fileName, uid, gid, mode }) => ({
     ref: id === oldId ? newId : id,
     fileName,
     uid,
@@ -44,9 +49,9 @@ export const replaceFileReference = (
     mode,
   }));
 
-export const usesSecretOrConfig = (service: Service, kind: KeptKind, objectId: string): boolean =>
-  service[keptKinds[kind].all].some(({ id }) => id === objectId);
+export const usesSecretOrConfig = (service: Service, kind: SecretOrConfigKind, objectId: string): boolean =>
+  service[secretOrConfigKinds[kind].plural].some(({ id }) => id === objectId);
 
 /** A config that is not a file is a Windows credential spec, which Skep could not write back unchanged. */
-export const hasNonFileReference = (service: Service, kind: KeptKind): boolean =>
-  service[keptKinds[kind].all].some(({ fileName }) => fileName === null);
+export const hasNonFileReference = (service: Service, kind: SecretOrConfigKind): boolean =>
+  service[secretOrConfigKinds[kind].plural].some(({ fileName }) => fileName === null);

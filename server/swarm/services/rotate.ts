@@ -15,15 +15,15 @@ import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { createNameFilter, listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { createCommands } from '../secrets/make.ts';
 import {
-  findKept,
-  type KeptKind,
-  keptKinds,
-  keptName,
-  readKept,
+  findSecretOrConfig,
+  findServicesUsing,
+  readSecretsOrConfigs,
   rotationLabel,
-  usersOf,
+  type SecretOrConfigKind,
+  secretOrConfigKinds,
+  secretOrConfigNameSchema,
 } from '../secrets/secret-or-config.ts';
-import { withValue } from '../secrets/value.ts';
+import { withValueFields } from '../secrets/value.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
 import { executeRotation, type RotationPlan } from './move-over.ts';
 import { chooseNextVersionName, hasNonFileReference } from './new-version.ts';
@@ -33,7 +33,7 @@ import { warnOfMixedEngines } from './warnings.ts';
 
 const commonInputSchema = z.object({
   cluster: z.string().min(1),
-  name: optional(keptName),
+  name: optional(secretOrConfigNameSchema),
   services: optional(z.array(serviceRefSchema).max(500)),
   removeOld: optional(z.boolean(), false),
   deadlineSeconds: deadlineSchema,
@@ -66,8 +66,8 @@ const selectServices = (
   return [...new Set(selected)];
 };
 
-export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) => {
-  const { singular, all, most } = keptKinds[kind];
+export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrConfigKind) => {
+  const { singular, plural, maxBytes } = secretOrConfigKinds[kind];
   const name = `rotate${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
   const getRef = (input: Input): string => input[singular] ?? '';
 
@@ -77,12 +77,12 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) =
     const { clusterId, old, removeOld } = plan;
     const cluster = getWritableCluster(deps, clusterId);
     findSuitableManagers(deps.managers, cluster, [createCommands[kind]]);
-    const { kept, services: using } = await readKept(deps, kind, clusterId);
+    const { kept, services: using } = await readSecretsOrConfigs(deps, kind, clusterId);
     if (!kept.some(({ id }) => id === old.id))
-      throw new Failure('NOT_FOUND', `${singular} ${old.name} no longer exists`, `list ${all}`);
+      throw new Failure('NOT_FOUND', `${singular} ${old.name} no longer exists`, `list ${plural}`);
     if (kept.some((item) => item.name === plan.name)) throw nameTaken(plan.name, singular);
     const moved = new Set(plan.services.map(({ id }) => id));
-    const notUpdated = usersOf(using, old.id).filter(({ id }) => !moved.has(id));
+    const notUpdated = findServicesUsing(using, old.id).filter(({ id }) => !moved.has(id));
     if (removeOld && notUpdated.length > 0)
       throw new Failure(
         'IN_USE',
@@ -125,16 +125,16 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: KeptKind) =
   return defineAction({
     name,
     permission: `${singular}:write`,
-    input: withValue(inputSchemas[kind] as typeof inputSchemas.SECRET, most),
+    input: withValueFields(inputSchemas[kind] as typeof inputSchemas.SECRET, maxBytes),
     secrets: ['value'],
     namedTargets: (input) => [{ kind, name: getRef(input) }],
     resolve: async (input, requester) => {
       const { id: clusterId } = findWritableCluster(deps, input.cluster, requester);
       if (!deps.authorize(requester.actor, 'service:write', clusterId))
         throw needsPermission(`${name} also`, 'service:write');
-      const { kept, services } = await readKept(deps, kind, clusterId);
-      const old = findKept(kind, kept, getRef(input));
-      const users = usersOf(services, old.id);
+      const { kept, services } = await readSecretsOrConfigs(deps, kind, clusterId);
+      const old = findSecretOrConfig(kind, kept, getRef(input));
+      const users = findServicesUsing(services, old.id);
       const stacks = deps.principals.getStackScope(requester.actor);
       const visibleName = createNameFilter(stacks, deps.state.services(clusterId));
       const isVisible = (service: UsingService): boolean => visibleName(service.name) === service.name;

@@ -6,7 +6,11 @@ import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { isInStacks } from '../clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../clusters/object-rules/visible-names.ts';
 import { readNetworks } from '../networks/network.ts';
-import { type KeptKind, keptKinds, readKept } from '../secrets/secret-or-config.ts';
+import {
+  readSecretsOrConfigs,
+  type SecretOrConfigKind,
+  secretOrConfigKinds,
+} from '../secrets/secret-or-config.ts';
 import type { ServiceOptionsInput } from './options.ts';
 import type { ServicesDeps } from './parts.ts';
 import type { Service } from './swarm-service.ts';
@@ -101,14 +105,14 @@ const findNetworkError = async (
 const findFileReferenceError = async (
   deps: ManagerDeps,
   { clusterId, given: options }: ServiceCandidate,
-  kind: KeptKind,
+  kind: SecretOrConfigKind,
 ) => {
-  const { singular, all } = keptKinds[kind];
-  const files = options[all];
+  const { singular, plural } = secretOrConfigKinds[kind];
+  const files = options[plural];
   if (!files || files.length === 0) return null;
   const duplicate = findDuplicate(files.map(({ ref, fileName }) => fileName ?? ref));
-  if (duplicate !== undefined) return `two ${all} have the same file: ${duplicate}`;
-  const read = await readKept(deps, kind, clusterId).catch(ignoreFailure);
+  if (duplicate !== undefined) return `two ${plural} have the same file: ${duplicate}`;
+  const read = await readSecretsOrConfigs(deps, kind, clusterId).catch(ignoreFailure);
   const missing =
     read && files.find(({ ref }) => !read.kept.some(({ id, name }) => ref === id || ref === name));
   return missing ? `the cluster has no ${singular} ${missing.ref}; see: skep ${singular} ls` : null;

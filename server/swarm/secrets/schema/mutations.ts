@@ -1,19 +1,19 @@
-// Mutations of secrets and configs.
+// The GraphQL mutations for secrets and configs.
 
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { LabelInput } from '../../nodes/schema/inputs.ts';
 import { ValueEncodingEnum } from './enums.ts';
 
-const once =
+const valueHandlingNote =
   'The value is sent only to a manager’s engine. Skep does not store, log or return it. Pass it as a variable, not in the query text.';
 
-/** @param most bytes of a value */
-const made = (t: InputFields, most: string) => ({
+/** @param maxBytes the maximum size of a value, formatted for the description. */
+const createInputFields = (t: InputFields, maxBytes: string) => ({
   cluster: t.id({ required: true }),
   name: t.string({ required: true, description: 'At most 64 letters, digits, `-`, `_` and `.`.' }),
   value: t.string({
     required: true,
-    description: `1 to ${most} bytes. Over a WebSocket, the whole message can have at most 262,144 bytes.`,
+    description: `1 to ${maxBytes} bytes. Over a WebSocket, the whole message can have at most 262,144 bytes.`,
   }),
   encoding: t.field({ type: ValueEncodingEnum, description: 'Default UTF8.' }),
   templateDriver: t.string({
@@ -28,9 +28,9 @@ const made = (t: InputFields, most: string) => ({
 
 operationMutation('createSecret', {
   permission: 'secret:write',
-  description: `Creates a swarm secret and waits until a manager lists it. ${once} NAME_TAKEN: the name exists; a secret’s value cannot be changed.`,
+  description: `Creates a swarm secret and waits until a manager lists it. ${valueHandlingNote} NAME_TAKEN: the name exists; a secret’s value cannot be changed.`,
   fields: (t) => ({
-    ...made(t, '511,999'),
+    ...createInputFields(t, '511,999'),
     driver: t.string({
       description: 'An engine plugin that has the value. Then `value` may be empty.',
     }),
@@ -38,8 +38,8 @@ operationMutation('createSecret', {
 });
 operationMutation('createConfig', {
   permission: 'config:write',
-  description: `Creates a swarm config and waits until a manager lists it. ${once} NAME_TAKEN: the name exists; a config’s value cannot be changed.`,
-  fields: (t) => made(t, '1,023,999'),
+  description: `Creates a swarm config and waits until a manager lists it. ${valueHandlingNote} NAME_TAKEN: the name exists; a config’s value cannot be changed.`,
+  fields: (t) => createInputFields(t, '1,023,999'),
 });
 operationMutation('removeSecret', {
   permission: 'secret:write',

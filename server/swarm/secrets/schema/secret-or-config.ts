@@ -6,7 +6,7 @@ import { totalCountField } from '../../../graphql/pagination.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
-import { type Kept, rotationLabel, usersOf } from '../secret-or-config.ts';
+import { findServicesUsing, type Kept, rotationLabel } from '../secret-or-config.ts';
 
 /** Includes the services that were read together with the object, so that both describe the same moment. */
 export type SecretOrConfigView = {
@@ -56,7 +56,8 @@ const defineSecretOrConfigType = (name: 'Secret' | 'Config', description: string
       services: t.field({
         type: [UsingServiceRef],
         description: 'Services that use it, sorted by name.',
-        resolve: ({ id, services }) => usersOf(services, id).map((service) => ({ service, objectId: id })),
+        resolve: ({ id, services }) =>
+          findServicesUsing(services, id).map((service) => ({ service, objectId: id })),
       }),
     }),
   });
