@@ -1,4 +1,7 @@
 import { defineConfig } from 'prisma/config';
 
-/** For `prisma generate` only. Migrations are written by `npm run migrate` and applied by the server at start. */
+/**
+ * This file is used only by `prisma generate`. `npm run migrate` writes the migrations, and the server
+ * applies them at startup.
+ */
 export default defineConfig({ schema: 'prisma/schema.prisma', datasource: { url: 'file:./data/skep.db' } });

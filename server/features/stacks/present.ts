@@ -8,7 +8,7 @@ import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts'
 import { namespaceLabel } from '../../../stack-file/converting.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
-import { type Kept, readSecretsOrConfigs } from '../../swarm/secrets/secret-or-config.ts';
+import { readSecretsOrConfigs, type SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
 
 const serviceSchema = z
   .looseObject({
@@ -38,8 +38,8 @@ export type StackState = {
   services: DeployedService[];
   /** The networks, secrets and configs are those of the whole cluster. */
   networks: Network[];
-  secrets: Kept[];
-  configs: Kept[];
+  secrets: SecretOrConfig[];
+  configs: SecretOrConfig[];
 };
 
 export const getStackLabel = ({ labels }: { labels: Readonly<Record<string, string>> }): string | null =>

@@ -7,9 +7,9 @@ import type { Diagnostic } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import {
-  type Kept,
   maxNameLength,
   rotationLabel,
+  type SecretOrConfig,
   type SecretOrConfigKind,
 } from '../../swarm/secrets/secret-or-config.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
@@ -29,7 +29,7 @@ export type ValueComparisonContext = {
   mayWrite: Readonly<Record<SecretOrConfigKind, boolean>>;
 };
 
-const isVersionOf = (base: string, stack: string, { name, ...object }: Kept): boolean =>
+const isVersionOf = (base: string, stack: string, { name, ...object }: SecretOrConfig): boolean =>
   name === base ||
   (getStackLabel(object) === stack &&
     object.labels[rotationLabel] !== undefined &&
@@ -47,7 +47,7 @@ const findVersions = (
   { name }: DesiredSecretOrConfig,
   stack: string,
   current: StackState,
-): Kept[] => {
+): SecretOrConfig[] => {
   const used = new Set(
     current.services.flatMap(({ spec }) =>
       getFileReferences(spec, kind).map((file) => file[`${fileKinds[kind].typeName}ID`]),
@@ -61,7 +61,7 @@ const findVersions = (
 const hasSameValue = async (
   { deps, clusterId }: ValueComparisonContext,
   kind: SecretOrConfigKind,
-  { id, name, labels }: Kept,
+  { id, name, labels }: SecretOrConfig,
   data: Uint8Array,
 ): Promise<boolean> =>
   (
@@ -73,7 +73,7 @@ const hasSameValue = async (
     })
   ).isSame;
 
-const findFreeName = ({ name, place }: DesiredSecretOrConfig, taken: readonly Kept[]): string => {
+const findFreeName = ({ name, place }: DesiredSecretOrConfig, taken: readonly SecretOrConfig[]): string => {
   const isTaken = (candidate: string): boolean => taken.some((object) => object.name === candidate);
   let free = name;
   for (let next = 2; isTaken(free); next += 1) free = `${name}-v${next}`;
@@ -188,7 +188,7 @@ export const warnOfUncomparedValues = (
         }));
     });
 
-export type UnusedVersion = Kept & { kind: SecretOrConfigKind };
+export type UnusedVersion = SecretOrConfig & { kind: SecretOrConfigKind };
 
 /**
  * Returns the versions of the stack's secrets and configs that no service uses in its current or previous

@@ -7,8 +7,8 @@ import { Failure, interrupted } from '../../platform/failure.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import {
-  type Kept,
   readSecretsOrConfigs,
+  type SecretOrConfig,
   type SecretOrConfigKind,
   secretOrConfigKinds,
 } from './secret-or-config.ts';
@@ -35,7 +35,7 @@ const observe = async (
   run: Run,
   { cluster, name, labels }: CreatePlan,
   id: string | null,
-): Promise<Kept> => {
+): Promise<SecretOrConfig> => {
   const { singular, plural } = secretOrConfigKinds[kind];
   const observed = await waitUntilObserved(
     run,

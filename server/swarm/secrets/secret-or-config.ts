@@ -29,7 +29,7 @@ export const secretOrConfigNameSchema = z
 /** The label on a rotated version that names the one it replaces. */
 export const rotationLabel = 'skep.rotation-of';
 
-export type Kept = SecretOrConfig;
+export type { SecretOrConfig };
 
 /**
  * Starts a fresh read. The result's `kept` field, a wire name, lists the secrets or configs.
@@ -53,7 +53,11 @@ export const findServicesUsing = (services: readonly UsingService[], id: string)
  * Finds a secret or config by full id or exact name, as Docker does.
  * @throws Failure NOT_FOUND
  */
-export const findSecretOrConfig = (kind: SecretOrConfigKind, objects: readonly Kept[], ref: string): Kept => {
+export const findSecretOrConfig = (
+  kind: SecretOrConfigKind,
+  objects: readonly SecretOrConfig[],
+  ref: string,
+): SecretOrConfig => {
   const found = objects.find(({ id }) => id === ref) ?? objects.find(({ name }) => name === ref);
   if (!found)
     throw new Failure(

@@ -2,8 +2,8 @@
 // switch.
 import { Failure } from '../../platform/failure.ts';
 import {
-  type Kept,
   maxNameLength,
+  type SecretOrConfig,
   type SecretOrConfigKind,
   secretOrConfigKinds,
 } from '../secrets/secret-or-config.ts';
@@ -15,7 +15,7 @@ import type { Service } from './swarm-service.ts';
  * `db-password-v3`, …
  * @throws Failure BAD_USER_INPUT if that name is too long.
  */
-export const chooseNextVersionName = (oldName: string, existing: readonly Kept[]): string => {
+export const chooseNextVersionName = (oldName: string, existing: readonly SecretOrConfig[]): string => {
   const [, stem = oldName, number = '1'] = /^(.+)-v(\d{1,9})$/.exec(oldName) ?? [];
   const taken = new Set(existing.map(({ name }) => name));
   for (let next = Number(number) + 1; ; next += 1) {

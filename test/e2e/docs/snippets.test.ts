@@ -66,7 +66,7 @@ describe('snippets', () => {
     .flatMap(inLanguage)
     .filter(([, { text }]) => !examples.includes(text));
   it.each(programs)('%s is run by a test', (_, { path }) => {
-    expect(tests.includes(`'${path}'`), `a test has snippetsOf('${path}')`).toBe(true);
+    expect(tests.includes(`'${path}'`), `a test has readSnippets('${path}')`).toBe(true);
   });
 
   /** Typed by those who run the tests, and by the machine that does. */
@@ -87,7 +87,7 @@ describe('snippets', () => {
     const takers = filesIn('test', '.test.ts')
       .map(read)
       .filter((text) => text.includes(`'${snippet.path}'`) && text.includes(`'${heading}'`));
-    expect(takers.length, `a test has boxesBelow('${snippet.path}', '${heading}')`).toBeGreaterThan(0);
+    expect(takers.length, `a test has readShellBlocks('${snippet.path}', '${heading}')`).toBeGreaterThan(0);
   });
 
   // The other: access/oidc-config.test.ts.

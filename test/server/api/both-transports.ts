@@ -1,4 +1,5 @@
-// Sends a document over HTTP or over a WebSocket, so that tests can assert the same behaviour for both.
+// Sends a document over HTTP or over a WebSocket, so that tests can assert the same behaviour for both. `way`
+// is the name of a transport, which test titles include as `$way`.
 import type { ServerProcess } from '../../../lab/processes.ts';
 import { until } from '../../support/until.ts';
 import { openSocket, send } from './raw.ts';
@@ -18,7 +19,7 @@ const toResult = ({ data, errors = [] }: ResponseBody, text: string): TransportR
   text,
 });
 
-export type Transport = {
+export type GraphQLTransport = {
   way: string;
   request(
     server: ServerProcess,
@@ -28,7 +29,7 @@ export type Transport = {
   ): Promise<TransportResult>;
 };
 
-export const ways: readonly Transport[] = [
+export const graphqlTransports: readonly GraphQLTransport[] = [
   {
     way: 'HTTP',
     request: async (server, query, variables = {}, key = server.adminKey) => {

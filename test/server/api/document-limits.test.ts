@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { getIntrospectionQuery } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
-import { ways } from './both-transports.ts';
+import { graphqlTransports } from './both-transports.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));
 let server: ServerProcess;
@@ -179,7 +179,7 @@ const enough: { of: string; query: string }[] = [
   },
 ];
 
-describe.each(ways)('over $way', ({ request }) => {
+describe.each(graphqlTransports)('over $way', ({ request }) => {
   it.each(tooMuch)('$of: refused', async ({ query, says }) => {
     const { codes, messages, data } = await request(server, query, query.includes('$n') ? { n: 1_000 } : {});
     expect(new Set(codes)).toEqual(new Set(['BAD_USER_INPUT']));
@@ -257,7 +257,7 @@ describe('the documented examples', () => {
       return [...text.matchAll(/^```graphql\n(.*?)^```$/gms)].map(([, query = '']) => ({ name, query }));
     });
 
-  it.each(ways)('are within the limits, over $way', async ({ request }) => {
+  it.each(graphqlTransports)('are within the limits, over $way', async ({ request }) => {
     expect(shown.length).toBeGreaterThan(0);
     // A subscription waits for an event and a mutation needs variables: their limits are those of what they select.
     for (const { name, query } of shown.filter(

@@ -10,7 +10,7 @@ import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { queryDatabase } from '../../support/database.ts';
 import { transports } from '../../support/transports.ts';
 import { until } from '../../support/until.ts';
-import { ways } from './both-transports.ts';
+import { graphqlTransports } from './both-transports.ts';
 
 const told = {
   message: 'an error in Skep; see the server’s log',
@@ -31,7 +31,7 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it.each(ways)('a query’s error is masked over $way', async ({ request: graphql }) => {
+  it.each(graphqlTransports)('a query’s error is masked over $way', async ({ request: graphql }) => {
     await rename('Enrolment', 'Gone');
     const { text, data } = await graphql(server, '{ enrolments { id } }');
     await rename('Gone', 'Enrolment');

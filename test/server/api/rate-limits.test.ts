@@ -9,7 +9,7 @@ import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { createRateLimiter, toSourceKey } from '../../../server/access/attempts.ts';
 import { runConcurrently } from '../../support/labels.ts';
 import { until } from '../../support/until.ts';
-import { ways } from './both-transports.ts';
+import { graphqlTransports } from './both-transports.ts';
 import { openSocket, send } from './raw.ts';
 
 const dirs: string[] = [];
@@ -132,17 +132,20 @@ describe('mutations and secrets', () => {
     );
     const count = async () =>
       (await graphql('{ operations(first: 100) { edges { node { id } } } }')).operations.edges.length;
-    for (const { request: by } of ways)
+    for (const { request: by } of graphqlTransports)
       expect((await by(server, reveal)).data?.revealJoinToken).toEqual({ operation: { state: 'REFUSED' } });
     const before = await count();
-    for (const { request: by } of ways) expect((await by(server, reveal)).codes).toEqual(['RATE_LIMITED']);
+    for (const { request: by } of graphqlTransports)
+      expect((await by(server, reveal)).codes).toEqual(['RATE_LIMITED']);
     // Until here 5 of 12; a document that is refused before it runs is none of them.
-    expect((await ways[0]?.request(server, 'mutation { nothing }'))?.codes).toEqual(['BAD_USER_INPUT']);
+    expect((await graphqlTransports[0]?.request(server, 'mutation { nothing }'))?.codes).toEqual([
+      'BAD_USER_INPUT',
+    ]);
     for (let n = 0; n < 7; n += 1)
-      expect((await ways[n % 2]?.request(server, make))?.data).toEqual({
+      expect((await graphqlTransports[n % 2]?.request(server, make))?.data).toEqual({
         createEnrolment: { operation: { state: 'SUCCEEDED' } },
       });
-    for (const { request: by } of ways) {
+    for (const { request: by } of graphqlTransports) {
       const { codes, text, data } = await by(server, make);
       expect(codes).toEqual(['RATE_LIMITED']);
       expect(text).toMatch(/"retryAfter":\d+/);
@@ -153,7 +156,7 @@ describe('mutations and secrets', () => {
     expect(told.status).toBe(429);
     expect(Number(told.headers.get('retry-after'))).toBeGreaterThanOrEqual(1);
     expect(await count()).toBe(before + 7);
-    for (const { request: by } of ways)
+    for (const { request: by } of graphqlTransports)
       expect((await by(server, make, {}, createApiKey.key)).data).toEqual({
         createEnrolment: { operation: { state: 'SUCCEEDED' } },
       });

@@ -48,7 +48,7 @@ export const createTemporaryDatabase = async (options: Omit<DatabaseOptions, 'fi
         }),
         options,
       );
-      // The PostgreSQL store counts its servers in the settings table, which tests expect to be empty.
+      // Opening the PostgreSQL store writes a `term` counter to the settings table, so the table is cleared.
       await db.write((tx) => tx.setting.deleteMany());
       return db;
     }

@@ -6,13 +6,13 @@ import { totalCountField } from '../../../graphql/pagination.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, toLabelList } from '../../nodes/schema/node.ts';
-import { findServicesUsing, type Kept, rotationLabel } from '../secret-or-config.ts';
+import { findServicesUsing, rotationLabel, type SecretOrConfig } from '../secret-or-config.ts';
 
 /** Includes the services that were read together with the object, so that both describe the same moment. */
 export type SecretOrConfigView = {
   id: string;
   clusterId: string;
-  object: Kept;
+  object: SecretOrConfig;
   services: readonly UsingService[];
 };
 
