@@ -28,7 +28,7 @@ export const projectOptions = {
   include: ['test/**/*.test.ts'],
   // The tests, the server and graphql-ws must share one copy of graphql, which rejects schemas from another copy.
   alias: [{ find: /^graphql$/, replacement: 'graphql/index.js' }],
-  // Timeouts only end what hangs. A test sets its own timeout only if it needs a longer one.
+  // The timeouts only catch hung tests. A test sets its own timeout only if it needs a longer one.
   testTimeout: 200_000,
   hookTimeout: 200_000,
   env: {

@@ -1,4 +1,4 @@
-// Promotes a node and shows who did it, with fetch: node docs/examples/promote.mjs <node> [why]
+// Promotes a node and shows who did it, using fetch: node docs/examples/promote.mjs <node> [reason]
 import { readFileSync } from 'node:fs';
 
 const demo = process.env.SKEP_URL ? {} : JSON.parse(readFileSync('data/demo.json', 'utf8'));

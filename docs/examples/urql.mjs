@@ -1,4 +1,5 @@
-// A query, two mutations and a subscription, with urql and graphql-ws: SKEP_URL=… SKEP_KEY=… node urql.mjs <node>
+// Runs a query, two mutations and a subscription with urql and graphql-ws: SKEP_URL=… SKEP_KEY=… node
+// urql.mjs <node>
 import { Client, fetchExchange, subscriptionExchange } from '@urql/core';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
@@ -12,7 +13,7 @@ const socket = createClient({
   webSocketImpl: WebSocket,
   connectionParams: { authorization },
   retryAttempts: Number.POSITIVE_INFINITY,
-  // The server may come back. 4403: it refused the key.
+  // Retry while the server is unreachable, but not after code 4403, which means that it rejected the key.
   shouldRetry: (event) => event.code !== 4403,
 });
 const client = new Client({
@@ -24,14 +25,15 @@ const client = new Client({
     subscriptionExchange({
       forwardSubscription: ({ query, variables }) => ({
         subscribe: (sink) => {
-          // Each reconnect sends these variables again. The newest cursor in them continues without gaps or repeats.
-          const moved = { ...variables };
+          // Each reconnect sends these variables again. Storing the newest cursor in them resumes without
+          // gaps or duplicates.
+          const resumeVariables = { ...variables };
           const next = (result) => {
             const [event] = Object.values(result.data ?? {});
-            if (event) moved.after = event.cursor;
+            if (event) resumeVariables.after = event.cursor;
             sink.next(result);
           };
-          return { unsubscribe: socket.subscribe({ query, variables: moved }, { ...sink, next }) };
+          return { unsubscribe: socket.subscribe({ query, variables: resumeVariables }, { ...sink, next }) };
         },
       }),
     }),
@@ -58,12 +60,13 @@ const labelled = await client.mutation(
 );
 console.log(labelled.error?.graphQLErrors[0].extensions.code ?? labelled.data.updateNodeLabels);
 
-// A refused change is not an error: the operation has the state REFUSED and says why. A dry run changes nothing.
-const judged = await client.mutation(
+// A refused change is not an error: the operation has the state REFUSED and includes the reason. A dry run
+// changes nothing.
+const dryRunResult = await client.mutation(
   `mutation ($input: DemoteNodesInput!) { demoteNodes(input: $input) { ${fields} } }`,
   { input: { nodes: [node], dryRun: true } },
 );
-console.log(judged.data.demoteNodes);
+console.log(dryRunResult.data.demoteNodes);
 
 client
   .subscription(
@@ -73,6 +76,7 @@ client
     { after: data.eventCursor },
   )
   .subscribe((result) => {
-    // CURSOR_TOO_OLD arrives as a result too: query your data again, and subscribe after its cursor.
+    // CURSOR_TOO_OLD also arrives as a result. In that case, query your data again and subscribe after the
+    // new cursor.
     console.log(JSON.stringify(result.error?.graphQLErrors ?? result.data.nodeChanged));
   });

@@ -23,7 +23,7 @@ export type Credentials =
 export type ReadCredentials = (request: IncomingMessage) => Credentials;
 
 export const createCredentialsReader =
-  (cookie: SessionCookie, { isSameOrigin }: Pick<OriginPolicy, 'isOwn'>): ReadCredentials =>
+  (cookie: SessionCookie, { isSameOrigin }: Pick<OriginPolicy, 'isSameOrigin'>): ReadCredentials =>
   (request) => {
     const { authorization, cookie: cookies } = request.headers;
     const session = authorization === undefined ? cookie.read(cookies) : null;
@@ -114,19 +114,19 @@ export const createAuthenticate = (
       return rejectAttempt(failure, sourceAddress);
     }
 
-    const found = sessions.authenticate(credentials.session);
+    const activeSession = sessions.authenticate(credentials.session);
     if (!credentials.isSameOrigin) {
       const failure = new Failure(
         'FORBIDDEN',
         'only the console can use a session',
         'send an API key as Authorization: Bearer skep_key_…',
       );
-      if (found) recordDenial(toActor(found.holder), sourceAddress, failure);
+      if (activeSession) recordDenial(toActor(activeSession.holder), sourceAddress, failure);
       throw failure;
     }
     // This does not count as a failed attempt, because a browser keeps sending its old cookie.
-    if (!found) throw new Failure('UNAUTHENTICATED', 'the session has ended', 'sign in again');
-    return toCaller(found.holder, found.session.id);
+    if (!activeSession) throw new Failure('UNAUTHENTICATED', 'the session has ended', 'sign in again');
+    return toCaller(activeSession.holder, activeSession.session.id);
   };
 };
 
