@@ -1,5 +1,5 @@
-// Runs a query, two mutations and a subscription with urql and graphql-ws: SKEP_URL=… SKEP_KEY=… node
-// urql.mjs <node>
+// Runs a query, two mutations and a subscription with urql and graphql-ws:
+// SKEP_URL=… SKEP_KEY=… node urql.mjs <node>
 import { Client, fetchExchange, subscriptionExchange } from '@urql/core';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
