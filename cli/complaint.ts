@@ -9,7 +9,7 @@ export class CliError extends Error {
 
   constructor(exitStatus: ExitStatus, code: string, message: string, hint: string | null = null) {
     super(message);
-    this.name = 'Complaint';
+    this.name = 'CliError';
     this.exitStatus = exitStatus;
     this.code = code;
     this.hint = hint;

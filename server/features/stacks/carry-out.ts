@@ -114,16 +114,23 @@ export const awaitTasks = async (
   { deps, run, plan }: Pick<DeployContext, 'deps' | 'run' | 'plan'>,
   target: Target,
   {
-    known,
-    earlier,
+    previouslyRunningIds,
+    previousTaskIds,
     unchanged,
-  }: { known: ReadonlySet<string>; earlier: ReadonlySet<string>; unchanged: boolean },
+  }: { previouslyRunningIds: ReadonlySet<string>; previousTaskIds: ReadonlySet<string>; unchanged: boolean },
   onProgress: TaskProgressListener,
 ): Promise<void> => {
   const serviceId = target.id ?? '';
   if (plan.detach) return run.skip('converge', serviceId, 'the caller does not wait for tasks');
   const deadline = computeDeadline(run.clock, run.operation.startedAt, plan.deadlineSeconds);
-  const expected = { clusterId: plan.clusterId, serviceId, deadline, known, earlier, unchanged };
+  const expected = {
+    clusterId: plan.clusterId,
+    serviceId,
+    deadline,
+    previouslyRunningIds,
+    previousTaskIds,
+    unchanged,
+  };
   await run.step('converge', serviceId, (report) =>
     converge(deps.services, run, target, expected, report, (done, total) =>
       onProgress(serviceId, done, total),
@@ -170,7 +177,7 @@ const deployService = async (
     return awaitTasks(
       context,
       target,
-      { known: new Set(), earlier: new Set(), unchanged: false },
+      { previouslyRunningIds: new Set(), previousTaskIds: new Set(), unchanged: false },
       onProgress,
     );
   }
@@ -212,8 +219,8 @@ const deployService = async (
     context,
     target,
     {
-      known: new Set(running.map(({ id }) => id)),
-      earlier: new Set(tasks.map(({ id }) => id)),
+      previouslyRunningIds: new Set(running.map(({ id }) => id)),
+      previousTaskIds: new Set(tasks.map(({ id }) => id)),
       unchanged: changes.length === 0 && !found.isPaused,
     },
     onProgress,

@@ -67,13 +67,11 @@ const createEngineCallFault =
   (rule: (arena: Arena) => Omit<FaultRule, 'match'>) =>
   async (arena: Arena): Promise<void> => {
     for (const { host } of arena.system.members)
-      arena
-        .simulated(host)
-        ?.fault({
-          match: arena.random.pick(engineCallPatterns),
-          times: 1 + arena.random.below(3),
-          ...rule(arena),
-        });
+      arena.simulated(host)?.fault({
+        match: arena.random.pick(engineCallPatterns),
+        times: 1 + arena.random.below(3),
+        ...rule(arena),
+      });
     await delay(randomMs(arena, 1_000, 4_000));
     for (const { host } of arena.system.members) arena.simulated(host)?.clearFaults();
   };
