@@ -14,9 +14,9 @@ import {
 } from '../protocol/allow.ts';
 import type { HostAddress } from '../protocol/report.ts';
 import { withAgentPath } from '../shared/agent-address.ts';
+import type { Enrolment } from './link/connection-loop.ts';
 import type { ServerAddress } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
-import type { Enrolment } from './link/link.ts';
 
 /** The configuration is invalid. The message names the setting and the reason, but never a secret value. */
 export class ConfigError extends Error {}

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { realpathSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { createFolder } from '../shared/make-folder.ts';
+import { createFolder } from '../shared/create-folder.ts';
 
 /**
  * Creates the folder if needed and locks it until this process exits. Linux frees the lock with the process,

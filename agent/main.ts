@@ -5,9 +5,9 @@ import * as z from 'zod/mini';
 import packageJson from '../package.json' with { type: 'json' };
 import type { Agent } from './agent.ts';
 import { type AgentConfig, ConfigError, readConfig } from './config.ts';
+import { getHelpOrVersion } from './help.ts';
 import { dial, type PendingConnection } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
-import { getHelpOrVersion } from './usage.ts';
 
 const graceMs = 5000;
 const maxLoadDelayMs = 100;

@@ -1,8 +1,8 @@
 // Helpers that define commands: their names, examples, common options and exit status.
 import { type Command, Option } from 'commander';
-import type { ActionOptions } from './act.ts';
-import { usageError } from './complaint.ts';
+import { usageError } from './cli-error.ts';
 import { type ExitStatus, exitCodes } from './exit-codes.ts';
+import type { ActionOptions } from './run-action.ts';
 import { openSession, type Session } from './session.ts';
 import { resolveSettings, type ServerOptions } from './settings.ts';
 import { asText, collect, parseDuration, parseEnum } from './values.ts';

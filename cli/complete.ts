@@ -4,13 +4,13 @@ import tab from '@bomb.sh/tab/commander';
 import type { Command } from 'commander';
 import { guards } from './command.ts';
 import { readContexts } from './contexts.ts';
+import { toKebabCase } from './format-operation.ts';
 import {
   ClusterNamesDocument,
   HostNamesDocument,
   NodeNamesDocument,
   WebhookNamesDocument,
 } from './generated/documents.ts';
-import { toKebabCase } from './report.ts';
 import { openSession, type Session } from './session.ts';
 import { resolveSettings } from './settings.ts';
 

@@ -1,5 +1,5 @@
 // Prompts for confirmation before an irreversible change.
-import { usageError } from './complaint.ts';
+import { usageError } from './cli-error.ts';
 
 /** @throws CliError BAD_USAGE if standard input is not a terminal */
 export const confirm = async (question: string, hint: string, signal: AbortSignal): Promise<boolean> => {

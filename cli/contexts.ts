@@ -2,7 +2,7 @@
 import { chmodSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { usageError } from './complaint.ts';
+import { usageError } from './cli-error.ts';
 
 export type Context = {
   server: string;

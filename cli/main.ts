@@ -1,10 +1,11 @@
 // The entry point of `skep`: runs the command line and sets the exit code.
+
+import { normalizeBooleanFlags } from './boolean-flags.ts';
 import type { ExitState } from './command.ts';
 import { toExitCode } from './command.ts';
 import type { ExitStatus } from './exit-codes.ts';
-import { printError, reportError } from './explain.ts';
-import { normalizeBooleanFlags } from './plain-flags.ts';
 import { createProgram } from './program.ts';
+import { printError, reportError } from './report-error.ts';
 
 const interrupt = new AbortController();
 const exit: ExitState = { status: 'succeeded' };

@@ -1,7 +1,7 @@
 // Parses the certificate pins from --pin or SKEP_SERVER_PIN.
 import { readFileSync } from 'node:fs';
 import { computePin } from '../shared/certificate-pin.ts';
-import { usageError } from './complaint.ts';
+import { usageError } from './cli-error.ts';
 
 const pinHint = 'Use the sha256//… that the server logs at its start, or a copy of its tls-certificate.pem';
 

@@ -1,7 +1,8 @@
 // Prints tables in Docker's plain style, and JSON for scripts.
-import { renderRowsWithTemplate } from './by-template.ts';
+
 import { toSingleLine } from './printable.ts';
 import type { Session } from './session.ts';
+import { renderRowsWithTemplate } from './template-rows.ts';
 
 /** Each column is as wide as its widest cell. Columns are three spaces apart, without borders or colors. */
 export const formatTable = (headings: readonly string[], rawRows: readonly (readonly string[])[]): string => {

@@ -1,11 +1,11 @@
 // Shows an operation's progress: as a bar on a terminal, otherwise as one line per step.
 
 import type { SingleBar } from 'cli-progress';
+import { toCliWording } from './cli-wording.ts';
+import { explainQueued } from './explain-queued.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
 import { parseOlderServerWaitReason } from './older-server.ts';
-import { toCliWording } from './own-words.ts';
 import type { Session } from './session.ts';
-import { explainQueued } from './why-queued.ts';
 
 type OperationProgress = NonNullable<OperationFieldsFragment['progress']>;
 

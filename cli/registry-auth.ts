@@ -11,7 +11,7 @@ import {
   normalizeRegistryName,
   type RegistryLogin,
 } from '../stack-file/registry.ts';
-import { usageError } from './complaint.ts';
+import { usageError } from './cli-error.ts';
 import type { RegistryCredentialsInput } from './generated/documents.ts';
 
 type DockerConfig = {

@@ -1,5 +1,5 @@
 // Resolves the server, the API key, the cluster and the host that `self` refers to.
-import { CliError, usageError } from './complaint.ts';
+import { CliError, usageError } from './cli-error.ts';
 import { type Context, getContext, readContexts } from './contexts.ts';
 import { parsePins, requireTlsForPins } from './pins.ts';
 import { readKey } from './values.ts';

@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { type LoadedStack, loadStack } from '../stack-file/load.ts';
 import { readStack } from '../stack-file/stack.ts';
 import { StackFileError } from '../stack-file/value.ts';
-import { CliError, usageError } from './complaint.ts';
+import { CliError, usageError } from './cli-error.ts';
 import type { DeployStackInput } from './generated/documents.ts';
 import { readDocument } from './values.ts';
 

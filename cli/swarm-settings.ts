@@ -1,9 +1,9 @@
 // Settings that `swarm init`, `swarm update` and `swarm ca` have in common.
 import type { Command } from 'commander';
+import { usageError } from './cli-error.ts';
 import { parsedOption, repeatableParsedOption } from './command.ts';
-import { usageError } from './complaint.ts';
 import type { ExternalCaInput, UpdateClusterInput } from './generated/documents.ts';
-import { parseCsvFields } from './service/fields.ts';
+import { parseCsvFields } from './service/csv-fields.ts';
 import { parseCount, parseDuration, readDocument } from './values.ts';
 
 export type SwarmSettings = {

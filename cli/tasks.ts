@@ -1,15 +1,16 @@
 // Lists tasks like `docker service ps`.
-import { resolveSelfNodeId } from './find.ts';
+
 import {
   type ServiceRowFragment,
   ServicesDocument,
   type ServiceTasksQuery,
   type TaskFieldsFragment,
 } from './generated/documents.ts';
-import { filterRows, type ListOptions, matchesEnum, startsWith } from './list.ts';
-import { fetchAllPages } from './pages.ts';
+import { filterRows, type ListOptions, matchesEnum, startsWith } from './list-filters.ts';
+import { fetchAllPages } from './pagination.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from './print.ts';
 import { toSingleLine } from './printable.ts';
+import { resolveSelfNodeId } from './resolve-names.ts';
 import type { Session } from './session.ts';
 
 /** @param clusters the clusters in which service names are resolved */

@@ -1,6 +1,6 @@
 // The functions available in Go templates: Go's built-in ones and Docker's.
 import { isDeepStrictEqual } from 'node:util';
-import { formatGoValue, printf } from './go-text.ts';
+import { formatGoValue, printf } from './go-format.ts';
 
 type TemplateFunction = (...args: readonly unknown[]) => unknown;
 

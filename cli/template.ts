@@ -1,7 +1,7 @@
 // Implements Go templates for --format, as the Docker CLI accepts them:
 // https://docs.docker.com/engine/cli/formatting/
-import { usageError } from './complaint.ts';
-import { formatGoValue } from './go-text.ts';
+import { usageError } from './cli-error.ts';
+import { formatGoValue } from './go-format.ts';
 import { templateFunctions } from './template-functions.ts';
 
 type Scope = { dot: unknown; variables: Map<string, unknown> };

@@ -2,7 +2,7 @@
 import type { Agent } from 'node:http';
 import type { ClientOptions, WebSocket } from 'ws';
 import { findProxy } from '../shared/proxy.ts';
-import { CliError } from './complaint.ts';
+import { CliError } from './cli-error.ts';
 import { post } from './post.ts';
 import type { Settings } from './settings.ts';
 

@@ -1,7 +1,7 @@
 // Parses command-line values in the formats of the Docker CLI, and reads secrets and documents.
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { usageError } from './complaint.ts';
+import { usageError } from './cli-error.ts';
 
 const secondsPerUnit: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };
 
@@ -137,7 +137,7 @@ export const readDocument = (path: string): string => {
 /** Like `readKey`, but prompts for the key on a terminal. */
 export const readOrPromptKey = async (path: string, question: string): Promise<string> => {
   if (path !== '-' || !isatty(0)) return readKey(path);
-  const { promptSecret } = await import('./ask-hidden.ts');
+  const { promptSecret } = await import('./prompt-secret.ts');
   return (await promptSecret(question)).trim();
 };
 
@@ -154,7 +154,7 @@ export const readOrPromptPassword = async (
     return readSecret(path)
       .toString('utf8')
       .replace(/\r?\n$/, '');
-  const { promptSecret } = await import('./ask-hidden.ts');
+  const { promptSecret } = await import('./prompt-secret.ts');
   const password = await promptSecret(question);
   if (isNew && (await promptSecret('Again: ')) !== password) throw usageError('The passwords differ.');
   return password;

@@ -1,8 +1,8 @@
 // The Skep client: sends queries and mutations over HTTP, and runs subscriptions over one WebSocket that
 // resumes after every disconnect.
 import { createAddresses } from './addresses.ts';
+import { type Connection, createConnection, type WebSocketClass } from './connection.ts';
 import { printDocument, type TypedDocument } from './document.ts';
-import { type Connection, createConnection, type WebSocketClass } from './line.ts';
 import { createPerform } from './perform.ts';
 import { createSend } from './request.ts';
 import { createResend, takeoverResends } from './resend.ts';

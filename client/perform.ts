@@ -8,6 +8,7 @@ import {
   print,
   visit,
 } from 'graphql';
+import { getRetryDelayMs, sleep } from './backoff.ts';
 import {
   type ApiError,
   badInputError,
@@ -15,7 +16,6 @@ import {
   SkepError,
   SkepUnreachable,
 } from './errors.ts';
-import { getRetryDelayMs, sleep } from './pause.ts';
 import type { Send } from './request.ts';
 import { getField, getResponseKey, parseRootField, type RootField } from './selection.ts';
 import type { Subscribe } from './subscribe.ts';

@@ -1,7 +1,7 @@
 // Resends a request that got no response, if that is safe.
 import { type DocumentNode, Kind, OperationTypeNode, parse } from 'graphql';
+import { getRetryDelayMs, sleep } from './backoff.ts';
 import { SkepError, SkepUnreachable } from './errors.ts';
-import { getRetryDelayMs, sleep } from './pause.ts';
 import type { Send } from './request.ts';
 
 const hasIdempotencyKey = (variables: object | undefined): boolean => {

@@ -1,7 +1,8 @@
 // Subscriptions that resume after every disconnect, from the cursor of the last event received.
+
+import { getRetryDelayMs, sleep } from './backoff.ts';
+import type { Connection, SubscriptionResult } from './connection.ts';
 import { isTemporarilyUnreachable, SkepError, SkepUnreachable } from './errors.ts';
-import type { Connection, SubscriptionResult } from './line.ts';
-import { getRetryDelayMs, sleep } from './pause.ts';
 import { createCursorReader } from './resumable.ts';
 
 export type SubscribeOptions = {

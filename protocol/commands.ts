@@ -2,7 +2,7 @@
 // and which of them are secret.
 import * as z from 'zod/mini';
 import { findQuotedValues, redactFields, redactText } from '../shared/redact.ts';
-import type { DeepReadonly } from './fixed.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
 
 const stringSchema = z.string();
 const optionalStringSchema = z.nullish(stringSchema);

@@ -6,7 +6,7 @@
 // (see channel.ts).
 import * as z from 'zod/mini';
 import { channelMessageSchema } from './channel.ts';
-import type { DeepReadonly } from './fixed.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
 import { reportSchema } from './report.ts';
 import { usageSchema } from './usage.ts';
 

@@ -1,6 +1,6 @@
 // An agent's report about its host. It is sent after connecting and whenever it changes.
 import * as z from 'zod/mini';
-import type { DeepReadonly } from './fixed.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
 
 const stringSchema = z.string();
 /** Makes a field default to null, because reports of earlier versions omit it. */

@@ -3,7 +3,7 @@
 
 import * as z from 'zod/mini';
 import type { Channel } from './channel.ts';
-import type { DeepReadonly } from './fixed.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
 
 const stringSchema = z.string();
 const booleanSchema = z.boolean();

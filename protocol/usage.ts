@@ -1,6 +1,6 @@
 // An agent's report of the resource usage of its host and tasks. An amount is null if it is unknown.
 import * as z from 'zod/mini';
-import type { DeepReadonly } from './fixed.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
 
 const idSchema = z.string().check(z.maxLength(100));
 const amountSchema = z.nullable(z.number().check(z.gte(0)));

@@ -1,7 +1,7 @@
 // The composition root: starts the subsystems in dependency order, and stops them.
 import { type Clock, createClockFromSpec } from '../shared/clock.ts';
 import { openAccess } from './access/open.ts';
-import { createConsoleHandler } from './api/console.ts';
+import { createConsoleHandler } from './api/console-handler.ts';
 import { type HttpListener, listen } from './api/listen.ts';
 import type { SlowReaderLimits } from './api/live/slow-readers.ts';
 import { getPublicUrls } from './api/public-urls.ts';
@@ -12,7 +12,7 @@ import { openFeatures } from './features/open.ts';
 import { bootstrapAdmin, type FirstStart } from './first-start.ts';
 import { createAgentInstall } from './hosts/agents/install.ts';
 import type { Operations } from './operations/operations.ts';
-import { storeActiveServer } from './platform/database/fact.ts';
+import { storeActiveServer } from './platform/database/metadata.ts';
 import type { Log } from './platform/log.ts';
 import { createSeal } from './platform/seal.ts';
 import { openSwarm } from './swarm/open.ts';

@@ -1,11 +1,11 @@
 // Gives the operator access: the first admin key of a new database, sign-in links and password resets.
 import * as z from 'zod';
-import { quoteForShell } from '../shared/shell-word.ts';
+import { quoteForShell } from '../shared/shell-quote.ts';
 import { type ApiKeys, firstAdminKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
 import { systemActor } from './audit/actor.ts';
-import type { AuditDeps } from './audit/audited.ts';
+import type { AuditDeps } from './audit/deps.ts';
 import type { Config } from './config/config.ts';
 import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';

@@ -1,8 +1,8 @@
 // Reports what the engine would reject, with line numbers and before anything changes. The Docker CLI finds
 // these errors only halfway through a deployment.
 // https://github.com/moby/swarmkit/blob/master/manager/controlapi/service.go
-import type { ConversionContext, Json } from './converting.ts';
-import type { Service } from './service-shape.ts';
+import type { ConversionContext, Json } from './conversion.ts';
+import type { Service } from './service-schema.ts';
 import type { Path } from './value.ts';
 
 const maxNameLength = { service: 63, network: 63, secret: 64, config: 64 };

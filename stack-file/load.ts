@@ -1,9 +1,9 @@
 // Loads each stack file with the same steps as Docker, then merges them.
 // https://github.com/docker/cli/blob/master/cli/compose/loader/loader.go
-import { normalizeDeclarations } from './declared.ts';
+import { normalizeDeclarations } from './declarations.ts';
+import { createDiagnostics } from './diagnostics.ts';
 import { parseEnvFile } from './env-file.ts';
-import { stackFileSchema as fileShape, type StackFile } from './file-shape.ts';
-import { checkUnsupportedKeys } from './ignored.ts';
+import { stackFileSchema as fileShape, type StackFile } from './file-schema.ts';
 import {
   type Budget,
   createStackBudget,
@@ -15,9 +15,9 @@ import {
 } from './limits.ts';
 import { mergeStackFiles } from './merge.ts';
 import { expandHome, toAbsolutePath } from './path.ts';
-import { createDiagnostics } from './remarks.ts';
-import type { Service } from './service-shape.ts';
-import { type ParseContext, parseWithSchema } from './shape.ts';
+import { type ParseContext, parseWithSchema } from './schema.ts';
+import type { Service } from './service-schema.ts';
+import { checkUnsupportedKeys } from './unsupported-keys.ts';
 import { type Diagnostic, type Path, type SourceLocation, StackFileError } from './value.ts';
 import { replaceVariables, type VariableLookup } from './variables.ts';
 import { type ParsedFile, readYaml, type SourceFile } from './yaml.ts';

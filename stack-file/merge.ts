@@ -1,8 +1,8 @@
 // Merges stack files as Docker does, including the cases where it loses data.
 // https://github.com/docker/cli/blob/master/cli/compose/loader/merge.go
 import { isObject } from '../shared/json.ts';
-import type { StackFile } from './file-shape.ts';
-import type { Service } from './service-shape.ts';
+import type { StackFile } from './file-schema.ts';
+import type { Service } from './service-schema.ts';
 import type { Path } from './value.ts';
 
 type Warn = (path: Path, message: string) => void;

@@ -7,8 +7,8 @@ import {
   omitEmptyMap,
   toScopedName,
   withNamespace,
-} from './converting.ts';
-import type { Volume } from './file-shape.ts';
+} from './conversion.ts';
+import type { Volume } from './file-schema.ts';
 import type { Path } from './value.ts';
 import type { ServiceVolume } from './volume.ts';
 

@@ -1,6 +1,6 @@
 // Converts a service to Docker's ServiceSpec, with networks, secrets and configs referenced by name.
 // https://github.com/docker/cli/blob/master/cli/compose/convert/service.go
-import { toContainerSpec } from './container.ts';
+import { toContainerSpec } from './container-spec.ts';
 import {
   type ConversionContext,
   imageLabel,
@@ -10,11 +10,11 @@ import {
   omitEmptyMap,
   toScopedName,
   withNamespace,
-} from './converting.ts';
+} from './conversion.ts';
 import { checkName, checkService } from './engine-rules.ts';
-import type { Network, StackFile } from './file-shape.ts';
-import { parseCpus } from './form.ts';
-import type { Service } from './service-shape.ts';
+import type { Network, StackFile } from './file-schema.ts';
+import type { Service } from './service-schema.ts';
+import { parseCpus } from './string-formats.ts';
 import { compareUtf8, type Path } from './value.ts';
 
 type Deploy = NonNullable<Service['deploy']>;

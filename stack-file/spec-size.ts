@@ -1,6 +1,6 @@
 // Checks the size of the specs that a stack produces. A single name or volume in a file can be repeated in
 // many of them.
-import type { Json } from './converting.ts';
+import type { Json } from './conversion.ts';
 import { stackLimits } from './limits.ts';
 import type { Path } from './value.ts';
 

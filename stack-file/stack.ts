@@ -8,12 +8,12 @@ import {
   omitEmptyMap,
   toScopedName,
   withNamespace,
-} from './converting.ts';
+} from './conversion.ts';
+import { createDiagnostics, summarizeWarnings } from './diagnostics.ts';
 import { checkName, checkPorts, maxDataBytes } from './engine-rules.ts';
-import type { SecretOrConfig, StackFile } from './file-shape.ts';
+import type { SecretOrConfig, StackFile } from './file-schema.ts';
 import { checkReferencedSize, LimitError, stackLimits } from './limits.ts';
 import { type LoadEnvironment, type LoadedStack, loadStack } from './load.ts';
-import { createDiagnostics, summarizeWarnings } from './remarks.ts';
 import { getNetworkKeys, toServiceSpec } from './service-spec.ts';
 import { createSpecSizeCheck } from './spec-size.ts';
 import { compareUtf8, type Diagnostic, type SourceLocation, StackFileError } from './value.ts';

@@ -5,8 +5,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { getConsoleUrl, openBrowser, openBrowserSession, signIn } from './support/browser.ts';
-import { chooseAction } from './support/console-acts.ts';
-import { type ScreenshotScene, startScreenshotScene } from './support/night.ts';
+import { chooseAction } from './support/console-actions.ts';
+import { type ScreenshotScene, startScreenshotScene } from './support/screenshot-scene.ts';
 import type { System } from './support/system.ts';
 
 /** The default matches the design prototype. Use fewer on a busy machine. */

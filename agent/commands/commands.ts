@@ -10,13 +10,13 @@ import {
 import type { Clock } from '../../shared/clock.ts';
 import type { EngineTrace } from '../engine/engine-trace.ts';
 import { failpoint } from '../failpoints.ts';
-import type { CommandEnvelope, Session } from '../link/link.ts';
+import type { CommandEnvelope, Session } from '../link/connection-loop.ts';
 import type { Log } from '../log.ts';
 import type { Completion, CompletionReport } from './completion.ts';
+import { createLanes } from './effect-lanes.ts';
 import type { Execute } from './executors.ts';
 import { CommandFailure, toFailedCompletion } from './failure.ts';
 import type { Journal } from './journal.ts';
-import { createLanes } from './parallel-effects.ts';
 
 const resendDelayMs = 1_000;
 

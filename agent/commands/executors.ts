@@ -3,8 +3,8 @@
 import type { CommandBody, CommandBodyOf, CommandName } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
-import { createNodeCache, type NodeCache } from '../engine/last-read.ts';
-import { createServiceCache } from '../engine/last-services.ts';
+import { createNodeCache, type NodeCache } from '../engine/node-cache.ts';
+import { createServiceCache } from '../engine/service-cache.ts';
 import type { UpdateAgent } from '../update.ts';
 import { createNodeDiffer } from './changed-nodes.ts';
 import { readCluster, readJoinToken, readUnlockKey, rotateJoinToken } from './cluster.ts';

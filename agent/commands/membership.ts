@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { EngineInfo } from '../engine/engine-shapes.ts';
+import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { afterWrite, CommandFailure, hasCode } from './failure.ts';
 
 const settleIntervalMs = 100;

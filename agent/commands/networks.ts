@@ -5,10 +5,10 @@ import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { AttachedService, Network } from '../../protocol/results/networks.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { attachedServicesSchema, networksSchema } from '../engine/network-shapes.ts';
-import { readSwarmNetworks } from './certain-networks.ts';
+import type { attachedServicesSchema, networksSchema } from '../engine/network-schemas.ts';
 import { hasCode } from './failure.ts';
 import type { ServiceRules } from './service-rules.ts';
+import { readSwarmNetworks } from './swarm-networks.ts';
 
 type EngineNetwork = z.infer<typeof networksSchema>[number];
 type EngineService = z.infer<typeof attachedServicesSchema>[number];

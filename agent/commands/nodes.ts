@@ -3,8 +3,8 @@
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, EngineNode } from '../engine/engine.ts';
-import type { NodeCache } from '../engine/last-read.ts';
-import { retryOnConflict } from '../engine/write-again.ts';
+import type { NodeCache } from '../engine/node-cache.ts';
+import { retryOnConflict } from '../engine/retry-on-conflict.ts';
 import type { ExecutionResult } from './completion.ts';
 import { CommandFailure, removeIfExists } from './failure.ts';
 

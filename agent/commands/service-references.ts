@@ -3,8 +3,8 @@
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
 import { listSpecNetworks } from '../../shared/spec-policy/classify.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
-import { findNetwork, isNotFound } from './certain-networks.ts';
 import { CommandFailure } from './failure.ts';
+import { findNetwork, isNotFound } from './swarm-networks.ts';
 
 /**
  * The prefix of the default file name. Docker mounts a secret below /run/secrets and a config below the root.

@@ -10,13 +10,13 @@ import { applyEnvChanges, applySpecDifference } from '../../shared/spec-policy/a
 import { changesHostAccess, listSpecNetworks } from '../../shared/spec-policy/classify.ts';
 import { hasPlacement, needsPlacementFirst, withPlacement } from '../../shared/spec-policy/placement.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
-import type { ServiceCache } from '../engine/last-services.ts';
-import { retryOnConflict } from '../engine/write-again.ts';
-import { findNetworkDriver } from './certain-networks.ts';
+import { retryOnConflict } from '../engine/retry-on-conflict.ts';
+import type { ServiceCache } from '../engine/service-cache.ts';
 import { CommandFailure, removeIfExists } from './failure.ts';
 import { findChangedServices } from './service-changes.ts';
 import { findMissingForRollback, resolveReferences } from './service-references.ts';
 import { normalizeService, type ServiceRules } from './service-rules.ts';
+import { findNetworkDriver } from './swarm-networks.ts';
 
 /**
  * GET /services. For a single service, it also returns its tasks and the ids of those that match its current

@@ -7,7 +7,7 @@ import { CommandFailure } from '../commands/failure.ts';
 import { failpoint } from '../failpoints.ts';
 import type { DockerCall, DockerClient, DockerResult, SendOptions } from './docker-client.ts';
 import { toEngineFailure } from './engine-failures.ts';
-import { errorSchema } from './engine-shapes.ts';
+import { errorSchema } from './engine-schemas.ts';
 import type { EngineTrace } from './engine-trace.ts';
 
 /** The newest API version that the agent was tested with (engine 28.5). An older engine is called with its own. */

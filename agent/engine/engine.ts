@@ -3,18 +3,18 @@ import type { IncomingMessage } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import type * as z from 'zod/mini';
-import * as disk from './disk-shapes.ts';
+import * as disk from './disk-schemas.ts';
 import type { DockerCall } from './docker-client.ts';
 import { dial, withBody, withoutBody, withRegistryAuth } from './docker-options.ts';
 import { type CallOptions, createEngineCall } from './engine-call.ts';
-import * as schemas from './engine-shapes.ts';
+import * as schemas from './engine-schemas.ts';
 import type { EngineTrace } from './engine-trace.ts';
-import { attachedServicesSchema, createdNetworkSchema, networksSchema } from './network-shapes.ts';
+import { attachedServicesSchema, createdNetworkSchema, networksSchema } from './network-schemas.ts';
 import {
   createdSecretOrConfigSchema,
   secretsOrConfigsSchema,
   serviceReferencesSchema,
-} from './secret-shapes.ts';
+} from './secret-schemas.ts';
 
 /** How long the engine may take to respond, in milliseconds. */
 export interface EngineTimeouts {

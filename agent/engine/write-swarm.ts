@@ -1,6 +1,6 @@
 // Updates the swarm's spec by read-modify-write, and retries after a conflict.
 import type { Engine } from './engine.ts';
-import { retryOnConflict } from './write-again.ts';
+import { retryOnConflict } from './retry-on-conflict.ts';
 
 /** The response of GET /swarm. */
 export type EngineSwarm = Awaited<ReturnType<Engine['swarm']>>;

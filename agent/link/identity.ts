@@ -3,7 +3,7 @@ import { createPrivateKey, generateKeyPairSync, sign } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { createFolder } from '../../shared/make-folder.ts';
+import { createFolder } from '../../shared/create-folder.ts';
 import { exportPublicKey } from '../../shared/signature.ts';
 import { replaceFile } from '../durable-file.ts';
 

@@ -12,7 +12,7 @@ import {
 } from '../../protocol/report.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { EngineInfo } from '../engine/engine-shapes.ts';
+import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { readKernel } from './kernel.ts';
 
 /** Reads the host's state. An unresponsive engine is part of the report rather than an error. */

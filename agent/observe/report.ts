@@ -3,7 +3,7 @@
 import type { HostReport } from '../../protocol/report.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { failpoint } from '../failpoints.ts';
-import type { Session } from '../link/link.ts';
+import type { Session } from '../link/connection-loop.ts';
 import type { Log } from '../log.ts';
 import { engineFailureFields, type ObserveHost } from './observe.ts';
 

@@ -2,7 +2,7 @@
 // later.
 import type * as z from 'zod/mini';
 import type { ContainerEvent } from '../../protocol/messages.ts';
-import type { eventSchema } from '../engine/engine-shapes.ts';
+import type { eventSchema } from '../engine/engine-schemas.ts';
 
 /** Returns null if the container belongs to no task, or the event does not affect the task's state. */
 export function toContainerEvent({ Action, Actor }: z.infer<typeof eventSchema>): ContainerEvent | null {

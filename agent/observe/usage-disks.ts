@@ -4,7 +4,7 @@
 import { readFileSync, type StatsFs } from 'node:fs';
 import { join } from 'node:path';
 import type { HostAmounts, UnreadableDisk } from '../../protocol/usage.ts';
-import type { EngineInfo } from '../engine/engine-shapes.ts';
+import type { EngineInfo } from '../engine/engine-schemas.ts';
 
 export type Statfs = (path: string) => Promise<StatsFs>;
 type Capacity = { used: number; total: number };

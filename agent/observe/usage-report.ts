@@ -1,6 +1,6 @@
 // Reports this host's resource usage at the interval that the server requests.
 import type { Clock } from '../../shared/clock.ts';
-import type { Session } from '../link/link.ts';
+import type { Session } from '../link/connection-loop.ts';
 import type { Log } from '../log.ts';
 import type { ReadUsage } from './usage.ts';
 

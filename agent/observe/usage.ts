@@ -5,7 +5,7 @@ import { release } from 'node:os';
 import { join } from 'node:path';
 import type { HostAmounts, Usage } from '../../protocol/usage.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { EngineInfo } from '../engine/engine-shapes.ts';
+import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { readDisks, type Statfs } from './usage-disks.ts';
 import { createReadTasks } from './usage-tasks.ts';
 

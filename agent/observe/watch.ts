@@ -7,8 +7,8 @@ import type { Clock } from '../../shared/clock.ts';
 import { parseJson } from '../../shared/json.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
-import { eventSchema } from '../engine/engine-shapes.ts';
-import type { NodeCache } from '../engine/last-read.ts';
+import { eventSchema } from '../engine/engine-schemas.ts';
+import type { NodeCache } from '../engine/node-cache.ts';
 import type { Log } from '../log.ts';
 import { toContainerEvent } from './task-container.ts';
 

@@ -8,7 +8,7 @@ import {
   type StreamName,
 } from '../../protocol/streams.ts';
 import { toFailedCompletion } from '../commands/failure.ts';
-import type { ChannelPush, Sender } from '../link/link.ts';
+import type { ChannelPush, Sender } from '../link/connection-loop.ts';
 import type { Log } from '../log.ts';
 
 /** Serves one channel until it ends. An error that it throws becomes the channel's failure. */

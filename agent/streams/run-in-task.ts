@@ -14,9 +14,9 @@ import { CommandFailure } from '../commands/failure.ts';
 import type { ServiceRules } from '../commands/service-rules.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../log.ts';
-import { formatExecMarker, terminateProgram } from './end-program.ts';
 import { splitFrames } from './frames.ts';
 import { readOutput } from './read-output.ts';
+import { formatExecMarker, terminateProgram } from './terminate-program.ts';
 
 /**
  * Retries are needed because the engine has the exit code only shortly after the stream ends, and the

@@ -2,12 +2,12 @@
 // plain ws. Skep's event is caused by a mutation, so the cost of the same mutation without subscribers is
 // subtracted.
 import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
-import { startSubscribers } from '../audience.ts';
 import { measureCpuMs } from '../cpu.ts';
 import type { Measure, MeasureContext } from '../measure.ts';
 import { startPeer } from '../peer.ts';
 import { runAlternating } from '../rounds.ts';
 import { startBenchServer } from '../server.ts';
+import { startSubscribers } from '../subscriber-group.ts';
 
 const query =
   'subscription($filter: AuditFilter) { auditRecorded(filter: $filter) { cursor record { seq at phase action outcome actor { kind id name } reason operationId hash } } }';

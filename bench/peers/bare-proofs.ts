@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 import type { SerializedFleetHost } from '../../test/support/fleet.ts';
-import { listenAndPrintPort, readInput } from './begin.ts';
+import { listenAndPrintPort, readInput } from './startup.ts';
 
 const { hosts } = await readInput<{ hosts: readonly SerializedFleetHost[] }>();
 const keys = new Map(

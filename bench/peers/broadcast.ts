@@ -1,7 +1,7 @@
 // A minimal ws broadcast server: on each POST, it sends the same text to every socket with `send`.
 import { createServer } from 'node:http';
 import { WebSocketServer } from 'ws';
-import { listenAndPrintPort, readInput } from './begin.ts';
+import { listenAndPrintPort, readInput } from './startup.ts';
 
 const { text } = await readInput<{ text: string }>();
 const sockets = new WebSocketServer({

@@ -2,8 +2,8 @@
 // them.
 import { createServer } from 'node:http';
 import { deserializeFleetHost, type SerializedFleetHost } from '../../test/support/fleet.ts';
-import { listenAndPrintPort, readInput } from './begin.ts';
-import { type AgentConnection, prepareAgent } from './cheap-agent.ts';
+import { type AgentConnection, prepareAgent } from './lightweight-agent.ts';
+import { listenAndPrintPort, readInput } from './startup.ts';
 
 const { url, hosts } = await readInput<{ url: string; hosts: readonly SerializedFleetHost[] }>();
 const fleet = hosts.map((host) => prepareAgent(url, deserializeFleetHost(host)));

@@ -2,8 +2,8 @@
 // authentication and no limits.
 import fastify from 'fastify';
 import mercurius from 'mercurius';
-import { readInput } from './begin.ts';
 import { createContextFactory, type QueriedNode, schema } from './projection.ts';
+import { readInput } from './startup.ts';
 
 const { nodes } = await readInput<{ nodes: QueriedNode[] }>();
 const app = fastify();

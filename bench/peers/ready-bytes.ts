@@ -1,7 +1,7 @@
 // A plain node:http server with a precomputed response, which is the lowest possible cost of an HTTP
 // response.
 import { createServer } from 'node:http';
-import { listenAndPrintPort, readInput } from './begin.ts';
+import { listenAndPrintPort, readInput } from './startup.ts';
 
 const { text } = await readInput<{ text: string }>();
 const bytes = Buffer.from(text);

@@ -2,7 +2,7 @@
 // counts over HTTP.
 import { createServer } from 'node:http';
 import WebSocket from 'ws';
-import { listenAndPrintPort, readInput } from './begin.ts';
+import { listenAndPrintPort, readInput } from './startup.ts';
 
 /** The input of the subscribers peer. */
 export type SubscriberOptions = {

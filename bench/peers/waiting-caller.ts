@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import { listenAndPrintPort, readInput } from './begin.ts';
+import { listenAndPrintPort, readInput } from './startup.ts';
 
 const { url, key, pid } = await readInput<{ url: string; key: string; pid: number }>();
 const pauseMs = 5;

@@ -1,6 +1,6 @@
 // `skep account`: manages the users who sign in to the console with a name and a password.
 import type { Command } from 'commander';
-import { runAction } from '../act.ts';
+import { usageError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -9,8 +9,6 @@ import {
   parsedOption,
   repeatableOption,
 } from '../command.ts';
-import { usageError } from '../complaint.ts';
-import { resolveCluster } from '../find.ts';
 import {
   type AccountFieldsFragment,
   AccountsDocument,
@@ -22,6 +20,8 @@ import {
 } from '../generated/documents.ts';
 import { resolvePermissions } from '../permissions.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { parseEnum, readOrPromptPassword } from '../values.ts';
 

@@ -1,8 +1,8 @@
 // `skep audit`: lists, follows and verifies the audit log.
 import type { Command } from 'commander';
+import { notFoundError } from '../cli-error.ts';
+import { formatTargets } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
-import { notFoundError } from '../complaint.ts';
-import { getSelectedClusterId, resolveHost } from '../find.ts';
 import {
   ApiKeysDocument,
   AuditLogDocument,
@@ -12,9 +12,9 @@ import {
   NodeDetailsDocument,
   VerifyAuditDocument,
 } from '../generated/documents.ts';
-import { formatTargets } from '../own-words.ts';
 import { type Column, formatValue, printList } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
+import { getSelectedClusterId, resolveHost } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseCount, parseTime } from '../values.ts';
 

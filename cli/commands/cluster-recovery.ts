@@ -1,11 +1,11 @@
 // `skep cluster advice` and `skep cluster recover`, for a cluster whose quorum is at risk or lost.
 import type { Command } from 'commander';
-import { runAction } from '../act.ts';
+import { notFoundError, usageError } from '../cli-error.ts';
+import { toCliWording } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { notFoundError, usageError } from '../complaint.ts';
-import { resolveCluster, resolveHostsOrSelected } from '../find.ts';
 import { ClusterAdviceDocument, RecoverClusterDocument } from '../generated/documents.ts';
-import { toCliWording } from '../own-words.ts';
+import { resolveCluster, resolveHostsOrSelected } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
 
 type AddressOptions = { advertiseAddr?: string; listenAddr?: string; dataPathAddr?: string };
 

@@ -1,9 +1,8 @@
 // `skep cluster`: manages the swarms that a server knows.
 import type { Command } from 'commander';
-import { runAction } from '../act.ts';
+import { notFoundError } from '../cli-error.ts';
+import { toCliWording } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { notFoundError } from '../complaint.ts';
-import { noClusterHint, resolveCluster } from '../find.ts';
 import {
   AdoptClusterDocument,
   ClusterDetailsDocument,
@@ -14,8 +13,9 @@ import {
   ForgetClusterDocument,
   RenameClusterDocument,
 } from '../generated/documents.ts';
-import { toCliWording } from '../own-words.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { noClusterHint, resolveCluster } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
 
 /**

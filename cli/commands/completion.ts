@@ -1,7 +1,7 @@
 // `skep completion`: prints the shell scripts that call `skep complete`.
 import type { Command } from 'commander';
+import { usageError } from '../cli-error.ts';
 import { type CliRuntime, formatExamples } from '../command.ts';
-import { usageError } from '../complaint.ts';
 
 const shells = ['bash', 'zsh', 'fish'];
 

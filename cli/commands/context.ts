@@ -1,8 +1,8 @@
 // `skep context`: manages named servers and their keys.
 import type { Command } from 'commander';
-import { quoteForShell } from '../../shared/shell-word.ts';
+import { quoteForShell } from '../../shared/shell-quote.ts';
+import { usageError } from '../cli-error.ts';
 import { addGroup, type CliRuntime, formatExamples, getRootOptions, repeatableOption } from '../command.ts';
-import { usageError } from '../complaint.ts';
 import {
   type Context,
   type Contexts,
@@ -11,10 +11,10 @@ import {
   readContexts,
   writeContexts,
 } from '../contexts.ts';
-import { printError, reportError } from '../explain.ts';
 import { ViewerDocument } from '../generated/documents.ts';
 import { parsePins, requireTlsForPins } from '../pins.ts';
 import { formatTable } from '../print.ts';
+import { printError, reportError } from '../report-error.ts';
 import { openSession } from '../session.ts';
 import { resolveSettings, toGraphqlUrls } from '../settings.ts';
 import { readOrPromptKey } from '../values.ts';

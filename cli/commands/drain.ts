@@ -1,9 +1,9 @@
 // `skep drain` and `skep decommission`, which have no equivalent in the Docker CLI.
 import type { Command } from 'commander';
-import { runAction } from '../act.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
-import { toNodesInput } from '../find.ts';
 import { DecommissionNodesDocument, DrainNodesDocument } from '../generated/documents.ts';
+import { toNodesInput } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
 import { parseDuration } from '../values.ts';
 
 const deadlineOption = (description: string) =>

@@ -2,10 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import type { Command } from 'commander';
 import type { WebSocket } from 'ws';
+import { CliError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, repeatableOption } from '../command.ts';
-import { CliError, usageError } from '../complaint.ts';
 import { exitStatusFromError } from '../exit-codes.ts';
-import { resolveCluster } from '../find.ts';
+import { resolveCluster } from '../resolve-names.ts';
 import { getPlaintextWarning } from '../settings.ts';
 import type { Transport } from '../transport.ts';
 

@@ -1,17 +1,17 @@
 // `skep fleet`: compares a swarm with its declared state, and applies that state.
 import type { Command } from 'commander';
-import { runAction } from '../act.ts';
+import { notFoundError } from '../cli-error.ts';
+import { formatTargetName } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { notFoundError } from '../complaint.ts';
-import { resolveCluster } from '../find.ts';
-import { type FleetPlan, formatFleet, formatFleetPlan, formatQuietDifference } from '../fleet-page.ts';
+import { type FleetPlan, formatFleet, formatFleetPlan, formatQuietDifference } from '../format-fleet.ts';
 import {
   ApplyFleetDocument,
   ClusterFleetDocument,
   ForgetFleetDocument,
   PlanFleetDocument,
 } from '../generated/documents.ts';
-import { formatTargetName } from '../own-words.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
 import { readDocument } from '../values.ts';
 
 const stdinHelp = '- reads standard input';

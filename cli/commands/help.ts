@@ -1,7 +1,7 @@
 // `skep help`: shows help for a command or a general topic.
 import type { Command } from 'commander';
+import { usageError } from '../cli-error.ts';
 import { type CliRuntime, formatExamples } from '../command.ts';
-import { usageError } from '../complaint.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { formatTable } from '../print.ts';
 

@@ -1,13 +1,13 @@
 // `skep host df` and `skep host prune`: the equivalents of `docker system df` and `docker system prune` for
 // hosts.
 import type { Command } from 'commander';
-import { performAction, reportResult } from '../act.ts';
+import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { usageError } from '../complaint.ts';
 import { confirm } from '../confirm.ts';
-import { resolveHost, resolveHosts } from '../find.ts';
 import { HostDiskDocument, PruneHostsDocument, type PruneHostsMutation } from '../generated/documents.ts';
 import { formatBytes, formatTable, printList } from '../print.ts';
+import { resolveHost, resolveHosts } from '../resolve-names.ts';
+import { performAction, reportResult } from '../run-action.ts';
 
 type HostPrune = PruneHostsMutation['pruneHosts']['hosts'][number];
 

@@ -1,8 +1,6 @@
 // `skep host`: manages the machines that run an agent, whether or not they are in a swarm.
 import type { Command } from 'commander';
-import { performAction, reportResult, runAction } from '../act.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
-import { fetchAllHosts, getHostAddress, resolveHost } from '../find.ts';
 import {
   AddHostsDocument,
   CreateEnrolmentDocument,
@@ -14,8 +12,10 @@ import {
   RevokeHostDocument,
   UpdateAgentsDocument,
 } from '../generated/documents.ts';
-import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { fetchAllHosts, getHostAddress, resolveHost } from '../resolve-names.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
+import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
 

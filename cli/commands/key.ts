@@ -1,6 +1,6 @@
 // `skep key`: manages the API keys of frontends, scripts and users.
 import type { Command } from 'commander';
-import { performAction, reportResult, runAction } from '../act.ts';
+import { notFoundError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -9,8 +9,6 @@ import {
   parsedOption,
   repeatableOption,
 } from '../command.ts';
-import { notFoundError } from '../complaint.ts';
-import { resolveCluster } from '../find.ts';
 import {
   type ApiKeyFieldsFragment,
   ApiKeysDocument,
@@ -18,9 +16,11 @@ import {
   RevokeApiKeyDocument,
   type Role,
 } from '../generated/documents.ts';
-import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
 import { resolvePermissions } from '../permissions.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
+import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import { parseDuration, parseEnum } from '../values.ts';
 
 const columns: Column<ApiKeyFieldsFragment>[] = [

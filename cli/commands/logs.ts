@@ -1,9 +1,8 @@
 // `skep service logs` and its equivalents for nodes and stacks, with Docker's flags and output format.
 import type { Command } from 'commander';
+import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
-import { notFoundError } from '../complaint.ts';
 import type { ExitStatus } from '../exit-codes.ts';
-import { resolveCluster, resolveNodeRefs } from '../find.ts';
 import {
   IsServiceDocument,
   LogLinesDocument,
@@ -11,6 +10,7 @@ import {
   type LogLinesSubscriptionVariables,
 } from '../generated/documents.ts';
 import { toPrintableLogLine, toSingleLine } from '../printable.ts';
+import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseCount, parseTime } from '../values.ts';
 

@@ -1,6 +1,6 @@
 // `skep maintenance`: drains nodes a few at a time for work on their machines.
 import type { Command } from 'commander';
-import { runAction } from '../act.ts';
+import { usageError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -9,8 +9,6 @@ import {
   parsedOption,
   repeatableParsedOption,
 } from '../command.ts';
-import { usageError } from '../complaint.ts';
-import { resolveCluster, resolveNodeRefs } from '../find.ts';
 import {
   MaintenanceHooksDocument,
   type NodeRole,
@@ -18,8 +16,10 @@ import {
   RollMaintenanceDocument,
 } from '../generated/documents.ts';
 import { printList } from '../print.ts';
+import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
 import { parseDuration, parseEnum, parseLabel, parsePositiveCount } from '../values.ts';
-import { addMaintenanceControls } from './maintenance-steering.ts';
+import { addMaintenanceControls } from './maintenance-controls.ts';
 
 type RollOptions = {
   all?: boolean;

@@ -1,6 +1,6 @@
 // `skep network`: manages overlay networks, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
-import { runAction, runForEach } from '../act.ts';
+import { notFoundError, showFound, usageError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -8,16 +8,14 @@ import {
   repeatableOption,
   repeatableParsedOption,
 } from '../command.ts';
-import { notFoundError, showFound, usageError } from '../complaint.ts';
 import { confirm } from '../confirm.ts';
-import { resolveCluster } from '../find.ts';
 import {
   CreateNetworkDocument,
   NetworksDocument,
   type NetworkWithServicesFragment,
   RemoveNetworkDocument,
 } from '../generated/documents.ts';
-import { printInspected } from '../inspected.ts';
+import { printInspected } from '../inspect-output.ts';
 import {
   addFilterOption,
   filterRows,
@@ -25,9 +23,11 @@ import {
   hasLabel,
   type ListOptions,
   startsWith,
-} from '../list.ts';
-import { fetchAllPages } from '../pages.ts';
+} from '../list-filters.ts';
+import { fetchAllPages } from '../pagination.ts';
 import { type Column, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { runAction, runForEach } from '../run-action.ts';
 import { parseKeyValue } from '../service/flag.ts';
 import type { Session } from '../session.ts';
 import { parseLabel } from '../values.ts';

@@ -1,6 +1,6 @@
 // `skep node`: manages nodes, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
-import { runAction, runInSequence } from '../act.ts';
+import { showFound, usageError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -10,15 +10,8 @@ import {
   repeatableOption,
   repeatableParsedOption,
 } from '../command.ts';
-import { showFound, usageError } from '../complaint.ts';
-import {
-  getSelectedClusterId,
-  getSelectedHost,
-  noClusterHint,
-  nodeNotFoundError,
-  resolveNodeRefs,
-  toNodesInput,
-} from '../find.ts';
+import { formatPrettyNode, toDockerNode } from '../format-node.ts';
+import { hasWarning } from '../format-operation.ts';
 import {
   type Availability,
   DemoteNodesDocument,
@@ -32,7 +25,7 @@ import {
   SetNodeAvailabilityDocument,
   UpdateNodeLabelsDocument,
 } from '../generated/documents.ts';
-import { addPrettyOption, type PrettyOptions, printInspected } from '../inspected.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../inspect-output.ts';
 import {
   addFilterOption,
   addTaskFlags,
@@ -40,11 +33,18 @@ import {
   hasLabel,
   type ListOptions,
   startsWith,
-} from '../list.ts';
-import { formatPrettyNode, toDockerNode } from '../node-shape.ts';
-import { fetchAllPages } from '../pages.ts';
+} from '../list-filters.ts';
+import { fetchAllPages } from '../pagination.ts';
 import { type Column, capitalize, printList } from '../print.ts';
-import { hasWarning } from '../report.ts';
+import {
+  getSelectedClusterId,
+  getSelectedHost,
+  noClusterHint,
+  nodeNotFoundError,
+  resolveNodeRefs,
+  toNodesInput,
+} from '../resolve-names.ts';
+import { runAction, runInSequence } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { printTasks } from '../tasks.ts';
 import { parseEnum, parseLabel } from '../values.ts';

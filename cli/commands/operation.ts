@@ -1,11 +1,11 @@
 // `skep op`: lists, shows, waits for, cancels and undoes operations.
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
-import { performAction, reportResult, runAction } from '../act.ts';
+import { CliError, notFoundError } from '../cli-error.ts';
+import { formatTargetName, formatTargets, toCliWording } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
-import { CliError, notFoundError } from '../complaint.ts';
-import { getSelectedClusterId } from '../find.ts';
-import { followOperation } from '../follow.ts';
+import { followOperation } from '../follow-operation.ts';
+import { describeFailure } from '../format-operation.ts';
 import {
   CancelOperationDocument,
   OperationByIdDocument,
@@ -14,10 +14,10 @@ import {
   OperationsDocument,
   UndoOperationDocument,
 } from '../generated/documents.ts';
-import { formatTargetName, formatTargets, toCliWording } from '../own-words.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { createProgressReporter } from '../progress.ts';
-import { describeFailure } from '../report.ts';
+import { getSelectedClusterId } from '../resolve-names.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
 import { parseCount, parseDuration, parseEnum } from '../values.ts';
 
 const columns: Column<OperationFieldsFragment>[] = [

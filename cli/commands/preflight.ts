@@ -1,16 +1,16 @@
 // `skep preflight`: checks that hosts are ready to create or join a swarm.
 import type { Command } from 'commander';
-import { performAction, reportResult } from '../act.ts';
+import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption, repeatableParsedOption } from '../command.ts';
-import { notFoundError, usageError } from '../complaint.ts';
-import { fetchAllHosts, resolveClusterOrNull, resolveHosts } from '../find.ts';
+import { formatPreflight, listClosedLinks, listUntestedLinks } from '../format-preflight.ts';
 import {
   type HostFieldsFragment,
   OperationReadinessDocument,
   PreflightDocument,
   type PreflightRole,
 } from '../generated/documents.ts';
-import { formatPreflight, listClosedLinks, listUntestedLinks } from '../preflight-page.ts';
+import { fetchAllHosts, resolveClusterOrNull, resolveHosts } from '../resolve-names.ts';
+import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { parseCount, parseEnum } from '../values.ts';
 

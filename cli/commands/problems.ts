@@ -2,7 +2,6 @@
 // worse than a note.
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime } from '../command.ts';
-import { getSelectedClusterId } from '../find.ts';
 import {
   ProblemChangedDocument,
   type ProblemFieldsFragment,
@@ -10,6 +9,7 @@ import {
 } from '../generated/documents.ts';
 import { formatTable, formatTimeAgo } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
+import { getSelectedClusterId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 
 const upperFirst = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());

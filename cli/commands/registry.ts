@@ -1,10 +1,8 @@
 // `skep registry`: manages the credentials that a cluster's services use for private images. Passwords are
 // never passed as arguments.
 import { type Command, Option } from 'commander';
-import { runAction, runForEach } from '../act.ts';
+import { usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { usageError } from '../complaint.ts';
-import { resolveCluster } from '../find.ts';
 import {
   RegistryCredentialsDocument,
   type RegistryCredentialsQuery,
@@ -12,6 +10,8 @@ import {
   SaveRegistryCredentialsDocument,
 } from '../generated/documents.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { runAction, runForEach } from '../run-action.ts';
 import { readOrPromptPassword } from '../values.ts';
 
 const columns: Column<RegistryCredentialsQuery['registryCredentials'][number]>[] = [

@@ -2,10 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
-import { runAction } from '../act.ts';
+import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
-import { notFoundError, usageError } from '../complaint.ts';
-import { resolveCluster } from '../find.ts';
 import {
   CreateServiceDocument,
   RollbackServiceDocument,
@@ -13,6 +11,8 @@ import {
   UpdateServiceDocument,
 } from '../generated/documents.ts';
 import { readRegistryCredentials } from '../registry-auth.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
 import { containerSpecPath } from '../service/draft.ts';
 import { toEnvironmentInput } from '../service/environment.ts';
 import { withNetworkIds } from '../service/network-ids.ts';

@@ -1,9 +1,7 @@
 // `skep service`: manages services, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
-import { runAction, runForEach } from '../act.ts';
+import { type CliError, notFoundError, showFound, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { type CliError, notFoundError, showFound, usageError } from '../complaint.ts';
-import { resolveCluster } from '../find.ts';
 import {
   RemoveServiceDocument,
   RollbackServiceDocument,
@@ -13,7 +11,7 @@ import {
   ServicesDocument,
   ServiceTasksDocument,
 } from '../generated/documents.ts';
-import { addPrettyOption, type PrettyOptions, printInspected } from '../inspected.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../inspect-output.ts';
 import {
   addFilterOption,
   addTaskFlags,
@@ -23,9 +21,11 @@ import {
   type ListOptions,
   matchesEnum,
   startsWith,
-} from '../list.ts';
-import { fetchAllPages } from '../pages.ts';
+} from '../list-filters.ts';
+import { fetchAllPages } from '../pagination.ts';
 import { type Column, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { runAction, runForEach } from '../run-action.ts';
 import { fetchNetworkNames, replaceIdsWithNames } from '../service/network-ids.ts';
 import { formatPrettyService } from '../service/pretty.ts';
 import { formatPublishedPorts } from '../service/published-ports.ts';

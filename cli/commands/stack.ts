@@ -2,7 +2,7 @@
 // https://docs.docker.com/reference/cli/docker/stack/
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
-import { performAction, reportResult, runAction, runForEach } from '../act.ts';
+import { notFoundError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -11,8 +11,6 @@ import {
   parsedOption,
   repeatableParsedOption,
 } from '../command.ts';
-import { notFoundError } from '../complaint.ts';
-import { resolveCluster } from '../find.ts';
 import {
   DeployStackDocument,
   PlanStackDocument,
@@ -23,8 +21,10 @@ import {
   StacksDocument,
   StackTasksDocument,
 } from '../generated/documents.ts';
-import { addTaskFlags, type ListOptions } from '../list.ts';
+import { addTaskFlags, type ListOptions } from '../list-filters.ts';
 import { type Column, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { performAction, reportResult, runAction, runForEach } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { printTasks } from '../tasks.ts';
 import { parseDuration, parseEnum } from '../values.ts';
@@ -109,7 +109,9 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
       if (options.dryRun) {
         const { planStack: plan } = await session.request(PlanStackDocument, { input });
         if (!plan) throw notFoundError(`There is no cluster ${cluster}.`, 'List clusters: skep cluster ls');
-        const { isDeployable, formatStackPlan, formatStackWarnings } = await import('../stack-page.ts');
+        const { isDeployable, formatStackPlan, formatStackWarnings } = await import(
+          '../format-stack-plan.ts'
+        );
         if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
         else {
           if (!session.quiet) for (const line of formatStackWarnings(plan)) session.err(line);
@@ -245,8 +247,8 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
         FileOptions & { skipInterpolation?: boolean }
       >();
       const { loadStackFiles } = await import('../stack-source.ts');
-      const { formatStackConfig } = await import('../../stack-file/config-text.ts');
-      const { formatStackWarnings } = await import('../stack-page.ts');
+      const { formatStackConfig } = await import('../../stack-file/format-config.ts');
+      const { formatStackWarnings } = await import('../format-stack-plan.ts');
       const loaded = loadStackFiles(composeFile.flat(), runtime.env, skipInterpolation);
       for (const line of formatStackWarnings(loaded)) process.stderr.write(`${line}\n`);
       process.stdout.write(formatStackConfig(loaded));

@@ -1,7 +1,7 @@
 // The `skep swarm` commands that create, join and leave a swarm, with the flags of the Docker CLI. Each
 // host's agent does the work on that host.
 import type { Command } from 'commander';
-import { performAction, reportResult, runAction, runInSequence } from '../act.ts';
+import { secretAlreadyShownError, usageError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -10,8 +10,7 @@ import {
   repeatableOption,
   repeatableParsedOption,
 } from '../command.ts';
-import { secretAlreadyShownError, usageError } from '../complaint.ts';
-import { fetchAllHosts, resolveCluster, resolveHost, resolveHostsOrSelected } from '../find.ts';
+import { hasWarning } from '../format-operation.ts';
 import {
   type Availability,
   type HostFieldsFragment,
@@ -24,11 +23,12 @@ import {
   SetNodeAvailabilityDocument,
   UpdateClusterDocument,
 } from '../generated/documents.ts';
-import { hasWarning } from '../report.ts';
+import { fetchAllHosts, resolveCluster, resolveHost, resolveHostsOrSelected } from '../resolve-names.ts';
+import { performAction, reportResult, runAction, runInSequence } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
 import { asText, parseCount, parseEnum, parseLabel } from '../values.ts';
-import { addSwarmSettingsCommands } from './swarm-upkeep.ts';
+import { addSwarmSettingsCommands } from './swarm-settings.ts';
 
 /**
  * Selects the host for `swarm init`: the named host, the one with the advertised address, or the only

@@ -1,16 +1,16 @@
 // `skep node top` and `skep service top`: show current resource usage, highest first.
 import type { Command } from 'commander';
+import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
-import { notFoundError } from '../complaint.ts';
-import { getSelectedClusterId, resolveCluster } from '../find.ts';
 import {
   NodesTopDocument,
   type NodesTopQuery,
   ServicesTopDocument,
   TasksTopDocument,
 } from '../generated/documents.ts';
-import { fetchAllPages } from '../pages.ts';
+import { fetchAllPages } from '../pagination.ts';
 import { type Column, formatBytes, printList } from '../print.ts';
+import { getSelectedClusterId, resolveCluster } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseEnum } from '../values.ts';
 

@@ -1,7 +1,6 @@
 // `skep watch`: streams changes as they are observed, starting now or after a cursor.
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
-import { getSelectedClusterId } from '../find.ts';
 import {
   ClusterChangedDocument,
   HostChangedDocument,
@@ -10,6 +9,7 @@ import {
 } from '../generated/documents.ts';
 import { formatValue } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
+import { getSelectedClusterId } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseEnum, parsePositiveCount } from '../values.ts';
 

@@ -1,6 +1,5 @@
 // The `skep webhook` commands that send a test message, list deliveries and redeliver them.
 import type { Command } from 'commander';
-import { performAction, reportResult, runAction } from '../act.ts';
 import {
   addSubcommand,
   type CliRuntime,
@@ -8,7 +7,6 @@ import {
   parsedOption,
   repeatableParsedOption,
 } from '../command.ts';
-import { resolveWebhook } from '../find.ts';
 import {
   DeliveriesDocument,
   type DeliveryFieldsFragment,
@@ -17,6 +15,8 @@ import {
   type WebhookDeliveryState,
 } from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { resolveWebhook } from '../resolve-names.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
 import { parseEnum, parsePositiveCount } from '../values.ts';
 
 type Attempt = DeliveryFieldsFragment['attempts'][number];

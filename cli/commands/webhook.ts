@@ -1,7 +1,7 @@
 // `skep webhook`: manages the receivers of alarms. A URL can contain a secret, so it is read from a file or
 // standard input.
 import { type Command, Option } from 'commander';
-import { performAction, reportResult, runAction, runForEach } from '../act.ts';
+import { usageError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -10,8 +10,7 @@ import {
   parsedOption,
   repeatableOption,
 } from '../command.ts';
-import { usageError } from '../complaint.ts';
-import { resolveCluster, resolveWebhook } from '../find.ts';
+import { toKebabCase } from '../format-operation.ts';
 import {
   type AlarmKind,
   CreateWebhookDocument,
@@ -21,9 +20,10 @@ import {
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from '../generated/documents.ts';
-import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
-import { toKebabCase } from '../report.ts';
+import { resolveCluster, resolveWebhook } from '../resolve-names.ts';
+import { performAction, reportResult, runAction, runForEach } from '../run-action.ts';
+import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import type { Session } from '../session.ts';
 import { parseDuration, parseEnum, readKey } from '../values.ts';
 import { addWebhookDeliveries } from './webhook-deliveries.ts';

@@ -2,7 +2,7 @@
 // from the spec.
 import { readFileSync } from 'node:fs';
 import { parseEnvFile } from '../../stack-file/env-file.ts';
-import { usageError } from '../complaint.ts';
+import { usageError } from '../cli-error.ts';
 import type { EnvironmentVariableInput } from '../generated/documents.ts';
 import type { Flag, FlagValues } from './flag.ts';
 

@@ -1,12 +1,12 @@
 // The flags for a service's containers: command, user, mounts, secrets, DNS and so on.
 import { isIP } from 'node:net';
-import { splitShellWords } from '../../stack-file/form.ts';
+import { splitShellWords } from '../../stack-file/string-formats.ts';
 import { asText } from '../values.ts';
 import { capabilityFlags } from './capabilities.ts';
 import { containerSpecPath, getListAtPath, type SpecDraft, setAtPath } from './draft.ts';
 import { createListFlags, createMapFlags, type Flag, parseSwitch, singleValueFlag } from './flag.ts';
 import { type Mount, parseMount } from './mount.ts';
-import { type File, parseFileReference, parseUlimit, type Ulimit } from './references.ts';
+import { type File, parseFileReference, parseUlimit, type Ulimit } from './parse-flag-values.ts';
 import { parseInteger, parseNanoseconds } from './units.ts';
 
 /** If the flag is repeated, each value is one argument. A single value is split as a shell would. */

@@ -3,7 +3,12 @@
 import { getAtPath } from '../../shared/json.ts';
 import { type SpecDraft, setAtPath } from './draft.ts';
 import { createListFlags, createMapFlags, type Flag, singleValueFlag } from './flag.ts';
-import { type NetworkAttachment, type PortConfig, parseNetwork, parsePublishedPorts } from './references.ts';
+import {
+  type NetworkAttachment,
+  type PortConfig,
+  parseNetwork,
+  parsePublishedPorts,
+} from './parse-flag-values.ts';
 import { oneOf } from './units.ts';
 
 const toPortKey = ({ PublishedPort = 0, TargetPort, Protocol, PublishMode }: PortConfig): string =>

@@ -1,7 +1,7 @@
 // The flags for the resource limits and reservations of each task.
-import { parseCpus, parseSize } from '../../stack-file/form.ts';
+import { parseCpus, parseSize } from '../../stack-file/string-formats.ts';
 import { createListFlags, type Flag, singleValueFlag } from './flag.ts';
-import { type GenericResource, parseGenericResource } from './references.ts';
+import { type GenericResource, parseGenericResource } from './parse-flag-values.ts';
 import { parseInteger } from './units.ts';
 
 const resourcesPath = 'TaskTemplate.Resources';

@@ -1,8 +1,8 @@
 // Parses `--mount` as Docker does: https://docs.docker.com/reference/cli/docker/service/create/#mount
 import { resolve } from 'node:path';
-import { parseSize } from '../../stack-file/form.ts';
+import { parseSize } from '../../stack-file/string-formats.ts';
+import { parseBool, parseCsvFields } from './csv-fields.ts';
 import { type SpecDraft, setAtPath } from './draft.ts';
-import { parseBool, parseCsvFields } from './fields.ts';
 
 export type Mount = SpecDraft & { Type: string; Target?: string; Source?: string; ReadOnly?: boolean };
 

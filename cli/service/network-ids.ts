@@ -3,7 +3,7 @@
 
 import type { Json } from '../../shared/json.ts';
 import { NetworksDocument } from '../generated/documents.ts';
-import { fetchAllPages } from '../pages.ts';
+import { fetchAllPages } from '../pagination.ts';
 import type { Session } from '../session.ts';
 import type { FlagValues } from './flag.ts';
 

@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { asText, collect } from '../values.ts';
 import type { FlagValues } from './flag.ts';
-import { getFlagGroups, getServiceFlags } from './table.ts';
+import { getFlagGroups, getServiceFlags } from './flag-groups.ts';
 
 /**
  * The heading for the flags that replace a list on update. Released versions of skep accept them, while

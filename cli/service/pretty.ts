@@ -1,8 +1,8 @@
 // Formats a service like `docker service inspect --pretty`.
 
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
-import { formatDuration } from '../../stack-file/form.ts';
-import { formatGoValue } from '../go-text.ts';
+import { formatDuration } from '../../stack-file/string-formats.ts';
+import { formatGoValue } from '../go-format.ts';
 import { formatBytes, formatTimeAgo } from '../print.ts';
 
 type Line = string | false | undefined | null;

@@ -1,10 +1,10 @@
 // Builds a service spec, or a change to one, from flag values.
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json } from '../../shared/json.ts';
-import { usageError } from '../complaint.ts';
+import { usageError } from '../cli-error.ts';
 import { containerSpecPath, getListAtPath, type SpecDraft, setAtPath } from './draft.ts';
 import type { FlagValues } from './flag.ts';
-import { getServiceFlags } from './table.ts';
+import { getServiceFlags } from './flag-groups.ts';
 
 /** The spec that the Docker CLI sends without any flags. */
 const baseSpec: Json = {

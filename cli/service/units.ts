@@ -1,5 +1,5 @@
 // Parses durations, numbers and choices in flags into the units of a service spec.
-import { parseDuration as goDuration } from '../../stack-file/form.ts';
+import { parseDuration as goDuration } from '../../stack-file/string-formats.ts';
 import { parseDuration } from '../values.ts';
 
 /**

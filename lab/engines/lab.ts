@@ -7,10 +7,10 @@ import { ensureBusyboxArchive } from './busybox-image.ts';
 import { createLabHost, type LabHost } from './host.ts';
 import { getImageStoreFlags } from './image-store.ts';
 import { claimPrefix, claimsFolder, removeLab } from './lab-claims.ts';
-import { type ForwardedPort, forwardIntoNetns, listenInNetns } from './lab-door.ts';
 import { addSwitch } from './lab-network.ts';
 import { detectStorageDriver, raiseWatcherLimit, type StorageDriver } from './machine-limits.ts';
 import { getNetnsPath } from './net-namespaces.ts';
+import { type ForwardedPort, forwardIntoNetns, listenInNetns } from './netns-sockets.ts';
 import { type EngineVersion, getRootVersion, prepareEngine } from './packages.ts';
 
 export interface LabOptions {

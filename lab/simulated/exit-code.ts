@@ -2,7 +2,7 @@
 // commands that run out of memory, and one that fails because of a file that it reads.
 import { getObject, getStrings, type JsonObject } from './json-fields.ts';
 import type { Cluster } from './model.ts';
-import { failsOnMountedFile } from './read-files.ts';
+import { failsOnMountedFile } from './mounted-files.ts';
 
 const EXIT_CODES: Readonly<Record<string, number>> = {
   true: 0,

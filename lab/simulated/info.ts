@@ -1,6 +1,6 @@
 // Implements GET /info and GET /version.
 import { ApiError, ERROR_MESSAGES } from './api-error.ts';
-import { accessCluster } from './control.ts';
+import { accessCluster } from './cluster-access.ts';
 import type { JsonObject } from './json-fields.ts';
 import { type Engine, findNodeEngine, type World } from './model.ts';
 import { getManagerAddress } from './nodes.ts';

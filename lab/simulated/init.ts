@@ -4,6 +4,7 @@ import { ApiError, ERROR_MESSAGES } from './api-error.ts';
 import { createCertificateAuthority } from './certificate-authority.ts';
 import { changeRaftMembership } from './effects.ts';
 import { updateLeadership } from './election.ts';
+import { forceNewCluster } from './force-new-cluster.ts';
 import { formatGoTime, generateId, generateTokenSecret, generateUnlockKey } from './identifiers.ts';
 import { getNumber, getObject, getString, getStrings, type JsonObject } from './json-fields.ts';
 import {
@@ -15,7 +16,6 @@ import {
   type World,
 } from './model.ts';
 import { createIngress } from './network-routes.ts';
-import { forceNewCluster } from './new-beginning.ts';
 import { addNode } from './nodes.ts';
 import { assertSwarmSpec, mergeSwarmSpec } from './swarm-spec.ts';
 

@@ -1,6 +1,6 @@
 // Implements POST /swarm/leave and the unlocking of a manager.
 import { ApiError, ERROR_MESSAGES } from './api-error.ts';
-import { accessCluster } from './control.ts';
+import { accessCluster } from './cluster-access.ts';
 import { recordEffect, trackQuorum } from './effects.ts';
 import { getString, type JsonObject } from './json-fields.ts';
 import { handleNodeOffline, handleNodeOnline } from './machine.ts';

@@ -1,7 +1,7 @@
 // The routes that list, create and remove swarm networks. Addresses are allocated shortly after a network is
 // created.
 import { ApiError, ERROR_MESSAGES, grpcError } from './api-error.ts';
-import { accessCluster } from './control.ts';
+import { accessCluster } from './cluster-access.ts';
 import { publishSwarmEvent } from './events.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
 import { getObject, getString, type JsonObject } from './json-fields.ts';

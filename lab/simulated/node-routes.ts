@@ -1,6 +1,6 @@
 // The routes that list, inspect, update and delete nodes.
 import { ApiError, grpcError } from './api-error.ts';
-import { accessCluster } from './control.ts';
+import { accessCluster } from './cluster-access.ts';
 import { recordEffect, recordSpecChanges } from './effects.ts';
 import { getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Availability, Cluster, Engine, NodeSpec, Role, SwarmNode, World } from './model.ts';

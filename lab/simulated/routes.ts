@@ -1,8 +1,8 @@
 // The routing table of the simulated Engine API.
 
 import { ApiError } from './api-error.ts';
+import { accessCluster } from './cluster-access.ts';
 import { inspectContainer } from './containers.ts';
-import { accessCluster } from './control.ts';
 import {
   deleteContainer,
   deleteImage,
@@ -17,13 +17,6 @@ import { getInfoJson, getVersionJson } from './info.ts';
 import { initSwarm } from './init.ts';
 import { joinSwarm } from './join.ts';
 import type { JsonObject } from './json-fields.ts';
-import {
-  createSecretOrConfig,
-  deleteSecretOrConfig,
-  inspectSecretOrConfig,
-  listSecretsOrConfigs,
-  updateSecretOrConfig,
-} from './kept-routes.ts';
 import { getUnlockKey, leaveSwarm, unlockSwarm } from './leave.ts';
 import type { Engine, World } from './model.ts';
 import {
@@ -37,6 +30,13 @@ import { deleteNode, inspectNode, listNodes, updateNode } from './node-routes.ts
 import { parseFlag } from './query.ts';
 import { logIn, readDistribution } from './registry.ts';
 import { killContainer } from './schedule.ts';
+import {
+  createSecretOrConfig,
+  deleteSecretOrConfig,
+  inspectSecretOrConfig,
+  listSecretsOrConfigs,
+  updateSecretOrConfig,
+} from './secret-config-routes.ts';
 import { adjustForApiVersion } from './service-fields.ts';
 import {
   createService,

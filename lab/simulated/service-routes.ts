@@ -1,8 +1,8 @@
 // The routes of services and tasks.
 import { withDockerDefaults } from '../../cli/service/with-defaults.ts';
 import { ApiError, grpcError } from './api-error.ts';
+import { accessCluster } from './cluster-access.ts';
 import { getContainerId, getTaskExitCode } from './containers.ts';
-import { accessCluster } from './control.ts';
 import { publishSwarmEvent } from './events.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
 import { getObject, getString, type JsonObject } from './json-fields.ts';
@@ -11,7 +11,7 @@ import { withNetworkIds } from './network-routes.ts';
 import { getPortStatus, getServiceEndpoint } from './published-ports.ts';
 import { parseFilters, parseVersion } from './query.ts';
 import { reschedule, stopService } from './schedule.ts';
-import { assertNoServiceConflicts } from './service-refusals.ts';
+import { assertNoServiceConflicts } from './service-conflicts.ts';
 import { getServiceStatus, groupTasksByService, isUpToDate, startServiceUpdate } from './service-update.ts';
 
 /** The engine stores 1 replica for a replicated service that does not specify a count. */

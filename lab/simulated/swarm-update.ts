@@ -2,7 +2,7 @@
 
 import { ApiError, grpcError } from './api-error.ts';
 import { type CertificateAuthority, createCertificateAuthority } from './certificate-authority.ts';
-import { accessCluster } from './control.ts';
+import { accessCluster } from './cluster-access.ts';
 import { recordEffect } from './effects.ts';
 import { scheduleTransition } from './hold.ts';
 import { generateTokenSecret, generateUnlockKey } from './identifiers.ts';

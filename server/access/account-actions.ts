@@ -6,15 +6,15 @@ import { defineAction, type Run } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
 import { Failure, interrupted, nameTaken, needsPermission } from '../platform/failure.ts';
 import { type Account, type Accounts, newAccountId } from './accounts.ts';
-import type { Principals } from './holders.ts';
+import type { Grants } from './grants.ts';
+import { assertCanGrant, clustersSchema, isWithinScope, permissionsSchema } from './grants.ts';
 import type { CheckPassword } from './password-sign-in.ts';
 import type { Passwords } from './passwords.ts';
 import { roleNames } from './permissions.ts';
-import type { Users } from './persons.ts';
-import type { Grants } from './rights.ts';
-import { assertCanGrant, clustersSchema, isWithinScope, permissionsSchema } from './rights.ts';
+import type { Principals } from './principals.ts';
 import type { Sessions } from './sessions.ts';
 import type { Tickets } from './tickets.ts';
+import type { Users } from './users.ts';
 
 export type AccountDeps = {
   accounts: Accounts;

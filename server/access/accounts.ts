@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import type { Account as Row } from '../../prisma/generated/client.ts';
 import type { Platform } from '../platform/platform.ts';
-import { userIdPrefix } from './holders.ts';
-import { type Grants, parseGrantColumns, toGrantColumns } from './rights.ts';
+import { type Grants, parseGrantColumns, toGrantColumns } from './grants.ts';
+import { userIdPrefix } from './principals.ts';
 
 /** `id` is also the id of the user who signs in with the account. `name` is lowercase. */
 export type Account = Grants & Omit<Row, 'passwordHash' | 'role' | 'permissionsJson' | 'clustersJson'>;

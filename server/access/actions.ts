@@ -2,13 +2,13 @@
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import { defineAction } from '../operations/action.ts';
-import { assertCallerPresent, runSingleTarget } from '../operations/answer.ts';
+import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
 import { Failure } from '../platform/failure.ts';
 import { type ApiKeys, newKeyId } from './api-keys.ts';
-import type { Principals } from './holders.ts';
+import { assertCanGrant, clustersSchema, isWithinScope, permissionsSchema, stacksSchema } from './grants.ts';
 import { roleNames, stackPermissions } from './permissions.ts';
-import { assertCanGrant, clustersSchema, isWithinScope, permissionsSchema, stacksSchema } from './rights.ts';
+import type { Principals } from './principals.ts';
 import type { Tickets } from './tickets.ts';
 
 const maxKeyLifetimeMs = 365 * 24 * 3_600_000;

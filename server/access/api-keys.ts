@@ -3,10 +3,10 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { ApiKey as Row } from '../../prisma/generated/client.ts';
 import type { Platform } from '../platform/platform.ts';
-import { createExpiryNotifier } from './endings.ts';
-import type { Principal } from './holders.ts';
+import { createExpiryNotifier } from './expiry-notifier.ts';
+import { parseGrantColumns, toGrantColumns } from './grants.ts';
 import { isPermission, permissions } from './permissions.ts';
-import { parseGrantColumns, toGrantColumns } from './rights.ts';
+import type { Principal } from './principals.ts';
 
 export type ApiKey = Principal & {
   kind: 'API_KEY';

@@ -8,15 +8,15 @@ import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Log } from '../platform/log.ts';
-import { createRateLimiter, toSourceKey } from './attempts.ts';
-import { toActor } from './holders.ts';
+import { haveSameGrants } from './grants.ts';
 import { type GroupRule, resolveGroupGrants } from './oidc-groups.ts';
 import type { OidcChecks, OidcIdentity, OidcProvider } from './oidc-provider.ts';
 import { createOneTimeSecrets } from './one-time-secrets.ts';
-import { deriveUserId, type User, type Users } from './persons.ts';
-import { haveSameGrants } from './rights.ts';
+import { toActor } from './principals.ts';
+import { createRateLimiter, toSourceKey } from './rate-limits.ts';
 import type { SessionCookie } from './session-cookie.ts';
 import type { Sessions } from './sessions.ts';
+import { deriveUserId, type User, type Users } from './users.ts';
 
 /** The time that a user has to enter a password and a second factor at the provider. */
 const signInSeconds = 600;

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { parse, YAMLParseError } from 'yaml';
 import * as z from 'zod';
+import type { Grants } from './grants.ts';
 import { isPermission, type Permission, permissions, type RoleName, roleNames } from './permissions.ts';
-import type { Grants } from './rights.ts';
 
 export type GroupRule = {
   group: string;

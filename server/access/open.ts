@@ -1,15 +1,15 @@
 // Creates the access slice: keys, users, their sessions and sign-in tickets.
 
 import type { Requester } from '../audit/actor.ts';
-import type { AuditDeps } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/deps.ts';
 import { createAccounts } from './accounts.ts';
 import { createApiKeys } from './api-keys.ts';
-import { createPrincipals } from './holders.ts';
 import { createCheckPassword } from './password-sign-in.ts';
 import { createPasswords } from './passwords.ts';
-import { createUsers } from './persons.ts';
+import { createPrincipals } from './principals.ts';
 import { createSessions } from './sessions.ts';
 import { createTickets } from './tickets.ts';
+import { createUsers } from './users.ts';
 
 export type Access = Awaited<ReturnType<typeof openAccess>>;
 

@@ -5,12 +5,12 @@ import { anonymousActor, type Denials } from '../audit/denials.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Account, Accounts } from './accounts.ts';
-import { createFailedAttemptLimiter, toSourceKey } from './attempts.ts';
-import { toActor } from './holders.ts';
+import { haveSameGrants } from './grants.ts';
 import type { Passwords } from './passwords.ts';
-import type { User, Users } from './persons.ts';
-import { haveSameGrants } from './rights.ts';
+import { toActor } from './principals.ts';
+import { createFailedAttemptLimiter, toSourceKey } from './rate-limits.ts';
 import type { Session, Sessions } from './sessions.ts';
+import type { User, Users } from './users.ts';
 
 type Credentials = { name: string; password: string };
 

@@ -4,7 +4,7 @@ import type { Actor } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
 import { Failure } from '../platform/failure.ts';
 import type { AccountDeps } from './account-actions.ts';
-import { isWithinScope } from './rights.ts';
+import { isWithinScope } from './grants.ts';
 import type { Session } from './sessions.ts';
 
 type Deps = Pick<AccountDeps, 'sessions' | 'principals' | 'users' | 'tickets'>;

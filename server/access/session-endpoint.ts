@@ -9,8 +9,8 @@ import { uuidv7 } from '../platform/ids.ts';
 import type { Log } from '../platform/log.ts';
 import { readJsonBody } from '../platform/read-json.ts';
 import type { Accounts } from './accounts.ts';
-import { type Principal, toActor } from './holders.ts';
 import type { SignInWithPassword } from './password-sign-in.ts';
+import { type Principal, toActor } from './principals.ts';
 import type { SessionCookie } from './session-cookie.ts';
 import type { Sessions } from './sessions.ts';
 

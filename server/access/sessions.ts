@@ -4,13 +4,13 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Session as Row } from '../../prisma/generated/client.ts';
 import type { Requester } from '../audit/actor.ts';
-import type { AuditDeps } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/deps.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import { auditUnavailable, type Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
-import { createRateLimiter } from './attempts.ts';
-import { createExpiryNotifier } from './endings.ts';
-import type { Principal, PrincipalStore } from './holders.ts';
+import { createExpiryNotifier } from './expiry-notifier.ts';
+import type { Principal, PrincipalStore } from './principals.ts';
+import { createRateLimiter } from './rate-limits.ts';
 
 export type Session = Omit<Row, 'hash' | 'endedAt'>;
 export type SignInMethod = 'KEY' | 'TICKET' | 'OIDC' | 'PASSWORD';

@@ -1,7 +1,7 @@
 // Limits WebSockets: in total, per source address, and those that have not authenticated yet.
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { toSourceKey } from './attempts.ts';
+import { toSourceKey } from './rate-limits.ts';
 
 export type SocketLimits = {
   total: number;

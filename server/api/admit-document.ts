@@ -7,7 +7,7 @@ import {
   type OperationDefinitionNode,
   OperationTypeNode,
 } from 'graphql';
-import { createRateLimiter } from '../access/attempts.ts';
+import { createRateLimiter } from '../access/rate-limits.ts';
 import type { Caller, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { estimateCost, maxCost } from './document-cost.ts';

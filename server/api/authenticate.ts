@@ -1,8 +1,8 @@
 // Authenticates the sender of a request, with the same rules for HTTP, SSE and WebSockets.
 import type { IncomingMessage } from 'node:http';
-import { createRateLimiter, type FailedAttemptLimiter } from '../access/attempts.ts';
-import { type Principal, toActor } from '../access/holders.ts';
 import type { Permission } from '../access/permissions.ts';
+import { type Principal, toActor } from '../access/principals.ts';
+import { createRateLimiter, type FailedAttemptLimiter } from '../access/rate-limits.ts';
 import type { SessionCookie } from '../access/session-cookie.ts';
 import type { Actor } from '../audit/actor.ts';
 import { anonymousActor } from '../audit/denials.ts';

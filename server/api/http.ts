@@ -5,13 +5,13 @@ import type { DocumentNode, ExecutionArgs, GraphQLError } from 'graphql';
 import { createYoga, type Plugin } from 'graphql-yoga';
 import type { Context } from '../graphql/context.ts';
 import type { AdmitRequest } from './admit-document.ts';
-import { createResponseCache } from './compiled/answer-cache.ts';
+import { createResponseCache } from './compiled/response-cache.ts';
 import type { ReadDocument } from './document.ts';
 import { createMaskError } from './errors.ts';
 import { createHttpError, type GraphqlRequest, readRequestBody } from './request-body.ts';
 import { getBodyLimits } from './request-limits.ts';
 import { schema } from './schema.ts';
-import type { TransportDeps } from './transport.ts';
+import type { TransportDeps } from './transport-deps.ts';
 
 type ServerContext = { graphql: GraphqlRequest | { error: unknown } };
 export type HttpEndpoint = (request: IncomingMessage, response: ServerResponse) => void;

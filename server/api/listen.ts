@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream';
 import { refuseUpgrade } from '../access/socket-admission.ts';
 import { agentLimits } from '../hosts/agents/admission.ts';
 import type { Certificate } from './certificate.ts';
-import type { ConsoleHandler } from './console.ts';
+import type { ConsoleHandler } from './console-handler.ts';
 
 /** The maximum number of connections other than WebSockets. Further connections are closed immediately. */
 const maxHttpConnections = 5_000;

@@ -1,5 +1,5 @@
 // Serializes a caller's permissions as a cache key. Callers with the same key may share responses.
-import type { Principal, Principals } from '../access/holders.ts';
+import type { Principal, Principals } from '../access/principals.ts';
 
 /** The key covers every property of a caller that a field with shared results may depend on. */
 export const createPermissionsKey = ({

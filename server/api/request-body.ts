@@ -6,7 +6,7 @@ import type { GraphQLParams } from 'graphql-yoga';
 import * as z from 'zod';
 import { stackLimits } from '../../stack-file/limits.ts';
 import type { Caller } from '../graphql/context.ts';
-import { readBodyBytes } from '../platform/read-bytes.ts';
+import { readBodyBytes } from '../platform/read-body-bytes.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
 import type { ReadDocument } from './document.ts';
 import { type BodyLimits, isMostlyStrings, isStackRequest } from './request-limits.ts';

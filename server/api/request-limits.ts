@@ -1,7 +1,7 @@
 // Defines the maximum size of a request, which depends on the caller's permissions and on whether it contains
 // stack files.
 import { type DocumentNode, getOperationAST, Kind } from 'graphql';
-import type { Principals } from '../access/holders.ts';
+import type { Principals } from '../access/principals.ts';
 import type { Requester } from '../audit/actor.ts';
 
 /** This limit also applies to WebSocket messages. */

@@ -1,12 +1,13 @@
 // Creates all endpoints for clients, which share the same authentication and limits.
-import { createFailedAttemptLimiter } from '../access/attempts.ts';
+
 import { createOidcEndpoint } from '../access/oidc-endpoint.ts';
 import { resolveClusterIds } from '../access/oidc-groups.ts';
 import { createOidcProvider } from '../access/oidc-provider.ts';
 import { createPasswordSignIn } from '../access/password-sign-in.ts';
+import { createFailedAttemptLimiter } from '../access/rate-limits.ts';
 import { createSessionCookie, createSignInCookie, createSignOutCookie } from '../access/session-cookie.ts';
 import { createSessionEndpoint } from '../access/session-endpoint.ts';
-import type { AuditDeps } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/deps.ts';
 import { createExportEndpoint } from '../audit/export-endpoint.ts';
 import type { Config } from '../config/config.ts';
 import { createMetricsEndpoint } from '../features/metrics/endpoint.ts';

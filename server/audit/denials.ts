@@ -3,7 +3,7 @@
 
 import { type Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Actor } from './actor.ts';
-import type { AuditDeps } from './audited.ts';
+import type { AuditDeps } from './deps.ts';
 
 export type Denial = {
   /** The requested mutation or field, or `authenticate`, `attachAgent` or `enrolHost`. */

@@ -9,9 +9,9 @@ import { redactText } from '../../shared/redact.ts';
 import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { auditUnavailable, Failure } from '../platform/failure.ts';
 import type { Requester } from './actor.ts';
-import type { AuditDeps } from './audited.ts';
+import type { AuditLogLock } from './audit-log-lock.ts';
+import type { AuditDeps } from './deps.ts';
 import { type ExportSelection, exportLines, readRecordPages } from './export.ts';
-import type { AuditLogLock } from './history-lock.ts';
 import { redactRecord } from './redact-record.ts';
 
 /**

@@ -5,7 +5,7 @@ import type { AuditHead as Row } from '../../prisma/generated/client.ts';
 import { formatAuditHead } from '../../protocol/head-text.ts';
 import type { SignedHead } from '../../protocol/messages.ts';
 import { systemActor } from './actor.ts';
-import type { AuditDeps } from './audited.ts';
+import type { AuditDeps } from './deps.ts';
 import type { AuditRecordPhase } from './record.ts';
 
 export type HeadSigner = Awaited<ReturnType<typeof createHeadSigner>>;

@@ -2,7 +2,7 @@
 
 import type { Generation } from '../platform/database/generation.ts';
 import { systemActor } from './actor.ts';
-import type { AuditDeps } from './audited.ts';
+import type { AuditDeps } from './deps.ts';
 
 /** Records each restore, even if the server is killed in between. */
 export const recordRestore = async ({

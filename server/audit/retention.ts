@@ -1,7 +1,7 @@
 // Periodically seals the audit records that are older than the retention period.
 import type { Clock } from '../../shared/clock.ts';
 import type { Log } from '../platform/log.ts';
-import type { AuditSealer } from './seal-history.ts';
+import type { AuditSealer } from './sealer.ts';
 
 const intervalMs = 6 * 3_600_000;
 const dayMs = 24 * 3_600_000;

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import * as z from 'zod';
 import { type OidcConfig, parseOidcConfig } from '../access/oidc-config.ts';
 import { validateAddress } from '../platform/database/postgres/addresses.ts';
-import { parseOutboundUrl } from '../platform/post-address.ts';
+import { parseOutboundUrl } from '../platform/outbound-url.ts';
 import { agentUrlListSchema, findOwnAgentUrl } from './agent-urls.ts';
 import { describeSettingIssue, findMistypedSettings } from './setting-problems.ts';
 

@@ -1,8 +1,8 @@
 // Creates the features that build on the swarm layer. Their services are created before the operations exist;
 // their watchers start afterwards.
 
-import type { Principals } from '../access/holders.ts';
-import type { AuditDeps } from '../audit/audited.ts';
+import type { Principals } from '../access/principals.ts';
+import type { AuditDeps } from '../audit/deps.ts';
 import type { Channels } from '../hosts/agents/channels.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
@@ -15,7 +15,7 @@ import { createFleetPlanner } from './fleet/plan.ts';
 import { createDriftWatcher } from './fleet/watch.ts';
 import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
-import { trackEngineOutages } from './maintenance/away.ts';
+import { trackEngineOutages } from './maintenance/engine-outages.ts';
 import { createMaintenanceHooks } from './maintenance/hooks.ts';
 import { createParsers } from './parsers.ts';
 import { createProblems } from './problems/watch.ts';

@@ -1,15 +1,15 @@
 // The context that every resolver receives: the caller and the server's dependencies.
 
 import type { IncomingMessage } from 'node:http';
-import type { Principal } from '../access/holders.ts';
 import type { Access } from '../access/open.ts';
+import type { Principal } from '../access/principals.ts';
 import type { Requester } from '../audit/actor.ts';
+import type { AuditLogLock } from '../audit/audit-log-lock.ts';
 import type { Denials } from '../audit/denials.ts';
 import type { HeadSigner } from '../audit/heads.ts';
-import type { AuditLogLock } from '../audit/history-lock.ts';
 import type { FullVerification } from '../audit/verify.ts';
 import type { Features } from '../features/open.ts';
-import type { Witnesses } from '../hosts/agents/history-witness.ts';
+import type { Witnesses } from '../hosts/agents/audit-witnesses.ts';
 import type { AgentInstall } from '../hosts/agents/install.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';

@@ -4,13 +4,13 @@ import * as z from 'zod';
 import { hints } from '../../shared/hints.ts';
 import type { Requester } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
-import { assertCallerPresent, runSingleTarget } from '../operations/answer.ts';
+import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
+import type { HostDeps } from './deps.ts';
 import { type Enrolments, enrolmentMinutes, newEnrolmentId } from './enrolments.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from './host.ts';
-import type { HostDeps } from './parts.ts';
 import type { Hosts } from './registry.ts';
 
 export const hostNameSchema = z.string().trim().min(1).max(100);

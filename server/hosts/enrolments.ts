@@ -3,8 +3,8 @@
 
 import { createHash, createPublicKey, randomBytes } from 'node:crypto';
 import type { Enrolment as Row } from '../../prisma/generated/client.ts';
-import type { FailedAttemptLimiter } from '../access/attempts.ts';
-import type { AuditDeps } from '../audit/audited.ts';
+import type { FailedAttemptLimiter } from '../access/rate-limits.ts';
+import type { AuditDeps } from '../audit/deps.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { Failure } from '../platform/failure.ts';
 import type { ServerIdentity } from './agents/server-identity.ts';

@@ -6,8 +6,8 @@ import type { Target } from '../operations/operation.ts';
 import { waitFor } from '../operations/wait.ts';
 import { Failure } from '../platform/failure.ts';
 import { findHost, type GetClusterScope, isHostInScope } from './actions.ts';
+import type { HostDeps } from './deps.ts';
 import { getHostClusterId, type Host, hostOffline } from './host.ts';
-import type { HostDeps } from './parts.ts';
 
 export type UpdateAgentsDeps = Pick<HostDeps, 'hosts' | 'agentConnections' | 'commands'> & {
   scopeOf: GetClusterScope;

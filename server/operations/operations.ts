@@ -4,20 +4,20 @@
 import { isFinal } from '../../shared/operation-states.ts';
 import { redact, redactText } from '../../shared/redact.ts';
 import type { Requester } from '../audit/actor.ts';
-import type { AuditDeps } from '../audit/audited.ts';
 import type { Denials } from '../audit/denials.ts';
+import type { AuditDeps } from '../audit/deps.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { auditUnavailable, Failure, needsPermission, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import { noopTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorize } from './action.ts';
-import { createMergeObservedChanges, type FindObservedChanges } from './add-seen.ts';
+import { failIfDatabaseStalls } from './database-stall.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
+import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
 import type { Operation } from './operation.ts';
-import { createOperationRunner, type OperationRunner } from './run-operation.ts';
+import { createOperationRunner, type OperationRunner } from './operation-runner.ts';
 import { createOperationStore } from './store.ts';
-import { validateOperation } from './verdict.ts';
-import { failIfDatabaseStalls } from './while-stored.ts';
+import { validateOperation } from './validation.ts';
 
 /**
  * The response to a mutation: the current state of the operation, and a secret that is returned only this

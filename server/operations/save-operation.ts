@@ -5,9 +5,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
-import type { OperationOutcome } from './ending.ts';
-import type { ActiveOperation } from './live.ts';
+import type { ActiveOperation } from './active-operation.ts';
 import type { Operation } from './operation.ts';
+import type { OperationOutcome } from './outcome.ts';
 import { OperationStoppedError } from './run.ts';
 import type { OperationStore } from './store.ts';
 

@@ -1,6 +1,6 @@
 // The sealAudit action, which moves older audit records from the database into sealed files.
 import * as z from 'zod';
-import type { AuditSealer } from '../audit/seal-history.ts';
+import type { AuditSealer } from '../audit/sealer.ts';
 import { Failure } from '../platform/failure.ts';
 import { defineAction } from './action.ts';
 

@@ -1,7 +1,7 @@
 // Stores operations and emits their events. Every change to an operation goes through this store.
 
 import { openStates } from '../../shared/operation-states.ts';
-import type { AuditDeps } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/deps.ts';
 import type { AuditEntry } from '../audit/record.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import { rethrowAsAuditUnavailable } from '../platform/database/database-error.ts';

@@ -1,7 +1,7 @@
 // Reads a small JSON body for endpoints other than GraphQL. Error messages never quote the body.
 import type { IncomingMessage } from 'node:http';
 import { Failure } from './failure.ts';
-import { readBodyBytes } from './read-bytes.ts';
+import { readBodyBytes } from './read-body-bytes.ts';
 
 /** @throws Failure BAD_USER_INPUT */
 export const readJsonBody = async (request: IncomingMessage, maxBytes: number): Promise<unknown> => {

@@ -1,6 +1,6 @@
 // Wires up the swarm subsystem: the cached state of all clusters, and the services that read and change them.
 
-import type { AuditDeps } from '../audit/audited.ts';
+import type { AuditDeps } from '../audit/deps.ts';
 import { createReconnects } from '../hosts/agents/reconnects.ts';
 import type { Host } from '../hosts/host.ts';
 import { createIsOwnHost } from '../hosts/own-host.ts';
@@ -36,7 +36,7 @@ import { createRegistries } from './registries/saved.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
-import { createTaskExplainer } from './services/why-task.ts';
+import { createTaskExplainer } from './services/task-explainer.ts';
 
 export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 

@@ -9,17 +9,17 @@ import {
 import { createApiKeyAction, createSignInLinkAction, revokeApiKeyAction } from '../access/actions.ts';
 import type { ApiKeys } from '../access/api-keys.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
-import type { AuditSealer } from '../audit/seal-history.ts';
+import type { AuditSealer } from '../audit/sealer.ts';
 import { applyFleetAction } from '../features/fleet/apply.ts';
-import type { ApplyFleetDeps } from '../features/fleet/carry.ts';
+import type { ApplyFleetDeps } from '../features/fleet/execute-step.ts';
 import { forgetFleetAction } from '../features/fleet/forget.ts';
-import type { MaintenanceDeps } from '../features/maintenance/parts.ts';
-import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
 import {
   pauseMaintenanceAction,
   proceedMaintenanceAction,
   resumeMaintenanceAction,
-} from '../features/maintenance/steer.ts';
+} from '../features/maintenance/control.ts';
+import type { MaintenanceDeps } from '../features/maintenance/deps.ts';
+import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
 import type { StacksDeps } from '../features/stacks/checks.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
 import { removeStackAction } from '../features/stacks/remove.ts';
@@ -81,14 +81,14 @@ import type { WorkloadReader } from '../swarm/nodes/workload.ts';
 import { createSecretOrConfigAction } from '../swarm/secrets/create.ts';
 import { removeSecretOrConfigAction } from '../swarm/secrets/remove.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
-import { withRollbackWarning } from '../swarm/services/needed-to-roll-back.ts';
-import type { ServicesDeps } from '../swarm/services/parts.ts';
+import type { ServicesDeps } from '../swarm/services/deps.ts';
 import {
   removeRegistryCredentialsAction,
   saveRegistryCredentialsAction,
 } from '../swarm/services/registry-credentials.ts';
 import { removeServiceAction } from '../swarm/services/remove.ts';
 import { rollbackServiceAction } from '../swarm/services/roll-back.ts';
+import { withRollbackWarning } from '../swarm/services/rollback-warning.ts';
 import { rotateSecretOrConfigAction } from '../swarm/services/rotate.ts';
 import { scaleServiceAction } from '../swarm/services/scale.ts';
 import type { SwarmState } from '../swarm/services/state.ts';

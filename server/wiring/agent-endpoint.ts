@@ -5,7 +5,7 @@ import type { Config } from '../config/config.ts';
 import type { Features } from '../features/open.ts';
 import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
 import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
-import { createRestoreDetector } from '../hosts/agents/restored-server.ts';
+import { createRestoreDetector } from '../hosts/agents/restore-detector.ts';
 import type { Log } from '../platform/log.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { toLegacyCommand } from '../swarm/services/for-older-agents.ts';

@@ -1,6 +1,6 @@
 // Wires what the server needs to enrol agents and to send them commands.
 import type { Clock } from '../../shared/clock.ts';
-import { createFailedAttemptLimiter } from '../access/attempts.ts';
+import { createFailedAttemptLimiter } from '../access/rate-limits.ts';
 import type { Audit } from '../audit/record.ts';
 import { createAgentConnections } from '../hosts/agents/agent-connections.ts';
 import { createChannels } from '../hosts/agents/channels.ts';

@@ -1,16 +1,16 @@
 // Wires the audit log. Its archive is wired separately, because verification needs the hosts.
 import { join } from 'node:path';
 import type { Clock } from '../../shared/clock.ts';
-import { toSourceKey } from '../access/attempts.ts';
+import { toSourceKey } from '../access/rate-limits.ts';
+import { createAuditLogLock } from '../audit/audit-log-lock.ts';
 import { createDenials } from '../audit/denials.ts';
 import { createHeadSigner, type HeadSigner } from '../audit/heads.ts';
-import { createAuditLogLock } from '../audit/history-lock.ts';
 import { type Audit, createAudit } from '../audit/record.ts';
-import { createAuditSealer } from '../audit/seal-history.ts';
+import { createAuditSealer } from '../audit/sealer.ts';
 import { fetchSharedFiles } from '../audit/shared-files.ts';
 import { createVerifyAudit } from '../audit/verify.ts';
 import type { Config } from '../config/config.ts';
-import type { Witnesses } from '../hosts/agents/history-witness.ts';
+import type { Witnesses } from '../hosts/agents/audit-witnesses.ts';
 import type { Log } from '../platform/log.ts';
 import type { Storage } from './storage.ts';
 import type { Telemetry } from './telemetry.ts';

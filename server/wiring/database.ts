@@ -1,7 +1,7 @@
 // Creates the data folder, then migrates and opens the database.
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { createFolder } from '../../shared/make-folder.ts';
+import { createFolder } from '../../shared/create-folder.ts';
 import { isHalfRestored, isMovedToPostgres } from '../features/backup/data-folder.ts';
 import { applyMigrations } from '../platform/database/apply-migrations.ts';
 import { createDatabase, createDatabaseFromStore, type Database } from '../platform/database/database.ts';

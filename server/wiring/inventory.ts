@@ -1,6 +1,6 @@
 // Wires the inventory: the known hosts, and the signed audit heads that their agents store.
 import type { Clock } from '../../shared/clock.ts';
-import { createWitnesses } from '../hosts/agents/history-witness.ts';
+import { createWitnesses } from '../hosts/agents/audit-witnesses.ts';
 import { createHosts } from '../hosts/registry.ts';
 import type { Log } from '../platform/log.ts';
 import type { AuditLog } from './audit.ts';

@@ -7,7 +7,7 @@ import type { Hosts } from '../hosts/registry.ts';
 import { createOperations, type Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../swarm/networks/network.ts';
-import { createFindNodeChanges } from '../swarm/nodes/changes-seen.ts';
+import { createFindNodeChanges } from '../swarm/nodes/observed-changes.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { type ActionDeps, createActions } from './actions.ts';
 import type { Agents } from './agents.ts';

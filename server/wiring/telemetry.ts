@@ -1,8 +1,8 @@
 // Wires metrics and tracing, and returns the callbacks through which the other subsystems report to them.
 import type { Clock } from '../../shared/clock.ts';
 import type { FullVerification } from '../audit/verify.ts';
-import { createMetricRecorders } from '../features/metrics/counts.ts';
 import { createMetrics } from '../features/metrics/metrics.ts';
+import { createMetricRecorders } from '../features/metrics/recorders.ts';
 import type { Scrape } from '../features/metrics/scrape.ts';
 import { createTracing } from '../features/tracing/tracing.ts';
 import type { OnCommandSent } from '../hosts/agents/commands.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Agent, startAgent } from '../../agent/agent.ts';
 import { readConfig } from '../../agent/config.ts';
-import { createNodeCache } from '../../agent/engine/last-read.ts';
+import { createNodeCache } from '../../agent/engine/node-cache.ts';
 import { createLog } from '../../agent/log.ts';
 import { createClock } from '../../shared/clock.ts';
 import { type FakeEngine, inactiveInfo, startFakeEngine } from './fake-engine.ts';

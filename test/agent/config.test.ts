@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { ConfigError, flagOptions, readConfig } from '../../agent/config.ts';
 import { lockFolder } from '../../agent/folder-lock.ts';
-import { getHelpOrVersion } from '../../agent/usage.ts';
+import { getHelpOrVersion } from '../../agent/help.ts';
 import { allowedNames, allowGroups } from '../../protocol/allow.ts';
 
 const base = { SKEP_AGENT_SERVER: 'wss://server:4000/agent' };

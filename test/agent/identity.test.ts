@@ -10,7 +10,7 @@ import {
   createAgentKey,
   enrolFakeAgent,
   type FakeAgent,
-} from '../support/hand-made-agent.ts';
+} from '../support/fake-agent.ts';
 import { startIdleStopwatch } from '../support/idle-time.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';

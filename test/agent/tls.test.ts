@@ -10,7 +10,7 @@ import { createLog } from '../../agent/log.ts';
 import { openCertificate } from '../../server/api/certificate.ts';
 import { readConfig as readServerConfig } from '../../server/config/config.ts';
 import { createClock } from '../../shared/clock.ts';
-import { connectFakeAgent, createAgentKey, enrolFakeAgent } from '../support/hand-made-agent.ts';
+import { connectFakeAgent, createAgentKey, enrolFakeAgent } from '../support/fake-agent.ts';
 import { type SecureApp, securePost, startSecureApp } from '../support/secure-app.ts';
 import { startTlsRelay, type TlsRelay } from '../support/tls-relay.ts';
 import { until } from '../support/until.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type InProcessServer, startInProcessServer } from '../support/inside.ts';
+import { type InProcessServer, startInProcessServer } from '../support/in-process.ts';
 import { type CliRunner, createCliRunner } from '../support/skep.ts';
 
 describe('a server with a self-signed certificate', () => {

@@ -8,13 +8,13 @@ import { createEngineApi } from '../support/engine-api.ts';
 import { startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 import { exceptions, nonSwarmCommands, testedElsewhere } from './docker/exceptions.ts';
+import { normalizeOutput } from './docker/normalize-output.ts';
+import { normalizeSpec } from './docker/normalize-spec.ts';
 import { otherCases } from './docker/other-cases.ts';
-import { normalizeOutput } from './docker/printed.ts';
 import { expected, isRecording, readHelp, writeRecording } from './docker/recorded.ts';
 import { runSkep } from './docker/run-command.ts';
 import { type SampleSwarm, startSampleSwarm } from './docker/sample-swarm.ts';
 import { createBaseSpec, createCases, updateCases, webSpec } from './docker/service-cases.ts';
-import { normalizeSpec } from './docker/specifications.ts';
 
 type Case = { flag: string; line: string };
 type By = 'docker' | 'skep';

@@ -1,7 +1,7 @@
 // How `skep` resolves machine names and shows which one is meant: host names, letter case, domains and typos.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { commandByMutation, toCliWording } from '../../cli/own-words.ts';
+import { commandByMutation, toCliWording } from '../../cli/cli-wording.ts';
 import { createProgram } from '../../cli/program.ts';
 import { at } from '../support/at.ts';
 import { changeNode, readNode } from '../support/docker.ts';

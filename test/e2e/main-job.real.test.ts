@@ -2,10 +2,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../lab/host.ts';
 import { at } from '../support/at.ts';
+import { findAuditFaults, readExternalChanges } from '../support/audit-log.ts';
 import { listNodes } from '../support/docker.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
-import { findAuditFaults, readExternalChanges } from '../support/history.ts';
 import { startOperation, waitForAgents, waitForOperation } from '../support/operations.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
 import { createService, listRunningTasks, listTasks } from '../support/services.ts';

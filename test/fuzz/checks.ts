@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { parentPort } from 'node:worker_threads';
 import { CommandFailure } from '../../agent/commands/failure.ts';
 import { createLogParser } from '../../agent/streams/log-lines.ts';
-import { CliError } from '../../cli/complaint.ts';
+import { CliError } from '../../cli/cli-error.ts';
 import { parseTemplate } from '../../cli/template.ts';
 import { parseDocument } from '../../server/features/fleet/parse.ts';
 import { Failure } from '../../server/platform/failure.ts';

@@ -183,7 +183,7 @@ export const pledges: readonly Pledge[] = [
         test: 'test/server/features/maintenance/rule.test.ts',
         name: 'never exceeds the limit and never loses quorum, whatever else fails and recovers',
         broken: {
-          file: 'server/features/maintenance/rule.ts',
+          file: 'server/features/maintenance/rules.ts',
           find: 'isManager(node) && tolerates < 0',
           replace: 'isManager(node) && tolerates < -1',
         },
@@ -351,7 +351,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         test: 'test/agent/tls.test.ts',
         name: 'a captured attach is useless on another connection',
         broken: {
-          file: 'server/hosts/agents/conversation.ts',
+          file: 'server/hosts/agents/agent-session.ts',
           find: '(await proves(host.publicKey, agentProof(opening, claim), claim.signature));',
           replace: 'true;',
         },
@@ -392,7 +392,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         test: 'test/server/api/fast-path.slow.test.ts',
         name: 'never returns bytes that were cached for a key with other permissions',
         broken: {
-          file: 'server/api/compiled/answer-cache.ts',
+          file: 'server/api/compiled/response-cache.ts',
           find: 'permissionsKey(asker.viewer)}\\n',
           replace: 'asker.viewer.role}\\n',
         },
@@ -401,7 +401,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         test: 'test/server/access/cluster-scope.test.ts',
         name: 'a key for no cluster has no permissions anywhere, but may query its own identity',
         broken: {
-          file: 'server/access/holders.ts',
+          file: 'server/access/principals.ts',
           find: 'holder.clusters?.length === 0 ? [] : all;',
           replace: 'all;',
         },

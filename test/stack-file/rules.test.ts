@@ -2,7 +2,7 @@
 // 28.5.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of stack files look like that.
 import { describe, expect, it } from 'vitest';
-import { formatStackConfig } from '../../stack-file/config-text.ts';
+import { formatStackConfig } from '../../stack-file/format-config.ts';
 import { loadStack } from '../../stack-file/load.ts';
 import { readStack, type Stack } from '../../stack-file/stack.ts';
 

@@ -8,8 +8,8 @@ import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { LabHost } from '../../lab/engines/host.ts';
-import { runScriptOn } from './boxes.ts';
-import { findFirstAdminKey } from './server-inside.ts';
+import { runScriptOn } from './doc-commands.ts';
+import { findFirstAdminKey } from './lab-server-client.ts';
 
 /** The directory for a lab host's private files. The rest of its disk is shared by all hosts. */
 export const hostDataDir = '/var/lib/docker/skep';

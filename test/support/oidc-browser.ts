@@ -1,6 +1,6 @@
 // A minimal HTTP browser for signing in at an OpenID provider: it stores cookies and follows redirects.
 import type { ServerProcess } from '../../lab/processes.ts';
-import { getOrigin } from './console.ts';
+import { getOrigin } from './console-session.ts';
 
 type Server = Pick<ServerProcess, 'url'>;
 

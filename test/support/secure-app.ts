@@ -4,7 +4,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import type { GraphQLResponse } from '../../lab/client.ts';
 import type { App } from '../../server/app.ts';
-import { startInProcessServer } from './inside.ts';
+import { startInProcessServer } from './in-process.ts';
 
 /** POSTs a document over TLS. Rejects if the certificate cannot be verified. */
 export const securePost = (url: string, ca: string, key: string, query: string): Promise<GraphQLResponse> =>

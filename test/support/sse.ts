@@ -1,8 +1,8 @@
 // Subscribes over SSE, as scripts do: one POST per subscription, with the graphql-sse client.
 // https://github.com/enisdenjo/graphql-sse/blob/master/PROTOCOL.md#distinct-connections-mode
 import { createClient } from 'graphql-sse';
-import type { Subscriber } from './live.ts';
 import { until } from './until.ts';
+import type { Subscriber } from './ws-subscriber.ts';
 
 /**
  * The SSE equivalent of the WebSocket `subscribe`. `isOpen` is true once the server has accepted the stream,

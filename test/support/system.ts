@@ -9,7 +9,7 @@ import { type EngineKind, type Machines, startMachines } from '../../lab/machine
 import { type AgentProcess, type ServerProcess, startAgent, startServer } from '../../lab/processes.ts';
 import type { Transition } from '../../lab/simulated/model.ts';
 import { createFreezableProcessClock, type WithFrozenClock } from './frozen-clock.ts';
-import { type InProcessServer, startInProcessAgent, startInProcessServer } from './inside.ts';
+import { type InProcessServer, startInProcessAgent, startInProcessServer } from './in-process.ts';
 import { until } from './until.ts';
 
 export type Member = { host: LabHost; hostId: string; agent: AgentProcess };

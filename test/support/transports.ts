@@ -1,9 +1,9 @@
 // One interface for both subscription transports, because what holds for graphql-ws must also hold for SSE.
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
-import { type Subscriber, subscribe } from './live.ts';
 import { subscribeSse } from './sse.ts';
 import type { System } from './system.ts';
+import { type Subscriber, subscribe } from './ws-subscriber.ts';
 
 export type Listen = (
   system: Pick<System, 'server'>,

@@ -11,8 +11,8 @@ import {
   openBrowserSession,
   signIn,
 } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-acts.ts';
-import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
+import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 
 describe.skipIf(browserSkipReason)(
   `access in the console (SIMULATED engines)${browserSkipReason ?? ''}`,

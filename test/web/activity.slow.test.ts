@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
-import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { changeNode } from '../support/docker.ts';
 import { downloadFile } from '../support/download.ts';
 

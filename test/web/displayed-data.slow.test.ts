@@ -2,7 +2,7 @@
 // and the steps of a fleet document.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { browserSkipReason } from '../support/browser.ts';
-import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 
 describe.skipIf(browserSkipReason)(
   `data in the console (SIMULATED engines)${browserSkipReason ?? ''}`,

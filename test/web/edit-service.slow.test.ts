@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-acts.ts';
-import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
+import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { callDocker } from '../support/docker.ts';
 
 describe.skipIf(browserSkipReason)(`editing a service (SIMULATED engines)${browserSkipReason ?? ''}`, () => {

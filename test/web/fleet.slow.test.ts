@@ -3,8 +3,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-acts.ts';
-import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
+import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { until } from '../support/until.ts';
 

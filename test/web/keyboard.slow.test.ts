@@ -9,7 +9,7 @@ import {
   openBrowserSession,
   signIn,
 } from '../support/browser.ts';
-import { waitForOutcome } from '../support/console-acts.ts';
+import { waitForOutcome } from '../support/console-actions.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 

@@ -16,7 +16,7 @@ import {
   openPage,
   runConsoleAction,
   waitForOutcome,
-} from '../support/console-acts.ts';
+} from '../support/console-actions.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
 import { createService, ignoreSigtermCommand } from '../support/services.ts';
 import { type System, startSystem } from '../support/system.ts';

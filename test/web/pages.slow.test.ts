@@ -12,7 +12,7 @@ import {
   signIn,
   type Violation,
 } from '../support/browser.ts';
-import { chooseAction } from '../support/console-acts.ts';
+import { chooseAction } from '../support/console-actions.ts';
 import { createPerform } from '../support/perform.ts';
 import { hasFewRepetitions } from '../support/repetitions.ts';
 import { type System, startSystem } from '../support/system.ts';

@@ -17,9 +17,9 @@ import {
 } from '../support/bare-hosts.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../support/browser.ts';
 import { engines } from '../support/engines.ts';
-import { createInputDevice, type InputDevice } from '../support/hands.ts';
+import { createInputDevice, type InputDevice } from '../support/input-devices.ts';
+import { connectToLabServer, type LabServerClient } from '../support/lab-server-client.ts';
 import { hasFewRepetitions } from '../support/repetitions.ts';
-import { connectToLabServer, type LabServerClient } from '../support/server-inside.ts';
 import { deployAndRollBack, fixMissingTasks, formSwarm, readLogsWhileDrained } from './scenarios.ts';
 
 const version = engines.kind === 'real' ? engines.version : '20.10';

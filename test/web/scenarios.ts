@@ -2,7 +2,7 @@
 // the keyboard.
 import { expect } from 'vitest';
 import { downloadFile } from '../support/download.ts';
-import type { InputDevice } from '../support/hands.ts';
+import type { InputDevice } from '../support/input-devices.ts';
 import { until } from '../support/until.ts';
 
 const getDialog = ({ page }: InputDevice) => page.getByRole('dialog');

@@ -11,9 +11,9 @@ import {
   openBrowserSession,
   signIn,
 } from '../support/browser.ts';
-import { confirmAction, openPage, runConsoleAction } from '../support/console-acts.ts';
+import { confirmAction, openPage, runConsoleAction } from '../support/console-actions.ts';
+import { clientSecret, writeOidcSettings } from '../support/oidc-fixture.ts';
 import { type RunningProvider, startProvider } from '../support/oidc-provider.ts';
-import { clientSecret, writeOidcSettings } from '../support/oidc-world.ts';
 import { createPerform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { readAuditRecords } from '../support/transcript.ts';

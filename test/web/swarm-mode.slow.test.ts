@@ -2,8 +2,8 @@
 // value leaks.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { browserSkipReason } from '../support/browser.ts';
-import { closeDialog, confirmAction, runConsoleAction, waitForOutcome } from '../support/console-acts.ts';
-import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
+import { closeDialog, confirmAction, runConsoleAction, waitForOutcome } from '../support/console-actions.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 
 describe.skipIf(browserSkipReason)(
   `swarm mode in the console (SIMULATED engines)${browserSkipReason ?? ''}`,

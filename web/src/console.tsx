@@ -5,7 +5,7 @@ import { Frame } from './frame/frame.tsx';
 import { SituationProvider } from './frame/situation.tsx';
 import { subscribeToChanges } from './live/changes.ts';
 import { LiveProvider } from './live/live.tsx';
-import { createQueryCache } from './live/reads.ts';
+import { createQueryCache } from './live/query-cache.ts';
 import { createLiveStore } from './live/store.ts';
 import { createSocket, request } from './live/transport.ts';
 import { Routes } from './routes.tsx';

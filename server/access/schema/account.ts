@@ -2,7 +2,7 @@
 import { builder, withPermission } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
 import type { Account } from '../accounts.ts';
-import { isWithinScope } from '../rights.ts';
+import { isWithinScope } from '../grants.ts';
 import { clustersFieldOptions, RoleEnum } from './enums.ts';
 
 const AccountRef = builder.objectRef<Account>('Account').implement({

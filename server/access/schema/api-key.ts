@@ -3,8 +3,8 @@
 import { ActorKindEnum } from '../../audit/schema/enums.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { ApiKey } from '../api-keys.ts';
-import type { Principal } from '../holders.ts';
 import { type Permission, permissions, roleNames, roles } from '../permissions.ts';
+import type { Principal } from '../principals.ts';
 import { clustersFieldOptions, RoleEnum } from './enums.ts';
 
 export const PermissionRef = builder.objectRef<Permission>('Permission').implement({

@@ -3,7 +3,7 @@
 import { ActorRef } from '../../audit/schema/record.ts';
 import { builder } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
-import { toActor } from '../holders.ts';
+import { toActor } from '../principals.ts';
 import { canAccessSession } from '../revoke-session.ts';
 import type { Session } from '../sessions.ts';
 import { RoleEnum } from './enums.ts';

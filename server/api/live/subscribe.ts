@@ -10,7 +10,7 @@ import {
   Kind,
   visit,
 } from 'graphql';
-import type { Principals } from '../../access/holders.ts';
+import type { Principals } from '../../access/principals.ts';
 import type { Context } from '../../graphql/context.ts';
 import { createPermissionsKey } from '../permissions-key.ts';
 

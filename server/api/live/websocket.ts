@@ -23,7 +23,7 @@ import {
   maxStackBodyBytes,
 } from '../request-limits.ts';
 import { schema } from '../schema.ts';
-import type { TransportDeps } from '../transport.ts';
+import type { TransportDeps } from '../transport-deps.ts';
 import { getMaxChunks, limitIncompleteMessages, messageTooBig } from './message-limit.ts';
 import { createSubscribe, type SubscribeArgs } from './subscribe.ts';
 

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { create, extract, list, type ReadEntry } from 'tar';
-import { sh } from '../../../shared/shell-word.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { hashFile } from '../../audit/sealed-file.ts';
+import { BackupError } from './backup-error.ts';
 import { isBackupPath, manifestFileName } from './data-folder.ts';
-import { BackupError } from './fault.ts';
 import { formatVersion, type Manifest, manifestHeaderSchema, manifestSchema } from './manifest.ts';
 
 /** The manifest is read into memory at once. Each sealed audit log file adds 200 bytes to it. */

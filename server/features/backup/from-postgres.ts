@@ -4,8 +4,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { applyMigrations } from '../../platform/database/apply-migrations.ts';
 import type { Session } from '../../platform/database/postgres/connect.ts';
+import { BackupError } from './backup-error.ts';
 import { databaseFileName, sealedFolderName } from './data-folder.ts';
-import { BackupError } from './fault.ts';
 
 /**
  * @param session must be in a transaction with a consistent snapshot.

@@ -8,7 +8,7 @@ import { applyMigrations } from '../../platform/database/apply-migrations.ts';
 import { readGenerationFile, writeGenerationFile } from '../../platform/database/generation.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
 import type { Session } from '../../platform/database/postgres/connect.ts';
-import { verifyDataFolder } from './check-copy.ts';
+import { BackupError } from './backup-error.ts';
 import { copyKeyFile } from './copy-key-file.ts';
 import {
   databaseFileName,
@@ -17,11 +17,11 @@ import {
   sealedFolderName,
   serverKeyFileName,
 } from './data-folder.ts';
-import { BackupError } from './fault.ts';
 import { writeSqliteFolder } from './from-postgres.ts';
 import type { BackupContents } from './manifest.ts';
 import { chownToFolderOwner } from './restore.ts';
 import { withScratchFolder } from './scratch.ts';
+import { verifyDataFolder } from './verify-data-folder.ts';
 
 export type MoveOptions = {
   /** The server's data folder. */

@@ -14,13 +14,14 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createFolder } from '../../../shared/make-folder.ts';
+import { createFolder } from '../../../shared/create-folder.ts';
 import { syncPath } from '../../../shared/sync-path.ts';
 import { DatabaseError } from '../../platform/database/database-error.ts';
 import { markAsRestored } from '../../platform/database/generation.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
 import { openSqlite } from '../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../platform/failpoints.ts';
+import { BackupError, toBackupError } from './backup-error.ts';
 import {
   databaseFileName,
   isHalfRestored,
@@ -30,7 +31,6 @@ import {
   restoreReadyFolder,
   restoreStagingFolder,
 } from './data-folder.ts';
-import { BackupError, toBackupError } from './fault.ts';
 import type { Manifest } from './manifest.ts';
 import { unpackAndVerify } from './verify.ts';
 

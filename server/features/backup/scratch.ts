@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseError } from '../../platform/database/database-error.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
-import { BackupError, toBackupError } from './fault.ts';
+import { BackupError, toBackupError } from './backup-error.ts';
 
 /**
  * The folder is created next to the output file, because the final rename works only within one file system.

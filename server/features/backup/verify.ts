@@ -3,10 +3,10 @@
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { unpackBackup } from './archive.ts';
-import { verifyDataFolder } from './check-copy.ts';
-import { BackupError, toBackupError } from './fault.ts';
+import { BackupError, toBackupError } from './backup-error.ts';
 import type { Manifest } from './manifest.ts';
 import { withScratchFolder } from './scratch.ts';
+import { verifyDataFolder } from './verify-data-folder.ts';
 
 /**
  * Unpacks a backup into an empty folder.

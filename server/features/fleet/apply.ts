@@ -6,8 +6,9 @@ import { hints } from '../../../shared/hints.ts';
 import { scrubSecrets } from '../../../shared/secrets.ts';
 import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
-import { skipPendingTargets } from '../../operations/skip-rest.ts';
+import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure } from '../../platform/failure.ts';
+import { getRequester } from './child-operation.ts';
 import {
   type ApplyFleetDeps,
   type ApplyPlan,
@@ -15,11 +16,10 @@ import {
   executeStep,
   stackFilesByPlan,
   waitForConvergence,
-} from './carry.ts';
-import { getRequester } from './child.ts';
+} from './execute-step.ts';
 import type { FleetStep } from './fleet-plan.ts';
-import { validateSteps } from './judge.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
+import { validateSteps } from './validate-steps.ts';
 
 const inputSchema = z.object({ document: z.string().min(1), stacks: stackFilesInputSchema });
 

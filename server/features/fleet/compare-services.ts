@@ -5,7 +5,7 @@ import type { Network } from '../../../protocol/results/networks.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { ServiceEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
-import { type ComparedField, compareServiceFields } from './service-parts.ts';
+import { type ComparedField, compareServiceFields } from './service-fields.ts';
 
 export type ServiceComparison = { entry: ServiceEntry; service: Service | null; differences: Difference[] };
 

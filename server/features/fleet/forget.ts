@@ -5,7 +5,7 @@ import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import { fleetLockKey } from './apply.ts';
-import type { ApplyFleetDeps } from './carry.ts';
+import type { ApplyFleetDeps } from './execute-step.ts';
 
 export const forgetFleetAction = ({
   declarations,

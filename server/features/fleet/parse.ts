@@ -9,8 +9,8 @@ import {
   getDocumentJsonSchema,
   type JsonSchema,
   labelListFields,
-} from './document-shape.ts';
-import { type DocumentPath, invalidValueAt, type ParsedYaml, parseYaml } from './text.ts';
+} from './document-schema.ts';
+import { type DocumentPath, invalidValueAt, type ParsedYaml, parseYaml } from './parse-yaml.ts';
 
 const unknownKeyFailure = (source: ParsedYaml, path: DocumentPath, allowed: readonly string[]): Failure =>
   path[0] === 'services' && path.length === 3 && path[2] === 'env'

@@ -1,6 +1,6 @@
 // Plans a fleet document: computes every difference and the ordered mutations that resolve them.
 import { LRUCache } from 'lru-cache';
-import { namespaceLabel } from '../../../stack-file/converting.ts';
+import { namespaceLabel } from '../../../stack-file/conversion.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { compareNetworks } from './compare-networks.ts';
 import { compareNodes, findUndeclaredNodes, type NodeComparison } from './compare-nodes.ts';
@@ -8,9 +8,9 @@ import { compareServices } from './compare-services.ts';
 import { type DeclaredHost, resolveDeclaredHosts } from './declared-hosts.ts';
 import type { FleetDocument } from './document.ts';
 import type { Difference, FleetPlan, FleetPlanner, FleetStep, UndeclaredObject } from './fleet-plan.ts';
+import { buildInitStep, buildNodeSteps } from './node-steps.ts';
+import { buildNetworkSteps, buildServiceSteps, buildStackSteps } from './object-steps.ts';
 import { type FleetDeps, type FleetState, findFleetCluster, readFleetState } from './state.ts';
-import { buildInitStep, buildNodeSteps } from './steps-of-nodes.ts';
-import { buildNetworkSteps, buildServiceSteps, buildStackSteps } from './steps-of-objects.ts';
 
 /**
  * initCluster accepts neither labels nor an availability, so these remain as differences of the first node.

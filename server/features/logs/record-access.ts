@@ -2,7 +2,7 @@
 // reconnections.
 
 import type { Requester } from '../../audit/actor.ts';
-import type { AuditDeps } from '../../audit/audited.ts';
+import type { AuditDeps } from '../../audit/deps.ts';
 import type { AuditTarget } from '../../audit/record.ts';
 import { Failure } from '../../platform/failure.ts';
 

@@ -3,9 +3,9 @@
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
-import type { MaintenanceDeps } from './parts.ts';
+import type { MaintenanceDeps } from './deps.ts';
 import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
-import { explainQuorumLoss } from './rule.ts';
+import { explainQuorumLoss } from './rules.ts';
 
 const pollIntervalMs = 250;
 

@@ -3,14 +3,14 @@
 
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
-import { skipTarget } from '../../operations/skip-rest.ts';
+import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
 import { awaitEmpty, restoreAvailability } from '../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
-import { waitForRecovery } from './await-back.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
-import type { MaintenanceDeps } from './parts.ts';
+import { waitForRecovery } from './await-recovery.ts';
+import type { MaintenanceDeps } from './deps.ts';
 import type { MaintenancePhase, MaintenancePlan, NodeMaintenance } from './plan.ts';
 
 /** A node whose maintenance starts. Its observed state, `work`, is stored before the node is changed. */

@@ -3,22 +3,22 @@
 // https://docs.docker.com/engine/swarm/admin_guide/#maintain-the-quorum-of-managers
 import { defineAction, type Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
-import { skipPendingTargets } from '../../operations/skip-rest.ts';
-import { mergeGuards } from '../../operations/verdict.ts';
+import { skipPendingTargets } from '../../operations/skip-targets.ts';
+import { mergeGuards } from '../../operations/validation.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
+import type { MaintenanceDeps } from './deps.ts';
 import { maintainNode } from './maintain.ts';
-import type { MaintenanceDeps } from './parts.ts';
+import { type NodeReservation, resumeReservation, waitForNextNode } from './next-node.ts';
 import { type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
 import {
   findUnavoidableQuorumLoss,
   getFaultToleranceWarnings,
   isNodeUnavailable,
   validateFaultTolerance,
-} from './rule.ts';
+} from './rules.ts';
 import { resolveMaintenanceNodes } from './select.ts';
-import { type NodeReservation, resumeReservation, waitForNextNode } from './turn.ts';
 
 /**
  * Maintains several nodes concurrently. The next node is chosen only after the previous one is observed in

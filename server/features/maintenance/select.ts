@@ -6,7 +6,7 @@ import type { ResolvedAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
-import type { MaintenanceDeps } from './parts.ts';
+import type { MaintenanceDeps } from './deps.ts';
 import type { MaintenanceInput, MaintenancePlan, NodeSelector } from './plan.ts';
 
 const matchesSelector = ({ role, labels }: NodeSelector, node: ObservedNode): boolean =>

@@ -6,11 +6,11 @@ import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { Problems } from '../problems/watch.ts';
 import { createClusterMetrics } from './clusters.ts';
-import type { MetricRecorders } from './counts.ts';
 import type { HistogramFamily, MetricSource } from './family.ts';
 import { createHostMetrics } from './hosts.ts';
 import { createNodeMetrics } from './nodes.ts';
 import { createProblemMetrics } from './problems.ts';
+import type { MetricRecorders } from './recorders.ts';
 import { createScrape, type Scrape } from './scrape.ts';
 import { createUsageMetrics, type UsageReader } from './usage.ts';
 

@@ -8,15 +8,15 @@ import type { Platform } from '../../platform/platform.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
-import type { TaskExplainer } from '../../swarm/services/why-task.ts';
+import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { Usage } from '../usage/usage.ts';
-import { detectClusterProblems } from './of-clusters.ts';
-import { detectContainerProblems } from './of-containers.ts';
-import { detectFailoverProblems } from './of-failover.ts';
-import { detectHostProblems, detectNodeProblems } from './of-hosts.ts';
-import { detectServerProblems } from './of-server.ts';
-import { detectServiceProblems } from './of-services.ts';
+import { detectClusterProblems } from './detect-clusters.ts';
+import { detectContainerProblems } from './detect-containers.ts';
+import { detectFailoverProblems } from './detect-failover.ts';
+import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
+import { detectServerProblems } from './detect-server.ts';
+import { detectServiceProblems } from './detect-services.ts';
 import { compareProblems, type Finding, getProblemId, type Problem } from './problem.ts';
 
 export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {

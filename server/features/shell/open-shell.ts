@@ -1,7 +1,7 @@
 // Starts a program in a task. It finds the task's host, authorizes the caller and writes an audit record
 // before anything runs.
 import type { ServerChannel } from '../../../protocol/streams.ts';
-import type { Principals } from '../../access/holders.ts';
+import type { Principals } from '../../access/principals.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { getProgramName } from '../../audit/redact-record.ts';
 import { type Channels, getChannelFailure } from '../../hosts/agents/channels.ts';

@@ -14,20 +14,20 @@ import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts
 import { findSuitableManagers } from '../../swarm/clusters/managers/suitable-managers.ts';
 import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { formatExclusionReasons } from '../../swarm/nodes/explain-placement.ts';
-import { getTaskRequirements } from '../../swarm/nodes/needs.ts';
+import { getTaskRequirements } from '../../swarm/nodes/task-requirements.ts';
+import type { ServicesDeps } from '../../swarm/services/deps.ts';
 import {
   emptyOptionsInput,
   readServiceOptions,
   type ServiceOptionsInput,
 } from '../../swarm/services/options.ts';
-import type { ServicesDeps } from '../../swarm/services/parts.ts';
 import { type HostAccessGrants, listHostNetworks } from '../../swarm/services/privileged.ts';
 import { findPortDeadlock } from '../../swarm/services/replacement.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { findServiceValidationFailure } from '../../swarm/services/unacceptable.ts';
-import type { TaskExplainer } from '../../swarm/services/why-task.ts';
+import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
+import { findServiceValidationFailure } from '../../swarm/services/validate-service.ts';
 import { type StackStep, withLocation } from './plan.ts';
-import type { StackState } from './present.ts';
+import type { StackState } from './stack-state.ts';
 
 export type StacksDeps = ServicesDeps & ManagerDeps & { explainTask: TaskExplainer };
 

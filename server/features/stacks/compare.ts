@@ -2,11 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
-import { imageLabel } from '../../../stack-file/converting.ts';
+import { imageLabel } from '../../../stack-file/conversion.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { withEngineDefaults } from './engine-defaults.ts';
-import type { DeployedService } from './present.ts';
+import type { DeployedService } from './stack-state.ts';
 
 /** Flattens a spec. The environment becomes a map by name, so that each variable is a separate change. */
 const flattenSpec = (spec: Json): Json => {

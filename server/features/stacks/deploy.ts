@@ -9,8 +9,8 @@ import { Failure, interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getServiceLock } from '../../swarm/services/deps.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
-import { getServiceLock } from '../../swarm/services/parts.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
@@ -18,7 +18,6 @@ import type { Service } from '../../swarm/services/swarm-service.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import { listUnchangedSteps, resumeAfterRestart } from './after-restart.ts';
 import { indexByName } from './by-name.ts';
-import { executeDeployment } from './carry-out.ts';
 import {
   findMissingPermissions,
   getWritableKinds,
@@ -28,8 +27,9 @@ import {
 } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
 import type { DeployInput, DeployPlan } from './deployment.ts';
-import { planStack } from './make-plan.ts';
+import { executeDeployment } from './execute-deployment.ts';
 import { type StackStep, withLocation } from './plan.ts';
+import { planStack } from './plan-stack.ts';
 import {
   loadStack,
   type ParseStack,

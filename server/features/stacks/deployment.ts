@@ -6,7 +6,7 @@ import type { HostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { StacksDeps } from './checks.ts';
 import type { StackChangeLog } from './last-deployment.ts';
 import type { StackStep } from './plan.ts';
-import type { StackState } from './present.ts';
+import type { StackState } from './stack-state.ts';
 import type { ValueComparisonContext } from './versions.ts';
 
 export type DeployPlan = {

@@ -7,7 +7,7 @@ import {
   defaultStopGracePeriodNs,
   defaultUpdateConfig,
 } from '../../../shared/service-defaults.ts';
-import { omitEmpty } from '../../../stack-file/converting.ts';
+import { omitEmpty } from '../../../stack-file/conversion.ts';
 
 const modeDefaults: Record<string, Json> = {
   Replicated: { Replicas: 1 },

@@ -2,7 +2,7 @@
 // https://github.com/docker/cli/blob/master/cli/command/stack/deploy_composefile.go
 import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
-import { imageLabel } from '../../../stack-file/converting.ts';
+import { imageLabel } from '../../../stack-file/conversion.ts';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
@@ -16,7 +16,7 @@ import {
 } from '../../swarm/registries/read-image.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import { indexByName } from './by-name.ts';
-import type { DeployedService } from './present.ts';
+import type { DeployedService } from './stack-state.ts';
 
 /** When registries are queried: for every image, only for images that the file changed, or never. */
 export const resolveImageSchema = optional(z.enum(['ALWAYS', 'CHANGED', 'NEVER'])).transform(

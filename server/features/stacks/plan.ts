@@ -1,6 +1,6 @@
 // Computes the steps of a deployment by comparing each network, secret, config and service of the file with
 // the cluster.
-import { isPredefinedNetwork } from '../../../stack-file/converting.ts';
+import { isPredefinedNetwork } from '../../../stack-file/conversion.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { SourceLocation } from '../../../stack-file/value.ts';
 import type { Change } from '../../platform/events/event.ts';
@@ -8,7 +8,7 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import { indexByName } from './by-name.ts';
 import { diffServiceSpec, withDeployedImage } from './compare.ts';
 import { getListAt } from './engine-defaults.ts';
-import { type DeployedService, getStackLabel, type StackState } from './present.ts';
+import { type DeployedService, getStackLabel, type StackState } from './stack-state.ts';
 
 export type StackStepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
 export type StackStep = {

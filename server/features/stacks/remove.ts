@@ -5,14 +5,14 @@ import type { Action } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
-import { getServiceLock } from '../../swarm/services/parts.ts';
+import { getServiceLock } from '../../swarm/services/deps.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
 import { stackLockKey } from './deploy.ts';
 import { createStep, type StackStep } from './plan.ts';
-import { getStackLabel, readStackState } from './present.ts';
-import { removeStackObject } from './remove-one.ts';
+import { removeStackObject } from './remove-object.ts';
+import { getStackLabel, readStackState } from './stack-state.ts';
 
 const inputSchema = z.object({
   cluster: z.string().min(1),

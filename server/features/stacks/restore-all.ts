@@ -3,8 +3,8 @@ import type { Run } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { StacksDeps } from './checks.ts';
 import type { StackChangeLog } from './last-deployment.ts';
-import type { DeployedService } from './present.ts';
 import { type AppliedChange, type RollbackOptions, revertChange } from './restore.ts';
+import type { DeployedService } from './stack-state.ts';
 
 const changedByOthers = new Failure(
   'CHANGED_SINCE',

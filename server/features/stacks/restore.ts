@@ -14,9 +14,9 @@ import { type HostAccessGrants, pickHostAccessGrants } from '../../swarm/service
 import type { StacksDeps } from './checks.ts';
 import { toCreateSpec } from './new-service.ts';
 import type { StackStep } from './plan.ts';
-import type { DeployedService } from './present.ts';
-import { removeStackObject } from './remove-one.ts';
-import { splitEnv } from './without-env.ts';
+import { removeStackObject } from './remove-object.ts';
+import { splitEnv } from './split-env.ts';
+import type { DeployedService } from './stack-state.ts';
 
 /** A change that a deployment made. It is stored in the operation's plan. */
 export type AppliedChange = Pick<StackStep, 'kind' | 'name'> & {

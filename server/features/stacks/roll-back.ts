@@ -2,17 +2,17 @@
 // --rollback-on-failure does.
 import * as z from 'zod';
 import type { Action } from '../../operations/action.ts';
-import { skipPendingTargets } from '../../operations/skip-rest.ts';
+import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { assertCanRollBack } from '../../swarm/services/authorize-rollback.ts';
+import { getServiceLock } from '../../swarm/services/deps.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
-import { getServiceLock } from '../../swarm/services/parts.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
+import { createProgressAggregator } from '../../swarm/services/progress-aggregator.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
-import { createProgressAggregator } from '../../swarm/services/sum.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';

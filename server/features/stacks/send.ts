@@ -8,7 +8,7 @@ import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeThroughManager } from '../../swarm/clusters/managers/change-through-manager.ts';
 import type { DeployContext } from './deployment.ts';
-import type { StackState } from './present.ts';
+import type { StackState } from './stack-state.ts';
 
 /**
  * `needs` lists what the agent must allow. `stepSuffix` distinguishes the command from an earlier one for the

@@ -9,7 +9,7 @@ import { objectNameRule } from '../../swarm/clusters/object-rules/object-name.ts
 import { credentialsListSchema } from '../../swarm/registries/credentials.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import { resolveImageSchema, withDigests } from './images.ts';
-import { readStackServices } from './present.ts';
+import { readStackServices } from './stack-state.ts';
 
 const fileSchema = z.object({ name: z.string().min(1).max(4_096), content: z.string() });
 const attachmentSchema = z.object({

@@ -1,7 +1,7 @@
 // Enforces what a key that is limited to stacks may change: the services, secrets, configs and networks of
 // those stacks, and its own operations.
 import { isObject } from '../../../shared/json.ts';
-import type { Principals } from '../../access/holders.ts';
+import type { Principals } from '../../access/principals.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { CheckLimits, Operations } from '../../operations/operations.ts';
@@ -11,7 +11,7 @@ import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import { readSecretsOrConfigs } from '../../swarm/secrets/secret-or-config.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
-import { getStackLabel } from './present.ts';
+import { getStackLabel } from './stack-state.ts';
 
 const stackActions: ReadonlySet<string> = new Set(['deployStack', 'removeStack', 'rollbackStack']);
 const operationActions: ReadonlySet<string> = new Set(['cancelOperation', 'undoOperation']);

@@ -2,8 +2,8 @@
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { StackStep } from './plan.ts';
-import { getStackLabel, type StackState } from './present.ts';
 import { getReferencedIds } from './references.ts';
+import { getStackLabel, type StackState } from './stack-state.ts';
 
 type SwarmObject = { id: string; name: string; labels: Readonly<Record<string, string>> };
 

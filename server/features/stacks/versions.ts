@@ -14,7 +14,7 @@ import {
 } from '../../swarm/secrets/secret-or-config.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { withLocation } from './plan.ts';
-import { getStackLabel, type StackState } from './present.ts';
+import { getStackLabel, type StackState } from './stack-state.ts';
 
 export const fileKinds = {
   SECRET: { listKey: 'secrets', typeName: 'Secret', compare: 'CompareSecret' },

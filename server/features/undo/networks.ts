@@ -1,8 +1,8 @@
 // Plans the undo of a network's creation or removal.
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { StoredEvent } from '../../platform/events/event.ts';
-import type { ChangedObject } from './recorded.ts';
-import type { UndoSteps } from './restore.ts';
+import type { ChangedObject } from './changed-objects.ts';
+import type { UndoSteps } from './undo-steps.ts';
 
 /**
  * @param events the network's events, newest first. They are needed if an older Skep removed the network and

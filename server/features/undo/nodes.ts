@@ -1,13 +1,13 @@
 // Plans the undo of changes to a node's labels, availability and role.
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import type { ChangedObject } from './recorded.ts';
+import type { ChangedObject } from './changed-objects.ts';
 import {
   compareWithChange,
   type DescribeLaterChange,
   formatUndoValue,
   type UndoStep,
   type UndoSteps,
-} from './restore.ts';
+} from './undo-steps.ts';
 
 const getNodeValue = (node: NodeObservation, path: string): unknown => {
   if (path === 'role') return node.role;

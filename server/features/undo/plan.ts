@@ -8,12 +8,12 @@ import { readPastEvents } from '../../platform/events/past-events.ts';
 import type { NodeUpdater } from '../../swarm/nodes/change.ts';
 import { isUserChange } from '../../swarm/objects/compare.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
+import { type ChangedObject, collectChangedObjects } from './changed-objects.ts';
 import { planNetworkUndo } from './networks.ts';
 import { planNodeUndo } from './nodes.ts';
-import { type ChangedObject, collectChangedObjects } from './recorded.ts';
-import { type DescribeLaterChange, groupNodeSteps, mergeUndoSteps, type UndoSteps } from './restore.ts';
 import { planServiceUndo } from './services.ts';
 import { planStackUndo } from './stacks.ts';
+import { type DescribeLaterChange, groupNodeSteps, mergeUndoSteps, type UndoSteps } from './undo-steps.ts';
 
 export type UndoDeps = {
   db: Database;

@@ -6,8 +6,13 @@ import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { getUserSetFields, type Service } from '../../swarm/services/swarm-service.ts';
-import type { ChangedObject } from './recorded.ts';
-import { compareWithChange, type DescribeLaterChange, formatUndoValue, type UndoSteps } from './restore.ts';
+import type { ChangedObject } from './changed-objects.ts';
+import {
+  compareWithChange,
+  type DescribeLaterChange,
+  formatUndoValue,
+  type UndoSteps,
+} from './undo-steps.ts';
 
 /** The fields that updateService accepts in their recorded form. */
 const restorableFields: ReadonlySet<string> = new Set([

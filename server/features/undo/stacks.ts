@@ -4,7 +4,7 @@ import type { Operation } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findLastDeployment } from '../stacks/last-deployment.ts';
-import type { UndoSteps } from './restore.ts';
+import type { UndoSteps } from './undo-steps.ts';
 
 export const planStackUndo = async (db: Database, { id, clusterId, plan }: Operation): Promise<UndoSteps> => {
   const { stack } = plan as { stack: string };

@@ -13,11 +13,11 @@ import {
   startChild,
   toChildFailure,
   waitForChild,
-} from '../fleet/child.ts';
+} from '../fleet/child-operation.ts';
 import type { FleetStep } from '../fleet/fleet-plan.ts';
-import { validateSteps } from '../fleet/judge.ts';
+import { validateSteps } from '../fleet/validate-steps.ts';
 import { createUndoPlanner, type UndoDeps } from './plan.ts';
-import type { UndoStep, UndoSteps } from './restore.ts';
+import type { UndoStep, UndoSteps } from './undo-steps.ts';
 
 const permission = 'operation:undo';
 

@@ -2,10 +2,10 @@
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
-import { isWithinScope } from '../../access/rights.ts';
+import { isWithinScope } from '../../access/grants.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
-import { runSingleTarget } from '../../operations/answer.ts';
+import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted, nameTaken } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';

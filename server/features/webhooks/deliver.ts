@@ -3,7 +3,7 @@
 
 import { Webhook as Signer } from 'standardwebhooks';
 import { systemActor } from '../../audit/actor.ts';
-import type { AuditDeps } from '../../audit/audited.ts';
+import type { AuditDeps } from '../../audit/deps.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Emit } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';

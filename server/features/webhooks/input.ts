@@ -1,6 +1,6 @@
 // Input schemas that the webhook actions share.
 import * as z from 'zod';
-import { parseOutboundUrl } from '../../platform/post-address.ts';
+import { parseOutboundUrl } from '../../platform/outbound-url.ts';
 import { type AlarmKind, alarmKinds } from './alarms.ts';
 import { isLinkLocal } from './post.ts';
 

@@ -1,7 +1,7 @@
 // Creates the webhook subsystem. Its services are created before the operations exist; the alarm watcher
 // starts afterwards.
 
-import type { AuditDeps } from '../../audit/audited.ts';
+import type { AuditDeps } from '../../audit/deps.ts';
 import type { ServerIdentity } from '../../hosts/agents/server-identity.ts';
 import { createSeal } from '../../platform/seal.ts';
 import { createWebhookSender } from './deliver.ts';

@@ -1,6 +1,6 @@
 // The actions that send a delivery on request: testWebhook and redeliver.
 import * as z from 'zod';
-import { isWithinScope } from '../../access/rights.ts';
+import { isWithinScope } from '../../access/grants.ts';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWebhook, resolveWebhookTarget, type WebhookDeps } from './actions.ts';

@@ -21,7 +21,7 @@ import { rethrowAsAuditUnavailable } from '../../platform/database/database-erro
 import { failpoint } from '../../platform/failpoints.ts';
 import { Failure, isFailureCode, optionsLost } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
-import { createReadCoalescer } from '../../platform/shared-reads.ts';
+import { createReadCoalescer } from '../../platform/read-coalescer.ts';
 import type { AgentConnections, CommandEnvelope } from './agent-connections.ts';
 
 /** How a command ended, before its result is parsed. */

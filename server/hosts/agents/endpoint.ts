@@ -6,13 +6,13 @@ import type { CommandBody } from '../../../protocol/commands.ts';
 import { protocolName } from '../../../protocol/messages.ts';
 import { heartbeatSeconds } from '../../../protocol/timing.ts';
 import { refuseUpgrade } from '../../access/socket-admission.ts';
-import { createTimeSlicedQueue } from '../../platform/bounded-turns.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
+import { createTimeSlicedQueue } from '../../platform/time-sliced-queue.ts';
 import { agentLimits, createAgentAdmission } from './admission.ts';
-import { type AgentSessionDeps, createAgentSessionFactory } from './conversation.ts';
+import { type AgentSessionDeps, createAgentSessionFactory } from './agent-session.ts';
 import { type AgentTransport, type MaskError, serveAgent } from './messages.ts';
-import { createOlderAgentServer, olderProtocol } from './older-agents/speak.ts';
+import { createOlderAgentServer, olderProtocol } from './older-agents/graphql-server.ts';
 
 /**
  * The time budget per event loop iteration for all agents, so that a thousand reconnecting agents do not

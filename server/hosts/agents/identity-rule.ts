@@ -3,7 +3,7 @@
 
 import type { ParsedRequest } from '../../../protocol/messages.ts';
 import { systemActor } from '../../audit/actor.ts';
-import type { AuditDeps } from '../../audit/audited.ts';
+import type { AuditDeps } from '../../audit/deps.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host, Quarantine } from '../host.ts';
 import type { Hosts } from '../registry.ts';

@@ -3,7 +3,7 @@
 import { agentMessageSchema } from '../../../protocol/messages.ts';
 import { parseJson } from '../../../shared/json.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { AgentSession } from './conversation.ts';
+import type { AgentSession } from './agent-session.ts';
 
 /** The message transport of one agent. Its messages are delivered in order. */
 export type AgentTransport = {

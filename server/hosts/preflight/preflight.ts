@@ -8,8 +8,8 @@ import { Failure } from '../../platform/failure.ts';
 import { findHost, type GetClusterScope, getReachableHost } from '../actions.ts';
 import { listCandidateAddresses } from '../addresses.ts';
 import type { AgentConnections } from '../agents/agent-connections.ts';
+import type { HostDeps } from '../deps.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from '../host.ts';
-import type { HostDeps } from '../parts.ts';
 import { checkAddressPool, checkNetworkSubnets, type ListClusterNetworks } from './address-pool.ts';
 import { checkBlockedPorts, checkTakenPorts, checkUntestedPorts } from './blocked-ports.ts';
 import {

@@ -2,7 +2,7 @@
 
 import { SignedHeadRef } from '../../audit/schema/head.ts';
 import { builder, withPermission } from '../../graphql/builder.ts';
-import type { Contradiction, Witness } from '../agents/history-witness.ts';
+import type { Contradiction, Witness } from '../agents/audit-witnesses.ts';
 import { HostRef } from './host.ts';
 
 const AuditContradictionRef = builder.objectRef<Contradiction>('AuditContradiction').implement({

@@ -2,7 +2,7 @@
 // none.
 import { closeSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { createFolder } from '../../../shared/make-folder.ts';
+import { createFolder } from '../../../shared/create-folder.ts';
 import { failpoint } from '../failpoints.ts';
 import { backUpDatabase, checkIntegrity } from './back-up.ts';
 import { DatabaseError } from './database-error.ts';

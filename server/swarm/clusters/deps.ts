@@ -1,5 +1,5 @@
 import type { GetClusterScope } from '../../hosts/actions.ts';
-import type { HostDeps } from '../../hosts/parts.ts';
+import type { HostDeps } from '../../hosts/deps.ts';
 import type { Managers } from './managers/managers.ts';
 import type { Clusters } from './registry.ts';
 

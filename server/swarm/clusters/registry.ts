@@ -4,7 +4,7 @@
 import type { Cluster as Row } from '../../../prisma/generated/client.ts';
 import { hints } from '../../../shared/hints.ts';
 import { externalActor } from '../../audit/actor.ts';
-import type { AuditDeps } from '../../audit/audited.ts';
+import type { AuditDeps } from '../../audit/deps.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Change, Emit } from '../../platform/events/event.ts';

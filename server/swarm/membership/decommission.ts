@@ -7,7 +7,7 @@ import { hints } from '../../../shared/hints.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
-import { skipTarget } from '../../operations/skip-rest.ts';
+import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
@@ -26,7 +26,7 @@ import {
 import { previewDrain } from '../nodes/preview.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
-import { isDemotionReachable, validateDemotion } from '../nodes/weigh-roles.ts';
+import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
 import { hasLeft } from './cleanup.ts';
 import type { MembershipDeps } from './join.ts';
 import { awaitDown, leaveHost } from './leave.ts';

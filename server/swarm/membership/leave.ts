@@ -8,7 +8,7 @@ import { type Host, hostOffline } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
-import { checkGuards } from '../../operations/verdict.ts';
+import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
@@ -20,7 +20,7 @@ import { parseSwarmSettings } from '../clusters/settings.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
-import { isDemotionReachable, validateDemotion } from '../nodes/weigh-roles.ts';
+import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
 import type { MembershipDeps } from './join.ts';
 import { checkForcedLeave } from './leave-by-force.ts';
 

@@ -7,7 +7,7 @@ import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { checkGuards } from '../../operations/verdict.ts';
+import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';

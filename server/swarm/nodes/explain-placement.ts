@@ -1,9 +1,9 @@
 // Explains why no node, or only some nodes, can run a task: as one sentence with counts, and per node. All
 // functions are pure.
 
-import type { TaskRequirements } from './needs.ts';
 import { countFreeSlots, findRefusals, type NodeCapacity, type Refusal } from './placement.ts';
 import type { Cause } from './task-cause.ts';
+import type { TaskRequirements } from './task-requirements.ts';
 
 export type ExcludedNode = { id: string; hostname: string; refusals: Refusal[] };
 export type Placement = {

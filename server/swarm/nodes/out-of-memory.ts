@@ -1,7 +1,7 @@
 // Explains why a task was killed. Only the engine that ran it knows about its memory and health checks; the
 // managers do not.
 import { redactText } from '../../../shared/redact.ts';
-import type { HostDeps } from '../../hosts/parts.ts';
+import type { HostDeps } from '../../hosts/deps.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import type { Task } from './tasks.ts';
 

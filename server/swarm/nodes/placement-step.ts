@@ -1,6 +1,6 @@
 // Suggests the smallest change that lets an unschedulable task run. All functions are pure.
 
-import { sh } from '../../../shared/shell-word.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import type { ExcludedNode, Placement } from './explain-placement.ts';
 import type { Refusal } from './placement.ts';

@@ -9,8 +9,8 @@ import {
   matchesAllConstraints,
   matchesConstraint,
 } from './constraints.ts';
-import type { TaskRequirements } from './needs.ts';
 import { type Predicate, predicate } from './predicate.ts';
+import type { TaskRequirements } from './task-requirements.ts';
 import { hasNotEnded } from './tasks.ts';
 import type { Service } from './workload.ts';
 

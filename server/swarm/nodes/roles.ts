@@ -2,7 +2,7 @@
 // https://docs.docker.com/engine/swarm/manage-nodes/#promote-or-demote-a-node
 import { defineAction, type Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
-import { checkGuards } from '../../operations/verdict.ts';
+import { checkGuards } from '../../operations/validation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
@@ -13,7 +13,7 @@ import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNo
 import type { FindNodes } from './reference.ts';
 import { sortForDemotion } from './role-rules.ts';
 import type { RoleSettler } from './settle.ts';
-import { isDemotionReachable, validateDemotion, validatePromotion } from './weigh-roles.ts';
+import { isDemotionReachable, validateDemotion, validatePromotion } from './validate-roles.ts';
 
 /**
  * A node whose engine has not finished its demotion takes about 32 seconds to become a manager again

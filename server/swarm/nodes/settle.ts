@@ -2,7 +2,7 @@
 // complete, the engine waits 16 seconds twice before it applies either (swarmkit node/node.go,
 // superviseManager).
 
-import type { HostDeps } from '../../hosts/parts.ts';
+import type { HostDeps } from '../../hosts/deps.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import type { Change } from '../../platform/events/event.ts';

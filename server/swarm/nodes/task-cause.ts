@@ -2,7 +2,7 @@
 // functions are pure. The start of an engine's error text varies with the versions of Docker, runc and
 // containerd, so only the end is compared. The texts were observed on engines 20.10 and 28.5.
 
-import { sh } from '../../../shared/shell-word.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { isPullError } from './pull-error.ts';

@@ -2,7 +2,7 @@
 // host.
 import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
-import type { HostDeps } from '../../hosts/parts.ts';
+import type { HostDeps } from '../../hosts/deps.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from './out-of-memory.ts';

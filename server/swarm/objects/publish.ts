@@ -2,7 +2,7 @@
 // records.
 
 import { externalActor } from '../../audit/actor.ts';
-import type { AuditDeps } from '../../audit/audited.ts';
+import type { AuditDeps } from '../../audit/deps.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { loadAttribution } from '../clusters/changes/attribution.ts';

@@ -1,7 +1,7 @@
 // Resolves an image name in its registry through a manager's engine, or explains why that failed.
 
 import type { ResultOf } from '../../../protocol/results.ts';
-import { sh } from '../../../shared/shell-word.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';

@@ -7,7 +7,7 @@ import { Failure } from '../../platform/failure.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { labelsInputSchema } from '../nodes/labels.ts';
-import { createSecretOrConfig } from './make.ts';
+import { createSecretOrConfig } from './create-object.ts';
 import {
   readSecretsOrConfigs,
   type SecretOrConfigKind,

@@ -6,7 +6,7 @@ import { Failure } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
-import type { ServicesDeps } from './parts.ts';
+import type { ServicesDeps } from './deps.ts';
 import type { ServiceRead } from './read.ts';
 
 /**

@@ -14,8 +14,8 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { getCredentialCommands, resolveRegistryAuth } from '../registries/credentials.ts';
 import { authorizeRollback } from './authorize-rollback.ts';
 import { converge } from './converge.ts';
+import { requireService, type ServicesDeps } from './deps.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
-import { requireService, type ServicesDeps } from './parts.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';

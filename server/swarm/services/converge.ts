@@ -4,7 +4,7 @@
 
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
-import { skipTarget } from '../../operations/skip-rest.ts';
+import { skipTarget } from '../../operations/skip-targets.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
@@ -15,7 +15,7 @@ import {
   keepsFailing,
   lacksImage,
   summarizeTaskErrors,
-} from './standing.ts';
+} from './rollout-status.ts';
 import type { Service } from './swarm-service.ts';
 
 const pollIntervalMs = 250;

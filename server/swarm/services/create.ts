@@ -16,6 +16,7 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { getCredentialCommands, imageInputFields, resolveRegistryAuth } from '../registries/credentials.ts';
 import { converge } from './converge.ts';
+import type { ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceNameSchema } from './input.ts';
 import { findIpvsWarnings } from './kernels.ts';
 import {
@@ -26,7 +27,6 @@ import {
   type ServiceOptionsInput,
   toSpecChange,
 } from './options.ts';
-import type { ServicesDeps } from './parts.ts';
 import { getPullContext, type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
 import {
@@ -38,7 +38,7 @@ import {
 import { assertSpecOnly, specInputSchema, specToOptions } from './raw-spec.ts';
 import { checkSwapSupport, setsSwap, swapDroppedFailure } from './swap.ts';
 import { getUserSetFields } from './swarm-service.ts';
-import { findServiceValidationFailure } from './unacceptable.ts';
+import { findServiceValidationFailure } from './validate-service.ts';
 import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const { image: _, ...otherInputs } = optionInputs;

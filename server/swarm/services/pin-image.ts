@@ -1,7 +1,7 @@
 // Pins a service's image to the digest that its tag currently has in the registry, so that all nodes run the
 // same image. https://github.com/moby/moby/blob/master/client/service_create.go
 import type { Json } from '../../../shared/json.ts';
-import { toFamiliarImage } from '../../../stack-file/container.ts';
+import { toFamiliarImage } from '../../../stack-file/container-spec.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { resolveRegistryAuth, type ServiceImage } from '../registries/credentials.ts';

@@ -2,9 +2,9 @@
 import type { Json } from '../../../shared/json.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { formatExclusionReasons } from '../nodes/explain-placement.ts';
-import { getTaskRequirements, type TaskRequirements } from '../nodes/needs.ts';
+import { getTaskRequirements, type TaskRequirements } from '../nodes/task-requirements.ts';
+import type { ServicesDeps } from './deps.ts';
 import { mergeSpecChange, type ServiceOptionsInput, toSpecChange } from './options.ts';
-import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
 
 /**

@@ -5,14 +5,14 @@ import { getDockerConfigKey, getImageRegistry, normalizeRegistryName } from '../
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
-import { skipPendingTargets } from '../../operations/skip-rest.ts';
+import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.ts';
 import { findCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { usesSavedCredentials } from '../registries/credentials.ts';
 import { explainRegistryError } from '../registries/read-image.ts';
-import { getServiceLock, requireService, type ServicesDeps } from './parts.ts';
+import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { getPullContext } from './pin-image.ts';
 import type { Service } from './swarm-service.ts';
 

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { toCommandFailure } from '../../hosts/agents/commands.ts';
 import { defineAction } from '../../operations/action.ts';
-import { skipTarget } from '../../operations/skip-rest.ts';
+import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
@@ -11,8 +11,8 @@ import { getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
-import { requireService, resolveService, type ServicesDeps } from './parts.ts';
 import { isStuck } from './stuck.ts';
 import { getUserSetFields } from './swarm-service.ts';
 import { warnOfMixedEngines } from './warnings.ts';

@@ -13,7 +13,7 @@ import { canQueryManager } from '../clusters/managers/query-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { createNameFilter, listServiceNames } from '../clusters/object-rules/visible-names.ts';
-import { createCommands } from '../secrets/make.ts';
+import { createCommands } from '../secrets/create-object.ts';
 import {
   findSecretOrConfig,
   findServicesUsing,
@@ -24,10 +24,10 @@ import {
   secretOrConfigNameSchema,
 } from '../secrets/secret-or-config.ts';
 import { withValueFields } from '../secrets/value.ts';
+import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
+import { executeRotation, type RotationPlan } from './execute-rotation.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
-import { executeRotation, type RotationPlan } from './move-over.ts';
 import { chooseNextVersionName, hasNonFileReference } from './new-version.ts';
-import { getServiceLock, requireService, type ServicesDeps } from './parts.ts';
 import { getHostAccessGrants } from './privileged.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 

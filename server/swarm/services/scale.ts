@@ -7,12 +7,12 @@ import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { changeService } from './change.ts';
+import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
-import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './parts.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
+import { createProgressAggregator } from './progress-aggregator.ts';
 import { isStuck } from './stuck.ts';
-import { createProgressAggregator } from './sum.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const inputSchema = z.object({

@@ -1,6 +1,6 @@
 // The swap settings of a service need Engine 29. Older engines and agents drop them without an error.
 import { getAtPath, type Json } from '../../../shared/json.ts';
-import { sh } from '../../../shared/shell-word.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type Cluster, findLeader } from '../clusters/cluster.ts';

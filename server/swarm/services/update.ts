@@ -16,6 +16,7 @@ import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { changeService } from './change.ts';
+import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { warnOfRemovedEntries } from './differences.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
 import { findIpvsWarnings } from './kernels.ts';
@@ -26,7 +27,6 @@ import {
   type ServiceOptionsInput,
   toSpecChange,
 } from './options.ts';
-import { requireService, resolveService, type ServicesDeps } from './parts.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
 import { changesWorkload, findHostAccess, getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
@@ -42,7 +42,7 @@ import { findPortDeadlock, warnIfAllAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
 import { checkSwapSupport } from './swap.ts';
 import { getEnvName } from './swarm-service.ts';
-import { findServiceValidationFailure } from './unacceptable.ts';
+import { findServiceValidationFailure } from './validate-service.ts';
 import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const inputSchema = z.object({

@@ -1,8 +1,8 @@
 // Runs command lines with docker's own CLI, and with `skep` inside this process, which is faster than a
 // hundred child processes.
 import { spawn } from 'node:child_process';
+import { normalizeBooleanFlags } from '../../../cli/boolean-flags.ts';
 import type { ExitState } from '../../../cli/command.ts';
-import { normalizeBooleanFlags } from '../../../cli/plain-flags.ts';
 import { createProgram } from '../../../cli/program.ts';
 
 export type CommandOutput = { out: string; failure: string | null };

@@ -6,8 +6,8 @@ import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
+import { normalizeSpec } from './normalize-spec.ts';
 import { type CommandOutput, runDocker, runSkep } from './run-command.ts';
-import { normalizeSpec } from './specifications.ts';
 
 export type SampleSwarm = {
   system: System;

@@ -1,7 +1,7 @@
 // Compares what Skep reported with what really happened, according to the simulation's journal and the
 // agents' journals.
 import type { Effect } from '../../../lab/simulated/effect.ts';
-import { type JournalLine, readJournal } from '../../support/commands.ts';
+import { type JournalLine, readJournal } from '../../support/agent-journal.ts';
 import type { Arena } from './arena.ts';
 import type { StoredOperation, StoredState } from './database.ts';
 

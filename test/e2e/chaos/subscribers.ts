@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
-import { subscribe } from '../../support/live.ts';
+import { subscribe } from '../../support/ws-subscriber.ts';
 import type { Arena } from './arena.ts';
 import type { StoredState } from './database.ts';
 

@@ -1,11 +1,11 @@
 // docs/api.md, on SIMULATED engines: a key, a query by curl, a mutation, and the subscription that shows it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import type { Subscriber } from '../../support/live.ts';
-import { createManualShell, readBashExamples } from '../../support/reader.ts';
+import { createManualShell, readBashExamples } from '../../support/manual-shell.ts';
 import { snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
+import type { Subscriber } from '../../support/ws-subscriber.ts';
 
 describe('docs/api.md, on SIMULATED engines', () => {
   let system: System;

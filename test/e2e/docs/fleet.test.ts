@@ -3,11 +3,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { changeNode } from '../../support/docker.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import type { Subscriber } from '../../support/live.ts';
-import { createManualShell, type ManualShell, readBashExamples } from '../../support/reader.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/manual-shell.ts';
 import { readSnippets, snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
+import type { Subscriber } from '../../support/ws-subscriber.ts';
 
 const page = 'docs/fleet.md';
 

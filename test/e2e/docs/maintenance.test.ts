@@ -1,7 +1,7 @@
 // docs/maintenance.md, on SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readShellBlocks } from '../../support/boxes.ts';
-import { createManualShell, type ManualShell, readBashExamples } from '../../support/reader.ts';
+import { readShellBlocks } from '../../support/doc-commands.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/manual-shell.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 const page = 'docs/maintenance.md';

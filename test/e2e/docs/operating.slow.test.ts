@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createRequester } from '../../../lab/client.ts';
 import { reservePort } from '../../../lab/processes.ts';
-import { readShellBlocks } from '../../support/boxes.ts';
-import { readAudit } from '../../support/history.ts';
+import { readAudit } from '../../support/audit-log.ts';
+import { readShellBlocks } from '../../support/doc-commands.ts';
 import {
   createLaterRelease,
   getReleaseClockEnv,

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { waitForClusterState } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
-import { readShellBlocks } from '../../support/boxes.ts';
-import { createManualShell, type ManualShell } from '../../support/reader.ts';
+import { readShellBlocks } from '../../support/doc-commands.ts';
+import { createManualShell, type ManualShell } from '../../support/manual-shell.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 

@@ -1,11 +1,11 @@
 // docs/services.md, on SIMULATED engines, which have every image at once: real ones would fetch nginx from a registry.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import type { Subscriber } from '../../support/live.ts';
-import { createManualShell, type ManualShell, readBashExamples } from '../../support/reader.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/manual-shell.ts';
 import { snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
+import type { Subscriber } from '../../support/ws-subscriber.ts';
 
 const page = 'docs/services.md';
 

@@ -151,7 +151,7 @@ describe('names in the documents', () => {
     const known = new Set(
       [
         ...source,
-        'test/support/booted.ts',
+        'test/support/booted-machine.ts',
         'test/support/postgres-setup.ts',
         'test/support/random.ts',
         'packages/install/agent.sh',

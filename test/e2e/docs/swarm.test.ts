@@ -2,9 +2,9 @@
 // page describes.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { readShellBlocks } from '../../support/boxes.ts';
+import { readShellBlocks } from '../../support/doc-commands.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import { createManualShell, type ManualShell, readBashExamples } from '../../support/reader.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/manual-shell.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 

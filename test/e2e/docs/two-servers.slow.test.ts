@@ -12,7 +12,7 @@ import type { LabHost } from '../../../lab/host.ts';
 import { startMachines } from '../../../lab/machines.ts';
 import { startPostgres } from '../../../lab/postgres.ts';
 import { createAgentEnv, reservePort } from '../../../lab/processes.ts';
-import { readShellBlocks } from '../../support/boxes.ts';
+import { readShellBlocks } from '../../support/doc-commands.ts';
 import { listNodes } from '../../support/docker.ts';
 import { skepFile } from '../../support/skep.ts';
 import { until } from '../../support/until.ts';

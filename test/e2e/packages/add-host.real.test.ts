@@ -17,10 +17,10 @@ import {
   pasteOnHost,
   startBareServer,
 } from '../../support/bare-hosts.ts';
-import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
-import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
+import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted-machine.ts';
+import { readShellBlocks, runScriptOn } from '../../support/doc-commands.ts';
+import { connectToLabServer, type LabServerClient } from '../../support/lab-server-client.ts';
 import { extractReleaseProgram, newestRelease } from '../../support/releases.ts';
-import { connectToLabServer, type LabServerClient } from '../../support/server-inside.ts';
 import { skepFile } from '../../support/skep.ts';
 import { until } from '../../support/until.ts';
 

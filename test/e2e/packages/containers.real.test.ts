@@ -4,11 +4,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { findRealEngineBlocker } from '../../../lab/machines.ts';
-import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
+import { readAudit } from '../../support/audit-log.ts';
+import { readShellBlocks, runScriptOn } from '../../support/doc-commands.ts';
 import { docker } from '../../support/docker.ts';
-import { readAudit } from '../../support/history.ts';
 import { createImageBuildContext, type ImageBuildContext } from '../../support/images.ts';
-import { connectToLabServer, findFirstAdminKey, type LabServerClient } from '../../support/server-inside.ts';
+import {
+  connectToLabServer,
+  findFirstAdminKey,
+  type LabServerClient,
+} from '../../support/lab-server-client.ts';
 
 const [startServer = '', ...moreOfInstalling] = readShellBlocks(
   'docs/install.md',

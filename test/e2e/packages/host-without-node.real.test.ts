@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { type BareServer, startBareServer } from '../../support/bare-hosts.ts';
-import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
-import { connectToLabServer, type LabServerClient } from '../../support/server-inside.ts';
+import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted-machine.ts';
+import { connectToLabServer, type LabServerClient } from '../../support/lab-server-client.ts';
 
 /*
  * The engine's socket gets an unusual path, so that the agent works only if the setting passes through sudo. Where sudo

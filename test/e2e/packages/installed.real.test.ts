@@ -13,8 +13,8 @@ import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../..
 import { findRealEngineBlocker } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
 import { installCurl, pasteOnHost, resetToBareHost } from '../../support/bare-hosts.ts';
-import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
-import { findFirstAdminKey } from '../../support/server-inside.ts';
+import { findCommands, readShellBlocks, runScriptOn } from '../../support/doc-commands.ts';
+import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { until } from '../../support/until.ts';
 
 const run = promisify(execFile);

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { reservePort } from '../../../lab/processes.ts';
 import { startFakeEngine } from '../../agent/fake-engine.ts';
 import { startConnectProxy } from '../../support/connect-proxy.ts';
-import { signInAsUser, startOidcFixture } from '../../support/oidc-world.ts';
+import { signInAsUser, startOidcFixture } from '../../support/oidc-fixture.ts';
 import { startSecureApp } from '../../support/secure-app.ts';
 import { until } from '../../support/until.ts';
 

@@ -9,12 +9,16 @@ import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { findRealEngineBlocker } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
-import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
+import { findCommands, readShellBlocks, runScriptOn } from '../../support/doc-commands.ts';
 import { callDocker, docker } from '../../support/docker.ts';
 import { createImageBuildContext, type ImageBuildContext } from '../../support/images.ts';
+import {
+  connectToLabServer,
+  findFirstAdminKey,
+  type LabServerClient,
+} from '../../support/lab-server-client.ts';
 import { waitForAgents } from '../../support/operations.ts';
 import type { Perform } from '../../support/perform.ts';
-import { connectToLabServer, findFirstAdminKey, type LabServerClient } from '../../support/server-inside.ts';
 import { until } from '../../support/until.ts';
 
 const page = 'docs/install.md';

@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
-import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
-import { readShellBlocks } from '../../support/boxes.ts';
-import { findFirstAdminKey } from '../../support/server-inside.ts';
+import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted-machine.ts';
+import { readShellBlocks } from '../../support/doc-commands.ts';
+import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));

@@ -1,9 +1,9 @@
 // The server is killed right after it changed an account, a key or a webhook, and must report the true
 // outcome afterwards.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { requestSession, signIn } from '../../support/console.ts';
-import { findAuditFaults, readAudit } from '../../support/history.ts';
-import { runKilledAtFailpoint } from '../../support/killed.ts';
+import { findAuditFaults, readAudit } from '../../support/audit-log.ts';
+import { requestSession, signIn } from '../../support/console-session.ts';
+import { runKilledAtFailpoint } from '../../support/kill-at-failpoint.ts';
 import { createPerform, type PerformResult } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 

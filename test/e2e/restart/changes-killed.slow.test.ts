@@ -1,10 +1,10 @@
 // The server is killed after a command took effect. The change is still in the audit log and can be undone.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
+import { readAudit } from '../../support/audit-log.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { readAudit } from '../../support/history.ts';
-import { runKilledAtFailpoint } from '../../support/killed.ts';
+import { runKilledAtFailpoint } from '../../support/kill-at-failpoint.ts';
 import { createPerform } from '../../support/perform.ts';
 import { createService } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';

@@ -1,7 +1,7 @@
 // The server or the agent is killed while a host is enrolled: it becomes one host, once, with the secret that it has.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type AgentProcess, startAgent } from '../../../lab/processes.ts';
-import { findAuditFaults, readAudit } from '../../support/history.ts';
+import { findAuditFaults, readAudit } from '../../support/audit-log.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 

@@ -2,11 +2,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callEngine } from '../../../lab/engines/engine-http.ts';
+import { findCommandsStartedTwice } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
-import { findCommandsStartedTwice } from '../../support/commands.ts';
+import { findAuditFaults, readExternalChanges } from '../../support/audit-log.ts';
 import { type EngineNode, listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
 import { runConcurrently } from '../../support/labels.ts';
 import { startOperation, waitForOperation } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';

@@ -1,12 +1,12 @@
 // The server is killed while it creates a network, a secret or a config. The object is created at most once,
 // and the reported outcome matches.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findCommandsStartedTwice } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
-import { findCommandsStartedTwice } from '../../support/commands.ts';
+import { findAuditFaults } from '../../support/audit-log.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { findAuditFaults } from '../../support/history.ts';
-import { runKilledAtFailpoint } from '../../support/killed.ts';
+import { runKilledAtFailpoint } from '../../support/kill-at-failpoint.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 describe(`a server that is killed while it creates an object, on ${enginesLabel}`, () => {

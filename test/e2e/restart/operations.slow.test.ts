@@ -1,10 +1,10 @@
 // Operations that outlive their request: idempotency keys, cancellation, and a server shutdown under load.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
-import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
+import { findAuditFaults, readAudit, readExternalChanges } from '../../support/audit-log.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { findAuditFaults, readAudit, readExternalChanges } from '../../support/history.ts';
 import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';

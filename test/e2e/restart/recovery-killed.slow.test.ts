@@ -3,10 +3,10 @@
 import { describe, expect, it } from 'vitest';
 import type { EngineKind } from '../../../lab/machines.ts';
 import { readCluster, waitForClusterState } from '../../server/swarm/membership/recovery-steps.ts';
+import { findCommandsStartedTwice, listJournaledCommands, readJournal } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
-import { findCommandsStartedTwice, listJournaledCommands, readJournal } from '../../support/commands.ts';
+import { findAuditFaults, readExternalChanges } from '../../support/audit-log.ts';
 import { engines as asked, enginesLabel } from '../../support/engines.ts';
-import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
 import { startOperation, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';

@@ -5,12 +5,12 @@ import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'nod
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
-import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
+import { readAudit } from '../../support/audit-log.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { readAudit } from '../../support/history.ts';
 import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';

@@ -2,11 +2,11 @@
 // accurate outcome.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
-import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
+import { findAuditFaults, readExternalChanges } from '../../support/audit-log.ts';
 import { callDocker, listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
 import { startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
 import { repetitions } from '../../support/repetitions.ts';

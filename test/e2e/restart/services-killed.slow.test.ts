@@ -3,12 +3,12 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
-import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
+import { findAuditFaults } from '../../support/audit-log.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { findAuditFaults } from '../../support/history.ts';
-import { runKilledAtFailpoint } from '../../support/killed.ts';
+import { runKilledAtFailpoint } from '../../support/kill-at-failpoint.ts';
 import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import { repetitions } from '../../support/repetitions.ts';

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
-import { runKilledAtFailpoint } from '../../support/killed.ts';
+import { runKilledAtFailpoint } from '../../support/kill-at-failpoint.ts';
 import { createPerform } from '../../support/perform.ts';
 import { gracefulCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';

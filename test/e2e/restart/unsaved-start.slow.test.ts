@@ -2,11 +2,11 @@
 // command shows that it had. On SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readLog } from '../../../lab/processes.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/agent-journal.ts';
 import { at } from '../../support/at.ts';
-import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
+import { findAuditFaults } from '../../support/audit-log.ts';
 import { callDocker, listNodes } from '../../support/docker.ts';
-import { findAuditFaults } from '../../support/history.ts';
-import { restartKilledServer } from '../../support/killed.ts';
+import { restartKilledServer } from '../../support/kill-at-failpoint.ts';
 import { startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import { createService, ignoreSigtermCommand } from '../../support/services.ts';

@@ -9,7 +9,7 @@ import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { at } from '../../support/at.ts';
-import { readAudit } from '../../support/history.ts';
+import { readAudit } from '../../support/audit-log.ts';
 import { readOperation } from '../../support/operations.ts';
 import {
   addMigration,

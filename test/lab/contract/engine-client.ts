@@ -11,7 +11,7 @@ import {
   messageSchema,
   nodeSchema,
   swarmSchema,
-} from './engine-shapes.ts';
+} from './engine-schemas.ts';
 
 export type EngineResponse = {
   readonly status: number;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { gracefulCommand } from '../../support/services.ts';
 import { describeContract, type Member } from './describe-contract.ts';
-import { containerSchema, serviceSchema, taskSchema } from './engine-shapes.ts';
+import { containerSchema, serviceSchema, taskSchema } from './engine-schemas.ts';
 import { getNodeId, initSwarm, joinSwarm, until, updateNodeSpec } from './swarm-steps.ts';
 
 const FINAL = ['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned'];

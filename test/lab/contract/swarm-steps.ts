@@ -1,7 +1,7 @@
 // Steps that the contract tests share: creating a swarm, joining it, and waiting for its state to change.
 import { expect, vi } from 'vitest';
 import type { Member } from './describe-contract.ts';
-import type { EngineNode } from './engine-shapes.ts';
+import type { EngineNode } from './engine-schemas.ts';
 
 /** The address and port on which a manager listens. */
 export const LISTEN = { ListenAddr: '0.0.0.0:2377' } as const;

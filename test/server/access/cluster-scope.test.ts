@@ -12,7 +12,7 @@ import {
 } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { signIn } from '../../support/console.ts';
+import { signIn } from '../../support/console-session.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { createObjectsWithEvents } from '../../support/objects.ts';

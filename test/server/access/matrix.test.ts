@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { buildSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readAuditHead } from '../../support/audit-log.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { readAuditHead } from '../../support/history.ts';
 import { createObjectsWithEvents } from '../../support/objects.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';

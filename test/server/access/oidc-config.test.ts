@@ -12,7 +12,7 @@ import {
   resolveClusterIds,
   resolveGroupGrants,
 } from '../../../server/access/oidc-groups.ts';
-import { deriveUserId } from '../../../server/access/persons.ts';
+import { deriveUserId } from '../../../server/access/users.ts';
 import { readConfig } from '../../../server/config/config.ts';
 
 let dir: string;

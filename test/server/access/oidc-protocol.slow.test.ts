@@ -7,16 +7,21 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { reservePort, type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { signInStartsPerMinute } from '../../../server/access/oidc-endpoint.ts';
-import { getOrigin } from '../../support/console.ts';
+import { getOrigin } from '../../support/console-session.ts';
 import {
   authenticateAtProvider,
   createHeadlessBrowser,
   parseSignInResult,
   signInWithOidc,
 } from '../../support/oidc-browser.ts';
+import {
+  clientSecret,
+  signInAsUser,
+  startOidcFixture,
+  writeOidcSettings,
+} from '../../support/oidc-fixture.ts';
 import { type Forgery, type ForgingProvider, startForgingProvider } from '../../support/oidc-forger.ts';
 import { startProvider } from '../../support/oidc-provider.ts';
-import { clientSecret, signInAsUser, startOidcFixture, writeOidcSettings } from '../../support/oidc-world.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { getOrigin, requestSession, signIn, signOut } from '../../support/console.ts';
+import { getOrigin, requestSession, signIn, signOut } from '../../support/console-session.ts';
 import { createHeadlessBrowser, signInWithOidc } from '../../support/oidc-browser.ts';
 import {
   clientSecret,
@@ -13,7 +13,7 @@ import {
   type SignedInUser,
   signInAsUser,
   startOidcFixture,
-} from '../../support/oidc-world.ts';
+} from '../../support/oidc-fixture.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';

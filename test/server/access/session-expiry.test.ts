@@ -2,10 +2,10 @@
 // the audit log cannot be written.
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
-import { createPrincipals } from '../../../server/access/holders.ts';
-import { createUsers } from '../../../server/access/persons.ts';
+import { createPrincipals } from '../../../server/access/principals.ts';
 import { createSessions, maxSessions, signInsPerMinute } from '../../../server/access/sessions.ts';
 import { createTickets, maxTickets } from '../../../server/access/tickets.ts';
+import { createUsers } from '../../../server/access/users.ts';
 import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createLog } from '../../../server/platform/log.ts';

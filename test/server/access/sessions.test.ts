@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
-import { getOrigin, requestSession, signIn, signOut } from '../../support/console.ts';
+import { getOrigin, requestSession, signIn, signOut } from '../../support/console-session.ts';
 import { queryDatabase } from '../../support/database.ts';
 import { createFreezableProcessClock } from '../../support/frozen-clock.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';

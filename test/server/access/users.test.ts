@@ -1,10 +1,10 @@
 // Tests the expiry of users, which takes hours on a running server, and their state across restarts.
 import { expect, it, vi } from 'vitest';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
-import { createPrincipals, toActor } from '../../../server/access/holders.ts';
-import { createUsers, deriveUserId, type User, type Users } from '../../../server/access/persons.ts';
+import { createPrincipals, toActor } from '../../../server/access/principals.ts';
 import { createSessions } from '../../../server/access/sessions.ts';
 import { createTickets } from '../../../server/access/tickets.ts';
+import { createUsers, deriveUserId, type User, type Users } from '../../../server/access/users.ts';
 import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createLog } from '../../../server/platform/log.ts';

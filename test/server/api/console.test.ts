@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { requestSession } from '../../support/console.ts';
-import { type InProcessServer, startInProcessServer } from '../../support/inside.ts';
+import { requestSession } from '../../support/console-session.ts';
+import { type InProcessServer, startInProcessServer } from '../../support/in-process.ts';
 import { sendBytes } from './raw.ts';
 
 const page = '<!doctype html><title>Skep</title><script type="module" src="/assets/app-1a2b.js"></script>';

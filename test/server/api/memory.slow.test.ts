@@ -9,17 +9,12 @@ import WebSocket from 'ws';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { protocolName } from '../../../protocol/messages.ts';
-import { createRateLimiter, maxTrackedKeys } from '../../../server/access/attempts.ts';
+import { createRateLimiter, maxTrackedKeys } from '../../../server/access/rate-limits.ts';
 import { createReadDocument } from '../../../server/api/document.ts';
 import { schema } from '../../../server/api/schema.ts';
 import { agentLimits } from '../../../server/hosts/agents/admission.ts';
 import { createAgentConnection } from '../../../server/hosts/agents/agent-connections.ts';
-import {
-  type AgentKey,
-  connectFakeAgent,
-  createAgentKey,
-  enrolFakeAgent,
-} from '../../support/hand-made-agent.ts';
+import { type AgentKey, connectFakeAgent, createAgentKey, enrolFakeAgent } from '../../support/fake-agent.ts';
 import { until } from '../../support/until.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
-import { createRateLimiter, toSourceKey } from '../../../server/access/attempts.ts';
+import { createRateLimiter, toSourceKey } from '../../../server/access/rate-limits.ts';
 import { runConcurrently } from '../../support/labels.ts';
 import { until } from '../../support/until.ts';
 import { graphqlTransports } from './both-transports.ts';

@@ -19,7 +19,7 @@ const run = (program: string, args: readonly string[]): { status: number | null;
 
 describe('the printed schemas', () => {
   it('match the code', () => {
-    expect(run('server/api/print.ts', ['--check'])).toEqual({ status: 0, output: '' });
+    expect(run('server/api/print-schema.ts', ['--check'])).toEqual({ status: 0, output: '' });
   });
 
   it('name the permission of every root field', () => {

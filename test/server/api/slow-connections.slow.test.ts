@@ -9,7 +9,7 @@ import WebSocket from 'ws';
 import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
-import { startInProcessServer } from '../../support/inside.ts';
+import { startInProcessServer } from '../../support/in-process.ts';
 import { runConcurrently } from '../../support/labels.ts';
 import { transports } from '../../support/transports.ts';
 import { until } from '../../support/until.ts';

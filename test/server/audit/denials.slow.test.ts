@@ -8,11 +8,11 @@ import { Failure } from '../../../server/platform/failure.ts';
 import { createLog } from '../../../server/platform/log.ts';
 import { createClock } from '../../../shared/clock.ts';
 import { engines } from '../../support/engines.ts';
-import { connect, subscribe } from '../../support/live.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
+import { connect, subscribe } from '../../support/ws-subscriber.ts';
 import { createTemporaryDatabase } from '../platform/temporary-database.ts';
 
 const total = (records: readonly Record<string, any>[]): number =>

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createRequester } from '../../../lab/client.ts';
 import { startServer } from '../../../lab/processes.ts';
-import { verifyOffline } from '../../support/offline.ts';
+import { verifyOffline } from '../../support/offline-verifier.ts';
 import { until } from '../../support/until.ts';
-import { writeAuditLog } from './write-history.ts';
+import { writeAuditLog } from './write-audit-log.ts';
 
 const records = 10_000;
 

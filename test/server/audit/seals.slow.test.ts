@@ -5,7 +5,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postgresLacks, type Query, withDatabase } from '../../support/database.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { verifyOffline } from '../../support/offline.ts';
+import { verifyOffline } from '../../support/offline-verifier.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readAuditRecords } from '../../support/transcript.ts';

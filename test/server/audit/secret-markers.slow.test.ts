@@ -2,9 +2,9 @@
 // stores or shows one.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
+import { readAudit } from '../../support/audit-log.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { readAudit } from '../../support/history.ts';
 import { createMarkers, readAllFiles, readAsViewer } from '../../support/markers.ts';
 import { startOtlpReceiver as startCollector } from '../../support/otlp.ts';
 import { createPerform, type Perform, type PerformResult } from '../../support/perform.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { queryDatabase } from '../../support/database.ts';
-import { createAgentKey, enrolFakeAgent } from '../../support/hand-made-agent.ts';
+import { createAgentKey, enrolFakeAgent } from '../../support/fake-agent.ts';
 import { type SecureApp, startSecureApp } from '../../support/secure-app.ts';
 
 let folder: string;

@@ -8,8 +8,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { postgresLacks } from '../../support/database.ts';
+import { connectFakeAgent, formatAttachProof } from '../../support/fake-agent.ts';
 import { connectFleetHost, type FleetConnection, type FleetHost, seedFleet } from '../../support/fleet.ts';
-import { connectFakeAgent, formatAttachProof } from '../../support/hand-made-agent.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
 

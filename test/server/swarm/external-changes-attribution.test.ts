@@ -1,8 +1,8 @@
 // Back-to-back changes of a service are never mistaken for external changes.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
+import { readAuditHead, readExternalChanges } from '../../support/audit-log.ts';
 import { engines } from '../../support/engines.ts';
-import { readAuditHead, readExternalChanges } from '../../support/history.ts';
 import { createPerform } from '../../support/perform.ts';
 import { gracefulCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';

@@ -3,10 +3,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/host.ts';
 import { at } from '../../support/at.ts';
+import { findAuditFaults, readAuditHead, readExternalChanges } from '../../support/audit-log.ts';
 import { changeNode, docker, listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { findAuditFaults, readAuditHead, readExternalChanges } from '../../support/history.ts';
-import { startInProcessServer } from '../../support/inside.ts';
+import { startInProcessServer } from '../../support/in-process.ts';
 import { runConcurrently } from '../../support/labels.ts';
 import { createRandom } from '../../support/random.ts';
 import { type System, startSystem } from '../../support/system.ts';

@@ -2,19 +2,19 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/host.ts';
 import { at } from '../../support/at.ts';
-import { callDocker, changeNode, docker, type EngineNode } from '../../support/docker.ts';
-import { engines, enginesLabel } from '../../support/engines.ts';
 import {
   type AuditRecord,
   findAuditFaults,
   readAuditHead,
   readExternalChanges,
-} from '../../support/history.ts';
+} from '../../support/audit-log.ts';
+import { callDocker, changeNode, docker, type EngineNode } from '../../support/docker.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { changeLabels } from '../../support/labels.ts';
-import type { Subscriber } from '../../support/live.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
 import { until } from '../../support/until.ts';
+import type { Subscriber } from '../../support/ws-subscriber.ts';
 
 type Case = {
   what: string;

@@ -11,7 +11,7 @@ import { ReasonField, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 import { type Action, isOverridable } from './action.ts';
-import { DryRunResult } from './cost.tsx';
+import { DryRunResult } from './dry-run-result.tsx';
 import { OperationMessage } from './operation-message.tsx';
 
 /** The debounce delay between the last keystroke and the dry run. */

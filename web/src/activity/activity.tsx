@@ -12,10 +12,10 @@ import { matchesQuery } from '../ui/filter.tsx';
 import { Menu } from '../ui/menu.tsx';
 import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
-import { useQueryParam } from '../ui/use-address-part.ts';
-import { ActiveOperationRow, AuditRecordRow } from './history-row.tsx';
+import { useQueryParam } from '../ui/use-query-param.ts';
+import { ActiveOperationRow, AuditRecordRow } from './activity-row.tsx';
 import { describeRecord } from './rows.tsx';
-import { type AuditRecord, useAuditLog } from './use-history.ts';
+import { type AuditRecord, useAuditLog } from './use-audit-log.ts';
 import { VerifyDialog } from './verify-dialog.tsx';
 
 type RecordGroup = {

@@ -1,7 +1,7 @@
 // Shows the values before and after a change, side by side.
 import '../style/activity.css';
 import '../style/editor.css';
-import { type CompletedAction, toFieldChanges } from './sentence.ts';
+import { type CompletedAction, toFieldChanges } from './describe-changes.ts';
 
 const isEmpty = (value: unknown): boolean =>
   value === null ||

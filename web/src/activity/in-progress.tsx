@@ -4,7 +4,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { Banner } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
-import { formatActor } from './sentence.ts';
+import { formatActor } from './describe-changes.ts';
 import { StopButton } from './stop.tsx';
 import { capitalize, describeAction } from './verbs.ts';
 

@@ -8,15 +8,15 @@ import {
 } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
+import { formatDuration, formatEnum, formatStepName, parseTargetName } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { formatDuration, formatEnum, formatStepName, parseTargetName } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
+import { describeChanges, formatActor } from './describe-changes.ts';
 import { ChangeRow } from './rows.tsx';
-import { describeChanges, formatActor } from './sentence.ts';
 import { StopButton } from './stop.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
 import { capitalize, describeAction } from './verbs.ts';

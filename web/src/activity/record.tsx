@@ -3,12 +3,12 @@ import { Link } from 'wouter';
 import { RecordPageDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
+import { formatDateTime, formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { DescriptionList, Page, Section } from '../ui/page.tsx';
-import { formatDateTime, formatEnum } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
+import { formatActor } from './describe-changes.ts';
 import { describeRecord } from './rows.tsx';
-import { formatActor } from './sentence.ts';
 
 const path = [{ title: 'Activity', href: '/activity' }];
 

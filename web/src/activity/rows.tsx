@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { State } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { describeChanges, formatActor } from './sentence.ts';
+import { describeChanges, formatActor } from './describe-changes.ts';
 import { describeAction } from './verbs.ts';
 
 export const ChangeRow = ({

@@ -1,5 +1,5 @@
 // Describes actions in prose: `Draining w-1`, `Drained w-1`, `platform drained w-1`.
-import { formatEnum, formatNames } from '../ui/words.ts';
+import { formatEnum, formatNames } from '../ui/format.ts';
 
 /**
  * The infinitive, present participle and past tense, then an optional object in which `{}` stands for the

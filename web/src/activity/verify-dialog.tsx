@@ -6,9 +6,9 @@ import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
+import { plural } from '../ui/format.ts';
 import { ErrorList } from '../ui/notice.tsx';
 import { Mark, State } from '../ui/state.tsx';
-import { plural } from '../ui/words.ts';
 
 type Verification = VerifyAuditQuery['verifyAudit'];
 

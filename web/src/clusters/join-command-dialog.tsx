@@ -6,10 +6,10 @@ import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
+import { CopyField } from '../ui/copy-field.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Choice, ReasonField } from '../ui/field.tsx';
 import { ErrorList } from '../ui/notice.tsx';
-import { CopyField } from '../ui/paste.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { type Role, roleChoices } from './roles.ts';
 

@@ -1,7 +1,7 @@
 // A table that compares the values declared in a fleet document with the actual ones.
 import type { FleetDifferenceFieldsFragment } from '../../generated/documents.ts';
+import { formatEnum } from '../ui/format.ts';
 import { type Column, Table } from '../ui/table.tsx';
-import { formatEnum } from '../ui/words.ts';
 
 type DifferenceRow = FleetDifferenceFieldsFragment & { key: string };
 

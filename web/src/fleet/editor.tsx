@@ -10,9 +10,9 @@ import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { plural } from '../ui/format.ts';
 import { ErrorList } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
-import { plural } from '../ui/words.ts';
 import { describePlanStep, type FleetPlan, FleetPlanView } from './plan.tsx';
 
 /** The server's limit, in characters. */

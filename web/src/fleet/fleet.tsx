@@ -9,17 +9,17 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { formatActor } from '../activity/describe-changes.ts';
 import { ChangeRow } from '../activity/rows.tsx';
-import { formatActor } from '../activity/sentence.ts';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
-import { formatEnum, plural } from '../ui/words.ts';
 import { FleetDifferences } from './differences.tsx';
 import { FleetEditor } from './editor.tsx';
 

@@ -3,8 +3,8 @@
 import type { PlanFleetQuery } from '../../generated/documents.ts';
 import { capitalize, describeAction } from '../activity/verbs.ts';
 import { usePermission } from '../session/viewer.tsx';
+import { formatEnum, plural } from '../ui/format.ts';
 import { Mark } from '../ui/state.tsx';
-import { formatEnum, plural } from '../ui/words.ts';
 import { FleetDifferences } from './differences.tsx';
 
 export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;

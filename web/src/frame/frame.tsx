@@ -2,11 +2,11 @@
 import { type ReactNode, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { Button } from '../ui/button.tsx';
+import { plural } from '../ui/format.ts';
 import { Icon, Logo } from '../ui/icon.tsx';
-import { plural } from '../ui/words.ts';
 import { useCluster, useClusterHref } from './cluster.ts';
 import { ConnectionBanner, useConnection } from './connection.tsx';
-import { useKeyboardShortcuts } from './keys.ts';
+import { useKeyboardShortcuts } from './keyboard-shortcuts.ts';
 import { allPages, isCurrentPage, type PageLink, pageGroups } from './pages.ts';
 import { Search } from './search.tsx';
 import { useSituation } from './situation.tsx';

@@ -6,8 +6,8 @@ import { matchesQuery } from '../ui/filter.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Mark } from '../ui/state.tsx';
 import { useClusterHref } from './cluster.ts';
-import { getLocalResults, searchServer } from './find.ts';
 import type { SearchResult } from './find-actions.ts';
+import { getLocalResults, searchServer } from './search-results.ts';
 import { useSituation } from './situation.tsx';
 
 /** The delay between the last keystroke and the request to the server. */

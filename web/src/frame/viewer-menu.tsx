@@ -1,8 +1,8 @@
 // A menu that shows the signed-in user and offers to sign out.
 import { signOutEverywhere } from '../session/session.ts';
 import { useViewer } from '../session/viewer.tsx';
+import { formatEnum } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
-import { formatEnum } from '../ui/words.ts';
 
 export const ViewerMenu = ({ onSignOut }: { onSignOut: () => void }) => {
   const { kind, name, role } = useViewer();

@@ -2,7 +2,7 @@
 import { JoinHostsDocument, type NodeRole } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { formatList } from '../ui/words.ts';
+import { formatList } from '../ui/format.ts';
 import type { HostSummary } from './state.ts';
 
 /** A new swarm gets three managers if possible, so that one can fail. */

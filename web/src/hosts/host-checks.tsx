@@ -5,9 +5,9 @@ import { capitalize } from '../activity/verbs.ts';
 import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
+import { formatList, plural } from '../ui/format.ts';
 import { ErrorList } from '../ui/notice.tsx';
 import { Mark, State } from '../ui/state.tsx';
-import { formatList, plural } from '../ui/words.ts';
 import type { HostSummary } from './state.ts';
 
 /** The check is delayed because hosts usually appear several at a time. */

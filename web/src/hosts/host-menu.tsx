@@ -1,7 +1,7 @@
 // The menu of actions on hosts, with their dialogs.
 import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { findActionRefusal } from '../actions/judge.ts';
+import { findActionRefusal } from '../actions/find-action-refusal.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';

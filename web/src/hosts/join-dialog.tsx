@@ -9,7 +9,7 @@ import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Choice, Field, TextField } from '../ui/field.tsx';
-import { formatNames } from '../ui/words.ts';
+import { formatNames } from '../ui/format.ts';
 import { AddressField } from './address-field.tsx';
 import type { HostSummary } from './state.ts';
 

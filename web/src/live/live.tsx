@@ -11,7 +11,7 @@ import {
   useSyncExternalStore,
 } from 'react';
 import type { TypedDocument } from '../../../client/document.ts';
-import type { QueryCache, QueryState } from './reads.ts';
+import type { QueryCache, QueryState } from './query-cache.ts';
 import { getChangedIdsBetween, type LiveState, type LiveStore, type Topic } from './store.ts';
 import { type ApiError, type ApiResponse, type RequestFn, tryRequest } from './transport.ts';
 

@@ -5,10 +5,10 @@ import { useMemo, useState } from 'react';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
-import { plural } from '../ui/words.ts';
+import { plural } from '../ui/format.ts';
 import { formatLogFile } from './line.ts';
 import { LogLineList } from './line-list.tsx';
-import { type LogSource, maxLines, useLogLines } from './use-lines.ts';
+import { type LogSource, maxLines, useLogLines } from './use-log-lines.ts';
 
 const rangeLabels = {
   tail: 'Last 200 lines of each task',

@@ -2,16 +2,16 @@
 // or restarted.
 import { Link } from 'wouter';
 import { MaintenancesDocument } from '../../generated/documents.ts';
+import { formatActor } from '../activity/describe-changes.ts';
 import { ChangeRow } from '../activity/rows.tsx';
-import { formatActor } from '../activity/sentence.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { formatEnum } from '../ui/format.ts';
 import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
-import { formatEnum } from '../ui/words.ts';
 import { RunningMaintenance } from './running.tsx';
 import { StartMaintenanceDialog } from './start-dialog.tsx';
 

@@ -2,29 +2,29 @@
 import { Link } from 'wouter';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { formatActor } from '../activity/sentence.ts';
+import { formatActor } from '../activity/describe-changes.ts';
 import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { formatEnum, plural } from '../ui/format.ts';
 import { Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { formatEnum, plural } from '../ui/words.ts';
 import {
   cancelMaintenanceAction,
   continueMaintenanceAction,
   pauseMaintenanceAction,
   resumeMaintenanceAction,
-} from './steering.ts';
+} from './maintenance-actions.ts';
 import {
   getNextNodeWaitReason,
   getNodeProgress,
   type MaintenanceOperation,
   type NodeProgress,
-} from './waiting.ts';
+} from './node-progress.ts';
 
 const phaseLabels: Readonly<Record<string, string>> = {
   DRAIN: 'Its tasks move away',

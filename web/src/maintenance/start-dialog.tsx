@@ -13,7 +13,7 @@ import { ActionDialog } from '../actions/action-dialog.tsx';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveList, useLiveQuery, useRequest } from '../live/live.tsx';
 import { Checkbox, Choice, Field, TextField } from '../ui/field.tsx';
-import { formatNames, plural } from '../ui/words.ts';
+import { formatNames, plural } from '../ui/format.ts';
 
 const proceedLabels: Readonly<Record<ProceedOn, string>> = {
   GO_AHEAD: 'until you continue on this page',

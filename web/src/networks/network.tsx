@@ -7,11 +7,11 @@ import {
 } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
+import { formatEnum } from '../ui/format.ts';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { DescriptionList, Page, Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { formatEnum } from '../ui/words.ts';
-import { NetworkTraits, RemoveNetworkButton } from './parts.tsx';
+import { NetworkTraits, RemoveNetworkButton } from './network-components.tsx';
 
 type Service = NonNullable<NetworkPageQuery['network']>['services'][number];
 type ServiceRow = Service & { href: string; missingOn: readonly { id: string; name: string }[] };

@@ -15,7 +15,12 @@ import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { CreateNetworkDialog } from './create-dialog.tsx';
-import { getNetworkTraitNames, type NetworkSummary, NetworkTraits, RemoveNetworkButton } from './parts.tsx';
+import {
+  getNetworkTraitNames,
+  type NetworkSummary,
+  NetworkTraits,
+  RemoveNetworkButton,
+} from './network-components.tsx';
 
 const columns: readonly Column<NetworkSummary>[] = [
   {

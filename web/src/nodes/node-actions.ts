@@ -9,7 +9,7 @@ import {
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { formatNames, plural } from '../ui/words.ts';
+import { formatNames, plural } from '../ui/format.ts';
 import type { NodeSummary } from './state.ts';
 
 export type NodeActionName =

@@ -1,7 +1,7 @@
 // Shows the steps to recover a node that is down.
 import '../style/guide.css';
+import { CopyField } from '../ui/copy-field.tsx';
 import { Section } from '../ui/page.tsx';
-import { CopyField } from '../ui/paste.tsx';
 
 /**
  * @param hasAgent whether the node's agent is connected, which means that the machine and its network work.

@@ -3,8 +3,8 @@ import { Link } from 'wouter';
 import { NodeHistoryDocument, type NodeHistoryQuery } from '../../generated/documents.ts';
 import { ChangeRow, CompletedRow } from '../activity/rows.tsx';
 import { useLiveQuery } from '../live/live.tsx';
+import { formatEnum } from '../ui/format.ts';
 import { Section } from '../ui/page.tsx';
-import { formatEnum } from '../ui/words.ts';
 
 type NodeEvent = NonNullable<NodeHistoryQuery['node']>['events'][number];
 

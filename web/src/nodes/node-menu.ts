@@ -1,6 +1,6 @@
 // The menu of actions on nodes. When it opens, dry runs determine which actions are possible.
 import { createElement } from 'react';
-import { findActionRefusal } from '../actions/judge.ts';
+import { findActionRefusal } from '../actions/find-action-refusal.ts';
 import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';

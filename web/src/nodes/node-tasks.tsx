@@ -8,12 +8,12 @@ import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
 import { useServiceNames } from '../services/use-service-names.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { getImageVersion } from '../stacks/state.ts';
+import { formatBytes, formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
-import { formatBytes, formatEnum } from '../ui/words.ts';
 
 type Task = NonNullable<NonNullable<NodeTasksQuery['node']>['tasks']>[number];
 type TaskRow = Task & {

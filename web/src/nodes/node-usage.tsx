@@ -2,7 +2,7 @@
 import { NodeUsageDocument, type NodeUsageQuery } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Chart } from '../ui/chart.tsx';
-import { formatBytes, plural } from '../ui/words.ts';
+import { formatBytes, plural } from '../ui/format.ts';
 
 type Usage = NonNullable<NonNullable<NodeUsageQuery['node']>['usage']>;
 type UsageSample = Omit<Usage, 'at'>;

@@ -1,8 +1,8 @@
 // Derives a node's display state and formats its role and labels.
 import type { NodeSummaryFragment, UsagePartsFragment } from '../../generated/documents.ts';
+import { formatEnum } from '../ui/format.ts';
 import type { StateName } from '../ui/state.tsx';
 import { getUsageState } from '../ui/state.tsx';
-import { formatEnum } from '../ui/words.ts';
 
 export type NodeSummary = NodeSummaryFragment;
 export type NodeResourceUsage = UsagePartsFragment;

@@ -2,12 +2,12 @@
 import { Link } from 'wouter';
 import { useClusterHref } from '../frame/cluster.ts';
 import { type ClusterSummary, type ProblemSummary, useSituation } from '../frame/situation.tsx';
+import { plural } from '../ui/format.ts';
 import { Page, Section } from '../ui/page.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { plural } from '../ui/words.ts';
+import { formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ProblemList } from './problems.tsx';
-import { formatCurrentTime, formatProblemCounts } from './verdict.ts';
 
 type ClusterRow = ClusterSummary & { problems: readonly ProblemSummary[]; href: string };
 

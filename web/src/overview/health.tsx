@@ -11,11 +11,11 @@ import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveList, useLiveQuery } from '../live/live.tsx';
 import { describeRunningTasks } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
+import { formatBytes, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { getUsageState } from '../ui/state.tsx';
-import { formatBytes, plural } from '../ui/words.ts';
-import { getCellsPerRow, type NodeCell, NodeHoneycomb } from './comb.tsx';
+import { getCellsPerRow, type NodeCell, NodeHoneycomb } from './node-honeycomb.tsx';
 
 type Usage = NonNullable<NodeCell['usage']>;
 type Metric = {

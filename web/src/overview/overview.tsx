@@ -11,9 +11,9 @@ import { Page, Section } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { ClustersOverview } from './clusters.tsx';
 import { FirstStart } from './first-start.tsx';
+import { formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ClusterHealth } from './health.tsx';
 import { ProblemList, ProblemsSection } from './problems.tsx';
-import { formatCurrentTime, formatProblemCounts } from './verdict.ts';
 
 const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
   const { problems: allProblems } = useSituation();

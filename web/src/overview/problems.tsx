@@ -7,8 +7,8 @@ import { capitalize } from '../activity/verbs.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
+import { CopyField } from '../ui/copy-field.tsx';
 import { Dialog, useDialog } from '../ui/dialog.tsx';
-import { CopyField } from '../ui/paste.tsx';
 import { Mark } from '../ui/state.tsx';
 import { formatTimeOrDate, TimeSpan } from '../ui/time.tsx';
 

@@ -8,8 +8,8 @@ import { useSituation } from '../frame/situation.tsx';
 import { DataPathPortField } from '../hosts/data-path-port-field.tsx';
 import { useLiveList, useRequest } from '../live/live.tsx';
 import { Checkbox, Choice, Field } from '../ui/field.tsx';
+import { plural } from '../ui/format.ts';
 import { Loading } from '../ui/notice.tsx';
-import { plural } from '../ui/words.ts';
 
 type Host = {
   id: string;

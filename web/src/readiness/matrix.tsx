@@ -2,9 +2,9 @@
 // selected pair.
 import '../style/matrix.css';
 import { useMemo, useState } from 'react';
+import { formatEnum } from '../ui/format.ts';
 import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { formatEnum } from '../ui/words.ts';
 import {
   formatLinkPort,
   getHostKey,

@@ -3,8 +3,8 @@ import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Checkbox, Field, TextField } from '../ui/field.tsx';
+import { formatBytes } from '../ui/format.ts';
 import { RowsField } from '../ui/rows-field.tsx';
-import { formatBytes } from '../ui/words.ts';
 import {
   createSecretOrConfigAction,
   kindSettings,

@@ -8,10 +8,10 @@ import {
   getServiceState,
   type ListedService,
 } from '../stacks/state.ts';
+import { formatBytes } from '../ui/format.ts';
 import { State, type StateName, urgencyRanks } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
-import { formatBytes } from '../ui/words.ts';
 
 const placeholder = <span className="quiet">–</span>;
 

@@ -2,12 +2,12 @@
 import type { ReactNode } from 'react';
 import { ServiceOptionsDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { DescriptionList, Section } from '../ui/page.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { formatEnum } from '../ui/words.ts';
 import { toServiceDraft } from './draft.ts';
-import { splitLines } from './kinds.ts';
+import { splitLines } from './field-codecs.ts';
 import { optionGroups, type ServiceOption } from './options.ts';
 import { useNetworkNames } from './use-network-names.ts';
 

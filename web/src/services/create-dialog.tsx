@@ -5,7 +5,7 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Choice, TextField } from '../ui/field.tsx';
-import { ChangePreview } from './difference.tsx';
+import { ChangePreview } from './change-preview.tsx';
 import { diffDrafts, emptyDraft, type ServiceDraft } from './draft.ts';
 import { OptionFields } from './option-fields.tsx';
 import { useNetworkNames } from './use-network-names.ts';

@@ -2,8 +2,8 @@
 // list of changes.
 import { getAtPath } from '../../../shared/json.ts';
 import type { ServiceOptionsQuery } from '../../generated/documents.ts';
-import type { OptionChange } from './difference.tsx';
-import { type FieldCodec, fieldCodecs, splitLines } from './kinds.ts';
+import type { OptionChange } from './change-preview.tsx';
+import { type FieldCodec, fieldCodecs, splitLines } from './field-codecs.ts';
 import { optionGroups, type ServiceOption } from './options.ts';
 
 export type ServiceOptions = NonNullable<ServiceOptionsQuery['service']>;

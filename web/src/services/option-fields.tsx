@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 import { Field, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
 import type { EnvVariable, ServiceDraft } from './draft.ts';
-import { type FieldCodec, fieldCodecs } from './kinds.ts';
+import { type FieldCodec, fieldCodecs } from './field-codecs.ts';
 import { optionGroups, type ServiceOption } from './options.ts';
 
 const OptionField = ({

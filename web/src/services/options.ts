@@ -1,6 +1,6 @@
 // Defines a service's editable options, grouped as in the form. `path` locates an option both in the mutation
 // input and in the query result.
-import type { fieldCodecs } from './kinds.ts';
+import type { fieldCodecs } from './field-codecs.ts';
 
 export type ServiceOption = {
   path: string;

@@ -3,8 +3,8 @@ import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { TextField } from '../ui/field.tsx';
+import { plural } from '../ui/format.ts';
 import { showMessage } from '../ui/message.tsx';
-import { plural } from '../ui/words.ts';
 import { buildServiceAction, type ServiceActionName, type ServiceSummary } from './service-actions.ts';
 
 const pastTense = {

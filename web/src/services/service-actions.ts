@@ -7,9 +7,9 @@ import {
   UpdateServiceDocument,
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
-import { combineActions } from '../actions/several.ts';
+import { combineActions } from '../actions/combine-actions.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { formatNames, plural } from '../ui/words.ts';
+import { formatNames, plural } from '../ui/format.ts';
 
 export type ServiceSummary = ServiceSummaryFragment;
 export type ServiceActionName = 'scale' | 'restart' | 'rollBack' | 'remove';

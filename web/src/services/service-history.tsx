@@ -2,7 +2,7 @@
 import '../style/activity.css';
 import { Link } from 'wouter';
 import { RunningDocument, ServiceHistoryDocument } from '../../generated/documents.ts';
-import { ActiveOperationRow, AuditRecordRow } from '../activity/history-row.tsx';
+import { ActiveOperationRow, AuditRecordRow } from '../activity/activity-row.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 

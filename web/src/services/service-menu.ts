@@ -1,6 +1,6 @@
 // The menu of actions on services. Disabled items show the reason.
 import { createElement } from 'react';
-import { findActionRefusal } from '../actions/judge.ts';
+import { findActionRefusal } from '../actions/find-action-refusal.ts';
 import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';

@@ -8,11 +8,11 @@ import { localizeTimes } from '../overview/problems.tsx';
 import { ShellLink } from '../shell/link.tsx';
 import { getImageVersion } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
+import { formatBytes, formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
-import { formatBytes, formatEnum, plural } from '../ui/words.ts';
 import { getTaskMark, isCurrentTask } from './task-state.ts';
 
 type Task = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];

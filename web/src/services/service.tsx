@@ -3,7 +3,7 @@
 import { useRef } from 'react';
 import { Link } from 'wouter';
 import { ServicePageDocument } from '../../generated/documents.ts';
-import { useActionFromUrl } from '../actions/use-wanted-action.ts';
+import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
@@ -12,11 +12,11 @@ import { usePermission } from '../session/viewer.tsx';
 import { describeRunningTasks, formatJobProgress, getImageVersion } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
+import { formatList } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { Tabs } from '../ui/tabs.tsx';
-import { formatList } from '../ui/words.ts';
 import { ServiceConfiguration } from './configuration.tsx';
 import { EditServiceDialog } from './edit-dialog.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
@@ -25,7 +25,7 @@ import { ServiceHistory } from './service-history.tsx';
 import { useServiceMenu } from './service-menu.ts';
 import { ServiceProgress } from './service-progress.tsx';
 import { ServiceTasks } from './service-tasks.tsx';
-import { ServicesUnavailable } from './unreadable.tsx';
+import { ServicesUnavailable } from './services-unavailable.tsx';
 
 /** Returns text such as `6 tasks are running, version 2.42.0, on port 443.` */
 const describeService = (service: ServiceSummary): string => {

@@ -8,20 +8,20 @@ import { describeRunningTasks, getServiceState, type ListedService } from '../st
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { type FilterGroup, useFilter } from '../ui/filter.tsx';
+import { plural } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 import { EmptyState, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { SelectionBar } from '../ui/selection.tsx';
 import { Table } from '../ui/table.tsx';
 import { Tabs } from '../ui/tabs.tsx';
-import { plural } from '../ui/words.ts';
 import { formatPublishedPorts, getServiceUrgency, serviceColumns } from './columns.tsx';
 import { CreateServiceDialog } from './create-dialog.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceActionName } from './service-actions.ts';
 import { useServiceMenu } from './service-menu.ts';
+import { ServicesUnavailable } from './services-unavailable.tsx';
 import { TasksByNode } from './tasks-by-node.tsx';
-import { ServicesUnavailable } from './unreadable.tsx';
 import { useServices } from './use-services.ts';
 
 const groups: readonly FilterGroup<ListedService>[] = [

@@ -9,7 +9,7 @@ import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Field } from '../ui/field.tsx';
 import { ErrorList } from '../ui/notice.tsx';
-import { ChangePreview, type OptionChange } from './difference.tsx';
+import { ChangePreview, type OptionChange } from './change-preview.tsx';
 import type { ServiceSummary } from './service-actions.ts';
 
 const parseSpec = (text: string): Json | null => {

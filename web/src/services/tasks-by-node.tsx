@@ -6,10 +6,10 @@ import { useLiveList } from '../live/live.tsx';
 import { getNodeState } from '../nodes/state.ts';
 import { compareNames } from '../ui/columns.ts';
 import { useFilter } from '../ui/filter.tsx';
+import { formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Mark, State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { formatEnum } from '../ui/words.ts';
 import { getTaskMark, isCurrentTask } from './task-state.ts';
 
 type Service = NonNullable<TasksByNodeQuery['services']>['edges'][number]['node'];

@@ -2,9 +2,9 @@
 import { type ReactNode, useEffect, useState } from 'react';
 import { toggleTheme } from '../frame/theme.ts';
 import { Button } from '../ui/button.tsx';
+import { CopyField } from '../ui/copy-field.tsx';
 import { TextField } from '../ui/field.tsx';
 import { Logo } from '../ui/icon.tsx';
-import { CopyField } from '../ui/paste.tsx';
 import '../style/door.css';
 import { fetchSignInMethods, getProviderSignInUrl, type SignInMethods } from './provider.ts';
 import { type SignInError, signIn } from './session.ts';

@@ -8,15 +8,15 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
+import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
+import { CopyField } from '../ui/copy-field.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Field, TextField } from '../ui/field.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
-import { CopyField } from '../ui/paste.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';

@@ -1,7 +1,7 @@
 // The field and dialog for setting a password. The password is sent only to the server.
 import { useState } from 'react';
 import { SetPasswordDocument } from '../../generated/documents.ts';
-import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
+import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { TextField } from '../ui/field.tsx';
 

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { RemoveRegistryLoginDocument, SaveRegistryLoginDocument } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { combineActions } from '../actions/several.ts';
+import { combineActions } from '../actions/combine-actions.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { RequestError, type RequestFn } from '../live/transport.ts';

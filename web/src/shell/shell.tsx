@@ -7,10 +7,10 @@ import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
-import { getShellCommand, ShellForm, type ShellOptions } from './ask.tsx';
 import type { ShellOutcome } from './connection.ts';
-import { describeShellOutcome } from './ending.ts';
-import { ShellSidebar, type ShellTask } from './facts.tsx';
+import { describeShellOutcome } from './outcome.ts';
+import { getShellCommand, ShellForm, type ShellOptions } from './shell-form.tsx';
+import { ShellSidebar, type ShellTask } from './shell-sidebar.tsx';
 import { type ShellHandle, ShellTerminal } from './terminal.tsx';
 
 type Service = NonNullable<ShellTasksQuery['service']>;

@@ -5,7 +5,7 @@ import { useTheme } from '../frame/theme.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { connectShell, type ShellConnection, type ShellOutcome, type ShellRequest } from './connection.ts';
-import { maxPasteLength, PasteDialog, sanitizePaste } from './pasted.tsx';
+import { maxPasteLength, PasteDialog, sanitizePaste } from './paste.tsx';
 import { openScreen, type TerminalScreen } from './screen.ts';
 
 /** The methods that the page can call through the component's ref. */

@@ -1,7 +1,7 @@
 // Shows a deployment's plan: the changes to each service, network, secret and config, and what would fail to
 // start.
 import type { PlanStackQuery } from '../../generated/documents.ts';
-import { formatEnum, formatJsonValue, plural } from '../ui/words.ts';
+import { formatEnum, formatJsonValue, plural } from '../ui/format.ts';
 
 export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
 type Step = StackPlan['steps'][number];

@@ -2,7 +2,7 @@
 import { RemoveStackDocument, RollbackStackDocument } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { findActionRefusal } from '../actions/judge.ts';
+import { findActionRefusal } from '../actions/find-action-refusal.ts';
 import { ActiveOperationBanner, useActiveOperation } from '../activity/in-progress.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';

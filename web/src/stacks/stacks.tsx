@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { useCluster } from '../frame/cluster.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { CpuCores, MemoryUsage } from '../services/columns.tsx';
-import { ServicesUnavailable } from '../services/unreadable.tsx';
+import { ServicesUnavailable } from '../services/services-unavailable.tsx';
 import { useServices } from '../services/use-services.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';

@@ -1,7 +1,7 @@
 // The filter above a table: a search field, and groups such as `Problems 2`. Both are stored in the URL.
 import { type ReactNode, useMemo } from 'react';
 import { Choice } from './field.tsx';
-import { useDebouncedQueryParam, useQueryParam } from './use-address-part.ts';
+import { useDebouncedQueryParam, useQueryParam } from './use-query-param.ts';
 
 export type FilterGroup<Item> = { id: string; title: string; includes: (item: Item) => boolean };
 

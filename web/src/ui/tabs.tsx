@@ -1,7 +1,7 @@
 // Tabs that switch between related pages or between the panels of one page.
 import { type KeyboardEvent, type ReactNode, useId } from 'react';
 import { Link, useLocation } from 'wouter';
-import { useQueryParam } from './use-address-part.ts';
+import { useQueryParam } from './use-query-param.ts';
 
 /** Tabs that link to separate pages. */
 export const PageTabs = ({

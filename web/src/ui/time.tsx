@@ -1,6 +1,6 @@
 // Components that show a time span or a time of day. The exact time appears on hover.
 import { useSyncExternalStore } from 'react';
-import { formatDateTime, formatTimeSpan } from './words.ts';
+import { formatDateTime, formatTimeSpan } from './format.ts';
 
 /** How often all time spans are re-rendered. */
 const refreshMs = 10_000;

@@ -2,8 +2,8 @@
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { AvailabilityEnum } from '../../../swarm/nodes/schema/enums.ts';
+import { getMaintenancePlan } from '../control.ts';
 import type { MaintenancePlan, NodeMaintenance } from '../plan.ts';
-import { getMaintenancePlan } from '../steer.ts';
 import { MaintenancePhaseEnum } from './enums.ts';
 
 const MaintenanceNode = builder.objectRef<NodeMaintenance & { id: string }>('MaintenanceNode').implement({

@@ -6,7 +6,7 @@ import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { getHostAccessGrants } from '../../../swarm/services/privileged.ts';
 import { findMissingPermissions, getWritableKinds } from '../checks.ts';
-import { planStack } from '../make-plan.ts';
+import { planStack } from '../plan-stack.ts';
 import { loadStack, stackNameSchema, stackSourceFields } from '../source.ts';
 import { groupByStack } from '../stacks.ts';
 import { PlanStackInput } from './inputs.ts';

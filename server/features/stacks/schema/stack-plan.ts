@@ -3,8 +3,8 @@
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';
 import { builder } from '../../../graphql/builder.ts';
-import type { StackPlan } from '../make-plan.ts';
 import type { StackStep } from '../plan.ts';
+import type { StackPlan } from '../plan-stack.ts';
 
 const StackStepKindEnum = builder.enumType('StackStepKind', {
   description: 'More values may be added.',

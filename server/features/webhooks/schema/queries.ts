@@ -1,5 +1,5 @@
 // GraphQL queries for webhooks.
-import { isWithinScope } from '../../../access/rights.ts';
+import { isWithinScope } from '../../../access/grants.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { WebhookRef } from './webhook-ref.ts';
 

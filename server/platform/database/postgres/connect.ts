@@ -2,7 +2,7 @@
 import pg, { type QueryArrayConfig, type QueryConfig, type QueryResult } from 'pg';
 import { DatabaseError } from '../database-error.ts';
 import { redactAddress, splitAddresses } from './addresses.ts';
-import { isServerError, withResponseTimeout } from './answers.ts';
+import { isServerError, withResponseTimeout } from './connection-errors.ts';
 import { buildSettingsSql, inspectServer, readTimeline, type ServerInfo } from './session-settings.ts';
 import { connectionStringsFor } from './tls-modes.ts';
 

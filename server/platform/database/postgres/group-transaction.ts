@@ -1,8 +1,8 @@
 // The transaction of a group of writes on the one PostgreSQL session that may write.
 import { DatabaseError, toDatabaseError } from '../database-error.ts';
 import type { GroupTransaction } from '../store.ts';
-import { isServerError } from './answers.ts';
 import type { QueryFunction } from './connect.ts';
+import { isServerError } from './connection-errors.ts';
 
 const getErrorCode = (error: unknown): string => {
   const cause = error instanceof Error ? error.cause : undefined;

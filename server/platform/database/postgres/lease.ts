@@ -3,8 +3,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { DatabaseError } from '../database-error.ts';
 import type { StoreProblem } from '../store.ts';
-import { isServerError, withResponseTimeout } from './answers.ts';
 import { connectToPrimary, disconnect, type Session } from './connect.ts';
+import { isServerError, withResponseTimeout } from './connection-errors.ts';
 
 /** The key of the advisory lock. Such locks are scoped to one database. */
 const lockKey = 0x736b6570;

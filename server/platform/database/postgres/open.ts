@@ -1,8 +1,8 @@
 // Opens PostgreSQL for the active server: waits for the lease, migrates the tables, and maintains the lease.
 import { DatabaseError } from '../database-error.ts';
 import type { Store } from '../store.ts';
-import { isConnectionLoss } from './answers.ts';
 import { createReaderPool, disconnect, type Session } from './connect.ts';
+import { isConnectionLoss } from './connection-errors.ts';
 import { acquireLease, maintainLease, type StandbyState } from './lease.ts';
 import { migratePostgres } from './migrations.ts';
 import { createPostgresStore } from './store.ts';

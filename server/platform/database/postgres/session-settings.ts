@@ -1,7 +1,7 @@
 // Configures each session, overriding the settings of the role and the database, and inspects the PostgreSQL
 // server.
 import type { ClientBase } from 'pg';
-import { isServerError } from './answers.ts';
+import { isServerError } from './connection-errors.ts';
 
 /**
  * Timeouts are disabled, because ending a COMMIT while it waits for the replica would leave a change that the

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { GetClusterScope } from '../../../hosts/actions.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
-import { assertCallerPresent, runSingleTarget } from '../../../operations/answer.ts';
+import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';

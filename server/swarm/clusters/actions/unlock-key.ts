@@ -2,7 +2,7 @@
 // mutation and is never stored. https://docs.docker.com/engine/swarm/swarm_manager_locking/
 import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
-import { assertCallerPresent, runSingleTarget } from '../../../operations/answer.ts';
+import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';

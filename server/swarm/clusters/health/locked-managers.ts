@@ -1,6 +1,6 @@
 // Tracks managers that are waiting for the unlock key. Their own engines report this, while the other
 // managers may still list them as reachable.
-import type { HostDeps } from '../../../hosts/parts.ts';
+import type { HostDeps } from '../../../hosts/deps.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Clusters } from '../registry.ts';
 import { listManagers } from './manager-states.ts';

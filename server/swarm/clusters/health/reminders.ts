@@ -1,7 +1,7 @@
 // Computes a cluster's maintenance reminders: old tokens, expiring certificates, unsaved keys, and manager
 // counts that tolerate too few failures. All functions are pure and take the time as an argument.
 import { X509Certificate } from 'node:crypto';
-import { sh } from '../../../../shared/shell-word.ts';
+import { sh } from '../../../../shared/shell-quote.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../../operations/next-step.ts';
 import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';

@@ -1,5 +1,5 @@
 // Restricts objects to the stacks that a caller may see, based on Docker's stack label.
-import { namespaceLabel } from '../../../../stack-file/converting.ts';
+import { namespaceLabel } from '../../../../stack-file/conversion.ts';
 import type { Actor } from '../../../audit/actor.ts';
 
 type Labelled = { labels: readonly { key: string; value: string }[] };

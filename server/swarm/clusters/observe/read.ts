@@ -3,7 +3,7 @@
 import type { Host } from '../../../hosts/host.ts';
 import { DatabaseError } from '../../../platform/database/database-error.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { createReadCoalescer } from '../../../platform/shared-reads.ts';
+import { createReadCoalescer } from '../../../platform/read-coalescer.ts';
 import type { ClusterPublisher } from '../changes/publish.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';

@@ -5,7 +5,7 @@ import { listClustersInScope } from '../../clusters/find.ts';
 import type { ExcludedNode } from '../../nodes/explain-placement.ts';
 import { placementRules, type Refusal } from '../../nodes/placement.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
-import type { TaskReason } from '../why-task.ts';
+import type { TaskReason } from '../task-explainer.ts';
 
 const PlacementRuleEnum = builder.enumType('PlacementRule', {
   description: 'A rule of Docker’s scheduler, in the order in which it applies them.',

@@ -1,9 +1,9 @@
 // Machine failures are published: a leader that dies and returns appears in nodeChanged and clusterChanged.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
+import { readExternalChanges } from '../../../support/audit-log.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { readExternalChanges } from '../../../support/history.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../../lab/client.ts';
 import { type Postgres, startPostgres } from '../../../../lab/postgres.ts';
-import { startInProcessServer } from '../../../support/inside.ts';
+import { startInProcessServer } from '../../../support/in-process.ts';
 import { createPerform } from '../../../support/perform.ts';
 
 const program = fileURLToPath(new URL('../../../../dist/server.cjs', import.meta.url));

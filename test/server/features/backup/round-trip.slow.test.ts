@@ -3,12 +3,12 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
-import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/commands.ts';
+import { readAudit } from '../../../support/audit-log.ts';
 import { postgresLacks } from '../../../support/database.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { readAudit } from '../../../support/history.ts';
 import {
   readOperation,
   startOperation,

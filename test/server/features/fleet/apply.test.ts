@@ -2,16 +2,16 @@
 // drift after an external change, and a server that is killed midway.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
+import { readAudit } from '../../../support/audit-log.ts';
 import { callDocker, changeNode, docker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { readAudit } from '../../../support/history.ts';
-import type { Subscriber } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';
+import type { Subscriber } from '../../../support/ws-subscriber.ts';
 
 const difference = 'kind name path declared actual';
 

@@ -7,7 +7,7 @@ import type { Engine } from '../../../../agent/engine/engine.ts';
 import { compareServices } from '../../../../server/features/fleet/compare-services.ts';
 import type { ServiceEntry } from '../../../../server/features/fleet/document.ts';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
-import { normalizeConstraint, normalizeImage } from '../../../../server/features/fleet/service-parts.ts';
+import { normalizeConstraint, normalizeImage } from '../../../../server/features/fleet/service-fields.ts';
 import { toSpecChange } from '../../../../server/swarm/services/options.ts';
 import { engineServiceSchema, type Service } from '../../../../server/swarm/services/swarm-service.ts';
 import { applySpecChange } from '../../../../shared/spec-policy/apply-change.ts';

@@ -1,6 +1,6 @@
 // The fleet document: what is valid, errors with the line and the allowed values, and its published schema.
 import { describe, expect, it } from 'vitest';
-import { buildPublishedJsonSchema } from '../../../../server/features/fleet/document-shape.ts';
+import { buildPublishedJsonSchema } from '../../../../server/features/fleet/document-schema.ts';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
 import { Failure } from '../../../../server/platform/failure.ts';
 

@@ -3,9 +3,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
+import { findAuditFaults, readAudit, readExternalChanges } from '../../../support/audit-log.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { findAuditFaults, readAudit, readExternalChanges } from '../../../support/history.ts';
 import {
   readOperation,
   startOperation,

@@ -9,7 +9,7 @@ import {
   isNodeUnavailable,
   sortForMaintenance,
   validateFaultTolerance,
-} from '../../../../server/features/maintenance/rule.ts';
+} from '../../../../server/features/maintenance/rules.ts';
 import type { NodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
 
 type Model = { id: string; isManager: boolean; up: boolean; drained: boolean };

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { systemActor } from '../../../../server/audit/actor.ts';
 import { createAudit } from '../../../../server/audit/record.ts';
-import { createMetricRecorders } from '../../../../server/features/metrics/counts.ts';
+import { createMetricRecorders } from '../../../../server/features/metrics/recorders.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { createTemporaryDatabase } from '../../platform/temporary-database.ts';

@@ -3,13 +3,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postGraphQL } from '../../../../lab/client.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { connect, subscribe } from '../../../support/live.ts';
 import { type ScrapeResult, scrape } from '../../../support/metrics.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { subscribeSse } from '../../../support/sse.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
+import { connect, subscribe } from '../../../support/ws-subscriber.ts';
 
 const secretValue = Buffer.from('canary-value-1').toString('base64');
 

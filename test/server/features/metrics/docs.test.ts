@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createMetricRecorders } from '../../../../server/features/metrics/counts.ts';
 import { createMetrics } from '../../../../server/features/metrics/metrics.ts';
+import { createMetricRecorders } from '../../../../server/features/metrics/recorders.ts';
 import { replaceTable } from '../../../support/snippets.ts';
 
 const read = (path: string): string =>

@@ -1,7 +1,7 @@
 // A machine that fails is listed once, and no longer when it is back, though its agent sees that a moment after the managers.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { type EngineInterceptor, startEngineInterceptor } from '../../../support/engine-door.ts';
+import { type EngineInterceptor, startEngineInterceptor } from '../../../support/engine-interceptor.ts';
 import { engines } from '../../../support/engines.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';

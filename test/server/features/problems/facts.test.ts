@@ -1,16 +1,16 @@
 // What counts as a problem, and its severity, on data as engines and agents report it.
 import { expect, it } from 'vitest';
-import { detectClusterProblems } from '../../../../server/features/problems/of-clusters.ts';
-import { detectContainerProblems } from '../../../../server/features/problems/of-containers.ts';
-import { detectHostProblems, detectNodeProblems } from '../../../../server/features/problems/of-hosts.ts';
-import { detectServiceProblems } from '../../../../server/features/problems/of-services.ts';
+import { detectClusterProblems } from '../../../../server/features/problems/detect-clusters.ts';
+import { detectContainerProblems } from '../../../../server/features/problems/detect-containers.ts';
+import { detectHostProblems, detectNodeProblems } from '../../../../server/features/problems/detect-hosts.ts';
+import { detectServiceProblems } from '../../../../server/features/problems/detect-services.ts';
 import type { Finding } from '../../../../server/features/problems/problem.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { Service } from '../../../../server/swarm/services/swarm-service.ts';
-import type { TaskExplainer } from '../../../../server/swarm/services/why-task.ts';
+import type { TaskExplainer } from '../../../../server/swarm/services/task-explainer.ts';
 
 const now = new Date('2026-12-19T03:12:00Z');
 const ago = (seconds: number): string => new Date(now.getTime() - seconds * 1_000).toISOString();

@@ -1,12 +1,12 @@
 // Why tasks do not run, and the list of problems, through the API.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { connect, subscribe } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { gracefulCommand } from '../../../support/services.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
+import { connect, subscribe } from '../../../support/ws-subscriber.ts';
 
 describe(`problems in a cluster (${enginesLabel})`, () => {
   let system: System;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { FakeAgent } from '../../../support/hand-made-agent.ts';
+import type { FakeAgent } from '../../../support/fake-agent.ts';
 import {
   adoptFakeSwarm,
   attachManager,
@@ -15,7 +15,7 @@ import {
   createCommandReader,
   createFakeSwarm,
   managerId,
-} from '../../../support/hand-made-swarm.ts';
+} from '../../../support/fake-swarm.ts';
 import { type OtlpReceiver, startOtlpReceiver } from '../../../support/otlp.ts';
 import { type SecureApp, startSecureApp } from '../../../support/secure-app.ts';
 import { until } from '../../../support/until.ts';

@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { connect, subscribe } from '../../../support/live.ts';
 import { type OtlpReceiver, type ReceivedSpan, startOtlpReceiver } from '../../../support/otlp.ts';
 import { buildMutationDocument, createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
+import { connect, subscribe } from '../../../support/ws-subscriber.ts';
 
 const secretValue = 'canary-in-a-trace';
 const reason = 'a reason that no trace tells';

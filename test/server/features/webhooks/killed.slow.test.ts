@@ -2,7 +2,7 @@
 // recorded.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { restartKilledServer } from '../../../support/killed.ts';
+import { restartKilledServer } from '../../../support/kill-at-failpoint.ts';
 import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { repetitions } from '../../../support/repetitions.ts';

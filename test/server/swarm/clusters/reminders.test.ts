@@ -1,7 +1,7 @@
 // Tests the reminders of a cluster at dates too far ahead to wait for.
 import { expect, it } from 'vitest';
 import { createCertificateAuthority } from '../../../../lab/simulated/certificate-authority.ts';
-import { detectClusterProblems } from '../../../../server/features/problems/of-clusters.ts';
+import { detectClusterProblems } from '../../../../server/features/problems/detect-clusters.ts';
 import { getProblemId } from '../../../../server/features/problems/problem.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';

@@ -16,7 +16,7 @@ import {
   managerId,
   nodeIds,
   sendNotice,
-} from '../../../support/hand-made-swarm.ts';
+} from '../../../support/fake-swarm.ts';
 import { createRandom } from '../../../support/random.ts';
 import { type SecureApp, startSecureApp } from '../../../support/secure-app.ts';
 import { until } from '../../../support/until.ts';

@@ -2,8 +2,8 @@
 // leave by force.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { groupIntoSides } from '../../../../server/swarm/clusters/health/split-brain.ts';
+import { listJournaledCommands } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
-import { listJournaledCommands } from '../../../support/commands.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { listJournaledCommands } from '../../../support/commands.ts';
+import { listJournaledCommands } from '../../../support/agent-journal.ts';
 import { ensureRowsFile } from '../../../support/database.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';

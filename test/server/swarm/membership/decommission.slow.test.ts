@@ -2,11 +2,11 @@
 // an agent. It uses simulated engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
+import { findCommandsStartedTwice } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
-import { findCommandsStartedTwice } from '../../../support/commands.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/audit-log.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
 import {
   readOperation,
   runIntoDeadline,

@@ -1,11 +1,11 @@
 // Dissolving a cluster needs confirmation, resumes after the server is killed, and reports what is left
 // behind.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
-import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/commands.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/audit-log.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
 import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';

@@ -4,9 +4,9 @@ import type { Client } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { connect, type Subscriber, subscribe } from '../../../support/live.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
+import { connect, type Subscriber, subscribe } from '../../../support/ws-subscriber.ts';
 import { readCluster, waitForClusterState } from './recovery-steps.ts';
 
 describe(`diagnosis of a cluster without a leader (${enginesLabel})`, () => {

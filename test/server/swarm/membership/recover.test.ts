@@ -2,15 +2,15 @@
 // rebuilds the cluster from one manager.
 import type { Client } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { listJournaledCommands } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
-import { listJournaledCommands } from '../../../support/commands.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/audit-log.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
-import { connect, type Subscriber, subscribe } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
+import { connect, type Subscriber, subscribe } from '../../../support/ws-subscriber.ts';
 import { expectRefusal } from '../../refusals/expect-refusal.ts';
 import { readCluster, waitForClusterState } from './recovery-steps.ts';
 

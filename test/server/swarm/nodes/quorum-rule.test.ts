@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ValidationResult } from '../../../../server/operations/action.ts';
 import { type GuardName, guardNames } from '../../../../server/operations/operation.ts';
-import { checkGuards } from '../../../../server/operations/verdict.ts';
+import { checkGuards } from '../../../../server/operations/validation.ts';
 import { computeQuorum, isReachable } from '../../../../server/swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
 import {

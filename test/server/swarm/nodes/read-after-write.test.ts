@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { FakeAgent } from '../../../support/hand-made-agent.ts';
+import type { FakeAgent } from '../../../support/fake-agent.ts';
 import {
   adoptFakeSwarm,
   attachManager,
@@ -13,7 +13,7 @@ import {
   createCommandReader,
   createFakeSwarm,
   managerId,
-} from '../../../support/hand-made-swarm.ts';
+} from '../../../support/fake-swarm.ts';
 import { type SecureApp, startSecureApp } from '../../../support/secure-app.ts';
 import { until } from '../../../support/until.ts';
 

@@ -1,8 +1,8 @@
 // Tests slow role changes and events between their steps on simulated engines: steps report why they wait,
 // the quorum rule is checked again before each target, and the watcher moves before its manager is demoted.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readJournal } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
-import { readJournal } from '../../../support/commands.ts';
 import { changeNode, listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';

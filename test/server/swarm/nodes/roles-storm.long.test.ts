@@ -3,8 +3,8 @@
 // simulation itself.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findCommandsStartedTwice } from '../../../support/commands.ts';
-import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
+import { findCommandsStartedTwice } from '../../../support/agent-journal.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/audit-log.ts';
 import { runConcurrently } from '../../../support/labels.ts';
 import { startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createRandom } from '../../../support/random.ts';

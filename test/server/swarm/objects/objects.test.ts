@@ -3,15 +3,15 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
+import { readAudit, readAuditHead, readExternalChanges } from '../../../support/audit-log.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { readAudit, readAuditHead, readExternalChanges } from '../../../support/history.ts';
-import type { Subscriber } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';
+import type { Subscriber } from '../../../support/ws-subscriber.ts';
 
 type Spec = Record<string, any>;
 

@@ -2,8 +2,8 @@
 // displayed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { resolveRegistryAuth } from '../../../../server/swarm/registries/credentials.ts';
+import { readJournal } from '../../../support/agent-journal.ts';
 import { at } from '../../../support/at.ts';
-import { readJournal } from '../../../support/commands.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { gracefulCommand } from '../../../support/services.ts';

@@ -2,7 +2,7 @@
 // no longer converge.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findPortDeadlock } from '../../../../server/swarm/services/replacement.ts';
-import { summarizeTaskErrors } from '../../../../server/swarm/services/standing.ts';
+import { summarizeTaskErrors } from '../../../../server/swarm/services/rollout-status.ts';
 import { readOperation, runIntoDeadline, startOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { gracefulCommand } from '../../../support/services.ts';

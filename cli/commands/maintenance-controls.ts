@@ -1,0 +1,115 @@
+// The `skep maintenance` commands that show and control a running maintenance. `skep op cancel` stops one.
+import type { Command } from 'commander';
+import { notFoundError, usageError } from '../cli-error.ts';
+import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { formatMaintenance, getWaitingNodeIds } from '../format-maintenance.ts';
+import {
+  MaintenanceByIdDocument,
+  OperationsDocument,
+  PauseMaintenanceDocument,
+  ProceedMaintenanceDocument,
+  ResumeMaintenanceDocument,
+} from '../generated/documents.ts';
+import { getSelectedClusterId, resolveNodeRefs } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
+import type { Session } from '../session.ts';
+
+const action = 'rollMaintenance';
+
+/**
+ * Returns the specified maintenance, or else the only open one. With `includeEnded`, it falls back to the
+ * newest one.
+ */
+const resolveMaintenanceId = async (
+  session: Session,
+  operationId: string | undefined,
+  includeEnded = false,
+): Promise<string> => {
+  if (operationId !== undefined) return operationId;
+  const cluster = await getSelectedClusterId(session);
+  const fetchNewestIds = async (filter: { open?: boolean }, first: number): Promise<string[]> => {
+    const { operations } = await session.request(OperationsDocument, {
+      filter: { action, cluster, ...filter },
+      first,
+    });
+    return operations.edges.map(({ node }) => node.id);
+  };
+  const [only, second] = await fetchNewestIds({ open: true }, 2);
+  if (second !== undefined)
+    throw usageError('Several maintenances are running.', `Choose one: skep op ls --open --action ${action}`);
+  const [last] = only === undefined && includeEnded ? await fetchNewestIds({}, 1) : [only];
+  if (last === undefined)
+    throw notFoundError(
+      includeEnded ? 'There was no rolling maintenance.' : 'No rolling maintenance is running.',
+      'Start one: skep maintenance roll',
+    );
+  return last;
+};
+
+/** @param maintenance the `skep maintenance` command group */
+export const addMaintenanceControls = (runtime: CliRuntime, maintenance: Command): void => {
+  addSubcommand(
+    runtime,
+    maintenance,
+    'show [operation]',
+    {
+      summary: 'Show the running or latest maintenance; -q prints the nodes that wait for you',
+      aliases: ['inspect'],
+      examples: ['maintenance show', 'maintenance show -q'],
+    },
+    noOptions,
+    async (session, [operationId]) => {
+      const id = await resolveMaintenanceId(session, operationId, true);
+      const { operation } = await session.request(MaintenanceByIdDocument, { id });
+      if (operation?.action !== action)
+        throw notFoundError(
+          `There is no rolling maintenance ${id}.`,
+          `List them: skep op ls --action ${action}`,
+        );
+      if (session.format === 'json') session.out(JSON.stringify(operation, null, 2));
+      else if (session.quiet) for (const node of getWaitingNodeIds(operation)) session.out(node);
+      else session.out(formatMaintenance(operation));
+      return 'succeeded';
+    },
+  );
+
+  addSubcommand<{ operation?: string }>(
+    runtime,
+    maintenance,
+    'proceed [node...]',
+    {
+      summary: 'Continue with nodes after you finished the work on them; default: all waiting nodes',
+      isAction: true,
+      examples: ["maintenance proceed cloud02 --reason 'patched'", 'maintenance proceed'],
+    },
+    (command) => command.option('--operation <id>', 'maintenance operation; default: the running one'),
+    async (session, names, options) => {
+      const operation = await resolveMaintenanceId(session, options.operation);
+      const nodes = names.length > 0 ? await resolveNodeRefs(session, names) : undefined;
+      return runAction(session, ProceedMaintenanceDocument, { operation, nodes }, options, ({ targets }) =>
+        targets.map(({ name }) => name),
+      );
+    },
+  );
+
+  for (const [verb, document, summary, example] of [
+    [
+      'pause',
+      PauseMaintenanceDocument,
+      'Pause: start no more nodes, but finish those in progress',
+      "maintenance pause --reason 'not tonight'",
+    ],
+    ['resume', ResumeMaintenanceDocument, 'Resume a paused maintenance', 'maintenance resume'],
+  ] as const)
+    addSubcommand(
+      runtime,
+      maintenance,
+      `${verb} [operation]`,
+      { summary, isAction: true, examples: [example] },
+      noOptions,
+      async (session, [operationId], options) => {
+        const operation = await resolveMaintenanceId(session, operationId);
+        return runAction(session, document, { operation }, options, () => [operation]);
+      },
+    );
+};

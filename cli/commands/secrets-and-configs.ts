@@ -1,0 +1,178 @@
+// `skep secret` and `skep config`. Values are read from a file or from standard input.
+import type { Command } from 'commander';
+import { notFoundError, showFound } from '../cli-error.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableParsedOption } from '../command.ts';
+import {
+  ConfigsDocument,
+  CreateConfigDocument,
+  CreateSecretDocument,
+  RemoveConfigDocument,
+  RemoveSecretDocument,
+  SecretsDocument,
+  type SecretsQuery,
+} from '../generated/documents.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../inspect-output.ts';
+import {
+  addFilterOption,
+  filterRows,
+  formatLabels,
+  hasLabel,
+  type ListOptions,
+  startsWith,
+} from '../list-filters.ts';
+import { fetchAllPages } from '../pagination.ts';
+import { type Column, formatTimeAgo, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { runAction, runForEach } from '../run-action.ts';
+import type { Session } from '../session.ts';
+import { parseLabel, readSecret } from '../values.ts';
+
+type SecretOrConfig = SecretsQuery['secrets']['edges'][number]['node'];
+type Label = { key: string; value: string };
+
+const columns: Column<SecretOrConfig>[] = [
+  ['ID', ({ id }) => id],
+  ['NAME', ({ name }) => name],
+  ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
+  ['UPDATED', ({ updatedAt }) => formatTimeAgo(updatedAt)],
+  ['SERVICES', ({ services }) => services.map(({ name }) => name).join(',')],
+];
+
+const fetchAllByKind = {
+  secret: (session: Session, cluster: string): Promise<SecretOrConfig[]> =>
+    fetchAllPages(async (after) => (await session.request(SecretsDocument, { cluster, after })).secrets),
+  config: (session: Session, cluster: string): Promise<SecretOrConfig[]> =>
+    fetchAllPages(async (after) => (await session.request(ConfigsDocument, { cluster, after })).configs),
+};
+
+/** Builds the object that Docker's API returns, without the value. */
+const toDockerObject = ({ id, name, version, createdAt, updatedAt, labels }: SecretOrConfig): object => ({
+  ID: id,
+  Version: { Index: version },
+  CreatedAt: createdAt,
+  UpdatedAt: updatedAt,
+  Spec: { Name: name, Labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])) },
+});
+
+const formatDockerTime = (time: string): string =>
+  `${new Date(time).toISOString().replace('T', ' ').replace('Z', '')} +0000 utc`;
+
+const formatPretty = ({ id, name, createdAt, updatedAt, labels }: SecretOrConfig): string =>
+  [
+    `ID:              ${id}`,
+    `Name:            ${name}`,
+    ...(labels.length > 0 ? ['Labels:', ...labels.map(({ key, value }) => ` - ${key}=${value}`)] : []),
+    `Created at:      ${formatDockerTime(createdAt)}`,
+    `Updated at:      ${formatDockerTime(updatedAt)}`,
+  ].join('\n');
+
+const addReadCommands = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Command): void => {
+  addSubcommand<ListOptions>(
+    runtime,
+    parent,
+    'ls',
+    {
+      summary: `List ${kind}s`,
+      aliases: ['list'],
+      template: true,
+      examples: [`${kind} ls`, `${kind} ls --filter label=owner=shop`],
+    },
+    addFilterOption('id, name or label'),
+    async (session, _, { filter }) => {
+      const { id: cluster } = await resolveCluster(session);
+      const found = filterRows(
+        await fetchAllByKind[kind](session, cluster),
+        filter,
+        ({ id, name, labels }) => ({
+          id: startsWith(id),
+          name: startsWith(name),
+          label: (text) => hasLabel(labels, text),
+        }),
+      );
+      printList(session, found, columns, undefined, ({ labels }) => ({ Labels: formatLabels(labels) }));
+      return 'succeeded';
+    },
+  );
+
+  addSubcommand<PrettyOptions>(
+    runtime,
+    parent,
+    `inspect <${kind}...>`,
+    {
+      summary: `Display detailed information on ${kind}s; never their values`,
+      template: 'short',
+      examples: [`${kind} inspect db-password`, `${kind} inspect --format '{{.CreatedAt}}' db-password`],
+    },
+    addPrettyOption,
+    async (session, names, options) => {
+      const { id: cluster } = await resolveCluster(session);
+      const all = await fetchAllByKind[kind](session, cluster);
+      const results = names.map(
+        (ref) =>
+          all.find(({ id, name }) => [id, name].includes(ref)) ??
+          notFoundError(`There is no ${kind} ${ref}.`, `List ${kind}s: skep ${kind} ls`),
+      );
+      await showFound(results, (found) =>
+        printInspected(session, found, options, toDockerObject, formatPretty, toDockerObject),
+      );
+      return 'succeeded';
+    },
+  );
+};
+
+const addCreate = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Command): void => {
+  addSubcommand<{ label?: Label[]; driver?: string; templateDriver?: string }>(
+    runtime,
+    parent,
+    'create <name> [file]',
+    {
+      summary: `Create a ${kind} from a file or from standard input (-, the default)`,
+      isAction: true,
+      examples: [`${kind} create db-password password.txt`, `${kind} create db-password - < password.txt`],
+    },
+    (command) => {
+      command
+        .addOption(repeatableParsedOption('-l, --label <key[=value]>', 'label', parseLabel))
+        .option('--template-driver <driver>', 'replace templates in the value, for each task: golang');
+      if (kind === 'secret') command.option('-d, --driver <driver>', 'engine plugin that has the value');
+    },
+    async (session, [name = '', file = '-'], { driver, templateDriver, label: labels, ...options }) => {
+      const value = driver === undefined ? readSecret(file).toString('base64') : '';
+      const { id: cluster } = await resolveCluster(session);
+      const input = { cluster, name, value, encoding: 'BASE64', labels, templateDriver } as const;
+      const getOutputLines = (operation: { targets: { id: string | null }[] }) => [
+        operation.targets[0]?.id ?? name,
+      ];
+      return kind === 'secret'
+        ? runAction(session, CreateSecretDocument, { ...input, driver }, options, getOutputLines)
+        : runAction(session, CreateConfigDocument, input, options, getOutputLines);
+    },
+  );
+};
+
+const addCommands = (kind: 'secret' | 'config', runtime: CliRuntime, program: Command): void => {
+  const parent = addGroup(program, kind, kind === 'secret' ? 'Manage secrets' : 'Manage configs');
+  addReadCommands(kind, runtime, parent);
+  addCreate(kind, runtime, parent);
+
+  addSubcommand(
+    runtime,
+    parent,
+    `rm <${kind}...>`,
+    { summary: `Remove ${kind}s`, isAction: true, aliases: ['remove'], examples: [`${kind} rm db-password`] },
+    noOptions,
+    async (session, names, options) => {
+      const { id: cluster } = await resolveCluster(session);
+      return runForEach(session, names, options, (name, actionOptions) =>
+        kind === 'secret'
+          ? runAction(session, RemoveSecretDocument, { cluster, secret: name }, actionOptions, () => [name])
+          : runAction(session, RemoveConfigDocument, { cluster, config: name }, actionOptions, () => [name]),
+      );
+    },
+  );
+};
+
+export const addSecret = (runtime: CliRuntime, program: Command): void =>
+  addCommands('secret', runtime, program);
+export const addConfig = (runtime: CliRuntime, program: Command): void =>
+  addCommands('config', runtime, program);

@@ -1,0 +1,81 @@
+// Formats a fleet's plan and status for the terminal.
+
+import { formatTargetName } from './cli-wording.ts';
+import type {
+  ClusterFleetQuery,
+  FleetDifferenceFieldsFragment,
+  PlanFleetQuery,
+} from './generated/documents.ts';
+import { capitalize, formatTable, formatTimeAgo, formatValue } from './print.ts';
+import { toSingleLine } from './printable.ts';
+
+export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;
+type Difference = FleetDifferenceFieldsFragment;
+type Fleet = NonNullable<NonNullable<ClusterFleetQuery['cluster']>['fleet']>;
+
+const isSameDifference = (
+  a: { kind: string; name: string; path: string },
+  b: { kind: string; name: string; path: string },
+): boolean => a.kind === b.kind && a.name === b.name && a.path === b.path;
+
+/** For a missing object, prints only "present" instead of listing all of its declared fields. */
+const formatDeclared = ({ path, declared }: Difference): string =>
+  path === '' ? 'present' : formatValue(declared);
+
+const toRow = (difference: Difference): string[] => [
+  capitalize(difference.kind),
+  difference.name,
+  difference.path,
+  formatDeclared(difference),
+  formatValue(difference.actual),
+];
+
+const headings = ['KIND', 'NAME', 'WHAT', 'DECLARED', 'ACTUAL'];
+const unchangeableLabel = 'none: remove it first';
+
+export const formatQuietDifference = ({ kind, name, path }: Difference): string =>
+  toSingleLine([kind.toLowerCase(), name, path].join(' ').trimEnd());
+
+export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: FleetPlan): string => {
+  const formatStep = (difference: Difference): string => {
+    if (!difference.changeable) return unchangeableLabel;
+    const step = steps.find((candidate) =>
+      candidate.differences.some((other) => isSameDifference(other, difference)),
+    );
+    return step ? String(step.position) : '';
+  };
+  const sections = inSync
+    ? ['The swarm matches the document.']
+    : [
+        formatTable(
+          [...headings, 'STEP'],
+          differences.map((difference) => [...toRow(difference), formatStep(difference)]),
+        ),
+        formatTable(
+          ['STEP', 'WHAT HAPPENS', 'PERMISSION'],
+          steps.map(({ position, mutation, name, permission }) => [
+            String(position),
+            formatTargetName(`${mutation} ${name}`),
+            permission,
+          ]),
+        ),
+      ];
+  if (undeclared.length > 0) {
+    const rows = undeclared.map(({ kind, name }) => [capitalize(kind), name]);
+    sections.push(`Not in the document (left unchanged):\n${formatTable(['KIND', 'NAME'], rows)}`);
+  }
+  return sections.join('\n\n');
+};
+
+export const formatFleet = (cluster: string, fleet: Fleet): string =>
+  [
+    `Cluster:\t${cluster}`,
+    `Applied:\t${formatTimeAgo(fleet.appliedAt)} by ${fleet.actor.name}${fleet.operation ? ` (operation ${fleet.operation.id})` : ''}`,
+    `Checked:\t${fleet.checkedAt === null ? 'not since the server started' : formatTimeAgo(fleet.checkedAt)}`,
+    ...(fleet.failure
+      ? [`Error:\t\tthe last check failed: ${fleet.failure.message} (${fleet.failure.code})`]
+      : []),
+    ...(fleet.drift.length === 0
+      ? ['Drift:\t\tnone']
+      : [`Drift:\t\tsince ${fleet.driftSince ?? ''}`, '', formatTable(headings, fleet.drift.map(toRow))]),
+  ].join('\n');

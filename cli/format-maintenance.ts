@@ -1,0 +1,53 @@
+// Formats the status of a rolling maintenance for the terminal.
+
+import { toCliWording } from './cli-wording.ts';
+import { describeFailure } from './format-operation.ts';
+import type { MaintenanceByIdQuery } from './generated/documents.ts';
+import { capitalize, formatTable } from './print.ts';
+
+export type MaintenanceOperation = NonNullable<MaintenanceByIdQuery['operation']>;
+
+/** Returns the ids of the nodes that are waiting for the user's go-ahead. */
+export const getWaitingNodeIds = ({ maintenance, state }: MaintenanceOperation): string[] =>
+  state === 'RUNNING'
+    ? (maintenance?.nodes ?? []).flatMap(({ id, phase, wentOn }) =>
+        phase === 'GO_AHEAD' && wentOn === null ? [id] : [],
+      )
+    : [];
+
+export const formatMaintenance = (operation: MaintenanceOperation): string => {
+  const { id, state, reason, cluster, progress, maintenance, targets, steps, failure } = operation;
+  /** Returns the detail of a target's unfinished step. Null selects the steps that have no target. */
+  const getCurrentDetail = (target: string | null): string =>
+    toCliWording(steps.findLast((step) => step.target === target && step.endedAt === null)?.detail ?? '');
+  const rows = targets.map((target) => {
+    const startedNode = maintenance?.nodes.find((node) => node.id === target.id);
+    return [
+      target.id ?? '',
+      target.name,
+      capitalize(target.state),
+      startedNode ? capitalize(startedNode.phase) : '',
+      startedNode ? capitalize(startedNode.earlier) : '',
+      target.failure
+        ? `${target.failure.code}: ${toCliWording(target.failure.message)}`
+        : getCurrentDetail(target.id),
+    ];
+  });
+  const nextNodeDetail = getCurrentDetail(null);
+  return [
+    `ID:\t\t${id}`,
+    `State:\t\t${state}`,
+    ...(cluster ? [`Cluster:\t${cluster.name}`] : []),
+    ...(reason ? [`Reason:\t\t${reason}`] : []),
+    ...(progress ? [`Progress:\t${progress.done} of ${progress.total} ${progress.unit}`] : []),
+    ...(maintenance ? [`At a time:\t${maintenance.maxUnavailable}`] : []),
+    ...(maintenance?.pausedBy ? [`Paused by:\t${maintenance.pausedBy}`] : []),
+    ...(nextNodeDetail === '' ? [] : [`Next node:\t${nextNodeDetail}`]),
+    '',
+    formatTable(['NODE ID', 'NODE', 'STATE', 'PHASE', 'RETURNS TO', 'NOW'], rows),
+    ...(getWaitingNodeIds(operation).length > 0
+      ? ['', `Nodes are waiting for your go-ahead: skep maintenance proceed --operation ${id}`]
+      : []),
+    ...(failure ? ['', describeFailure(operation)] : []),
+  ].join('\n');
+};

@@ -1,0 +1,114 @@
+// Prints errors with a hint on what to do next.
+import { CommanderError } from 'commander';
+import { CliError } from './cli-error.ts';
+import { toCliWording } from './cli-wording.ts';
+import { type ExitStatus, exitStatusFromError } from './exit-codes.ts';
+import { scrubSecrets } from './scrub.ts';
+
+export const printError = (text: string): void => void process.stderr.write(`${scrubSecrets(text)}\n`);
+
+/**
+ * An error thrown by the client. It is recognized by name, because the client is loaded only when a server is
+ * called.
+ */
+type ClientError = Error & {
+  code?: string;
+  hint?: string | null;
+  requestId?: string | null;
+  status?: number | null;
+  url?: string | null;
+};
+
+/** Matches GraphQL's messages for a field, argument or type that the server's schema lacks. */
+const isSchemaMismatch = (message: string): boolean =>
+  /^Cannot query field |^Unknown (argument|type) |Field "\w+" is not defined by type /.test(message);
+
+/** Node's fetch wraps the connection error in an error of its own. */
+const findCause = ({ cause }: Error): NodeJS.ErrnoException | null => {
+  if (!(cause instanceof Error)) return null;
+  return cause.cause instanceof Error ? cause.cause : cause;
+};
+
+const formatCause = ({ code, message }: NodeJS.ErrnoException): string =>
+  code === 'PIN_MISMATCH' || code === 'PROXY_FAILED' ? `${code}: ${message}` : (code ?? message);
+
+/** Returns a hint for an untrusted certificate or a failing proxy, or null for any other error. */
+const getConnectionHint = (code: string): string | null => {
+  if (code === 'PROXY_FAILED')
+    return 'Check HTTPS_PROXY or HTTP_PROXY, and that the proxy allows CONNECT to this port. To connect directly, add the server to NO_PROXY';
+  if (code === 'PIN_MISMATCH')
+    return 'The key was not sent. Compare the pin with the one that the server logs at its start. If they are equal, save it: skep context update NAME --pin PIN';
+  if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(code))
+    return 'The server’s certificate is signed by itself or by an unknown CA. Save its pin, which the server logs at its start, or a copy of tls-certificate.pem from its data folder: skep context update NAME --pin PIN_OR_FILE. Without a context, set SKEP_SERVER_PIN. For your own CA, run: export NODE_EXTRA_CA_CERTS=/path/to/ca.pem';
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return 'The server’s certificate is not for this address. Use a name or address in the certificate, such as that of SKEP_CONSOLE_URL: skep context show';
+  if (code === 'CERT_HAS_EXPIRED')
+    return 'The server’s certificate has expired. Renew it on the server, then run there: kill -HUP with the server’s process id';
+  return null;
+};
+
+/** A URL with a path is used as it is, because a proxy may serve GraphQL at any path. */
+const getSubPathHint = ({ status, url }: ClientError): string | null => {
+  const base = url?.replace(/\/$/, '');
+  return !base || !status || status >= 500 || base.endsWith('/graphql')
+    ? null
+    : `If a proxy serves Skep below this path, use the URL of its API: ${base}/graphql`;
+};
+
+const getGatewayHint = ({ status }: ClientError): string | null =>
+  status === 502 || status === 503 || status === 504
+    ? 'Check that the server is running and that the proxy forwards to its address; the proxy’s log names the cause. A change that was already sent may still be made: skep op ls'
+    : null;
+
+/**
+ * Prints an error and a hint to standard error.
+ * @returns the command's exit status
+ */
+export const reportError = (error: unknown): ExitStatus => {
+  if (error instanceof CommanderError) {
+    if (error.exitCode === 0) return 'succeeded';
+    return 'usage';
+  }
+  if (error instanceof CliError) {
+    printError(`Error: ${error.code}: ${error.message}`);
+    if (error.hint) printError(`Hint: ${error.hint}`);
+    return error.exitStatus;
+  }
+  const { name, message, code = 'INTERNAL', hint, requestId } = error as ClientError;
+  if (name === 'SkepUnreachable') {
+    const cause = findCause(error as Error);
+    printError(`Error: UNREACHABLE: ${message}${cause ? ` (${formatCause(cause)})` : ''}`);
+    const advice =
+      getConnectionHint(cause?.code ?? '') ??
+      getGatewayHint(error as ClientError) ??
+      getSubPathHint(error as ClientError);
+    if (advice) printError(`Hint: ${advice}`);
+    else
+      printError(
+        'Hint: Check that the server is running and that the address is right (http or https): skep context show. A change that was already sent may still be made: skep op ls',
+      );
+    return 'unreachable';
+  }
+  if (name === 'SkepError') {
+    printError(`Error: ${code}: ${toCliWording(message)}`);
+    // The API's own hint is about an HTTP header, which does not help a CLI user.
+    if (code === 'UNAUTHENTICATED')
+      printError(
+        'Hint: The key may be wrong, expired or revoked. See where it comes from: skep context show. To get in without a key, run this on the server: skep-server sign-in-link',
+      );
+    else if (hint) printError(`Hint: ${toCliWording(hint)}`);
+    // The CLI's queries are valid for the server version that it was built with, so this server has another
+    // version.
+    if (isSchemaMismatch(message)) {
+      printError(
+        'Hint: The server has a different version and does not support this command. Update the server first, or use the skep that came with it',
+      );
+      return 'failed';
+    }
+    if (code === 'INTERNAL' && requestId) printError(`Request: ${requestId}`);
+    return exitStatusFromError(code);
+  }
+  if (name === 'AbortError') return 'interrupted';
+  printError(`Error: INTERNAL: ${error instanceof Error ? error.message : String(error)}`);
+  return 'failed';
+};

@@ -1,0 +1,213 @@
+// Resolves the names that users type to the objects and ids that the API expects.
+import { CliError, notFoundError, usageError } from './cli-error.ts';
+import {
+  ClusterNamesDocument,
+  type HostFieldsFragment,
+  HostsDocument,
+  NodesDocument,
+  type WebhookFieldsFragment,
+  WebhooksDocument,
+} from './generated/documents.ts';
+import { fetchAllPages } from './pagination.ts';
+import type { Session } from './session.ts';
+
+type NamedCluster = { id: string; name: string; state: string };
+
+const formatNames = (names: readonly string[]): string => names.slice(0, 10).join(', ') || 'none';
+
+/** Compares names ignoring case. A name also matches the same name with a domain. */
+const isSameName = (left: string, right: string): boolean => {
+  const [a, b] = [left.toLowerCase(), right.toLowerCase()];
+  return a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
+};
+
+/** Rejects comma-separated names: as in the Docker CLI, names are separated by spaces. */
+const checkName = (name: string): void => {
+  if (/^[^,\s]+(,[^,\s]+)+,?$/.test(name))
+    throw usageError(
+      `'${name}' is read as one name.`,
+      `Separate names with spaces: ${name.split(',').join(' ').trim()}`,
+    );
+};
+
+/** Finds one item by full id, exact name, id prefix, or name ignoring case and domain, in that order. */
+const pickByName = <Item extends { id: string }>(
+  items: readonly Item[],
+  name: string,
+  getNames: (item: Item) => readonly (string | null)[],
+  kind: string,
+  listCommand: string,
+  describe: (item: Item) => readonly (string | null | undefined)[] = getNames,
+): Item => {
+  const matchers: ((item: Item) => boolean)[] = [
+    ({ id }) => id === name,
+    (item) => getNames(item).includes(name),
+    ({ id }) => name.length >= 4 && id.startsWith(name),
+    (item) => getNames(item).some((candidate) => candidate !== null && isSameName(candidate, name)),
+  ];
+  const found =
+    matchers.map((matches) => items.filter(matches)).find((candidates) => candidates.length > 0) ?? [];
+  const [first, second] = found;
+  if (!first) {
+    checkName(name);
+    throw notFoundError(`There is no ${kind} ${name}.`, `List ${kind}s: ${listCommand}`);
+  }
+  if (second) {
+    const descriptions = found.map((item) => `${item.id} (${describe(item).filter(Boolean).join(', ')})`);
+    throw usageError(`'${name}' matches several: ${formatNames(descriptions)}`, 'Use the full id');
+  }
+  return first;
+};
+
+/** The hint for users whose hosts or swarm are not in Skep yet. */
+export const noClusterHint =
+  'Create one: skep swarm init --host HOST. For a swarm that exists, add its managers: skep host add';
+
+/**
+ * Returns the selected cluster, or the only one.
+ * @throws CliError if there is none, or several and none is selected
+ */
+export const resolveCluster = async (session: Session, nameOrId?: string): Promise<NamedCluster> => {
+  const { clusters } = await session.request(ClusterNamesDocument, {});
+  const name = nameOrId ?? session.settings.cluster;
+  if (name !== null)
+    return pickByName(clusters, name, (cluster) => [cluster.name], 'cluster', 'skep cluster ls');
+  const active = clusters.filter(({ state }) => state !== 'DISSOLVED');
+  const [only, second] = active;
+  if (!only) throw notFoundError('There is no cluster.', noClusterHint);
+  if (second)
+    throw usageError(
+      `There are several clusters: ${formatNames(active.map((cluster) => cluster.name))}`,
+      'Choose one with --cluster NAME or SKEP_CLUSTER',
+    );
+  return only;
+};
+
+/**
+ * Returns the selected cluster, or the only one. Returns null if there is none, or several and none is
+ * selected.
+ */
+export const resolveClusterOrNull = async (session: Session): Promise<NamedCluster | null> => {
+  if (session.settings.cluster !== null) return resolveCluster(session);
+  const { clusters } = await session.request(ClusterNamesDocument, {});
+  const [only, second] = clusters.filter(({ state }) => state !== 'DISSOLVED');
+  return only && !second ? only : null;
+};
+
+export const resolveWebhook = async (session: Session, name: string): Promise<WebhookFieldsFragment> =>
+  pickByName(
+    (await session.request(WebhooksDocument, {})).webhooks,
+    name,
+    (webhook) => [webhook.name],
+    'webhook',
+    'skep webhook ls',
+  );
+
+/** Returns undefined if no cluster is selected, because node actions can find the cluster themselves. */
+export const getSelectedClusterId = async (session: Session): Promise<string | undefined> =>
+  session.settings.cluster === null ? undefined : (await resolveCluster(session)).id;
+
+/**
+ * Returns the host's node address, or else its first address that is not on loopback or one of Docker's own
+ * interfaces.
+ */
+export const getHostAddress = ({ swarm, addresses }: HostFieldsFragment): string | null =>
+  swarm?.nodeAddress ??
+  addresses.find(
+    ({ address, interface: name }) => !/^(docker|br-|veth)/.test(name) && !/^(127\.|::1$)/.test(address),
+  )?.address ??
+  null;
+
+export const fetchAllHosts = (session: Session): Promise<HostFieldsFragment[]> =>
+  fetchAllPages(async (after) => (await session.request(HostsDocument, { filter: null, after })).hosts);
+
+const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment =>
+  pickByName(
+    hosts,
+    name,
+    (host) => [host.name, host.hostname],
+    'host',
+    'skep host ls',
+    (host) => [host.name, host.status, getHostAddress(host)],
+  );
+
+export const resolveHost = async (session: Session, name: string): Promise<HostFieldsFragment> =>
+  pickHost(await fetchAllHosts(session), name);
+
+export const resolveHosts = async (
+  session: Session,
+  names: readonly string[],
+): Promise<HostFieldsFragment[]> => {
+  const hosts = await fetchAllHosts(session);
+  return names.map((name) => pickHost(hosts, name));
+};
+
+/**
+ * Returns the host from `--on`, SKEP_ON or the context. Null means that none is set, and `self` is the
+ * leader.
+ */
+export const getSelectedHost = async (session: Session): Promise<HostFieldsFragment | null> =>
+  session.settings.on === null ? null : resolveHost(session, session.settings.on);
+
+/**
+ * Returns the named hosts, or else the host from `--on`.
+ * @throws CliError if there is none
+ */
+export const resolveHostsOrSelected = async (
+  session: Session,
+  names: readonly string[] | undefined,
+): Promise<HostFieldsFragment[]> => {
+  if (names && names.length > 0) return resolveHosts(session, names);
+  const host = await getSelectedHost(session);
+  if (!host) throw usageError('No host given.', 'Use --host HOST, --on HOST or SKEP_ON');
+  return [host];
+};
+
+/**
+ * Returns the id of the node that `self` refers to.
+ * @throws CliError if there is none
+ */
+export const resolveSelfNodeId = async (session: Session): Promise<string> => {
+  const host = await getSelectedHost(session);
+  if (host) {
+    if (!host.node) throw notFoundError(`Host ${host.name} is not in a swarm.`);
+    return host.node.id;
+  }
+  const { id, name } = await resolveCluster(session);
+  const { nodes } = await session.request(NodesDocument, { filter: { clusters: [id] } });
+  const leader = nodes.edges.find(({ node }) => node.managerStatus?.leader);
+  if (!leader)
+    throw new CliError(
+      'failed',
+      'NO_LEADER',
+      `Cluster ${name} has no leader, so 'self' has no meaning.`,
+      'Name a host with --on HOST or SKEP_ON',
+    );
+  return leader.node.id;
+};
+
+/**
+ * @param cluster the cluster that was searched. If it is undefined, a hostname is found only when there is a
+ * single cluster.
+ */
+export const nodeNotFoundError = (name: string, cluster: string | undefined): CliError =>
+  notFoundError(
+    `There is no node ${name}.`,
+    cluster === undefined
+      ? 'List nodes: skep node ls. With several clusters, add --cluster NAME or use the full id'
+      : 'List nodes: skep node ls',
+  );
+
+/** Returns the node references with `self` resolved to an id. */
+export const resolveNodeRefs = async (session: Session, names: readonly string[]): Promise<string[]> => {
+  names.forEach(checkName);
+  if (!names.includes('self')) return [...names];
+  const self = await resolveSelfNodeId(session);
+  return names.map((name) => (name === 'self' ? self : name));
+};
+
+/** Builds the input of a node action: the nodes, and the cluster if one is selected. */
+export const toNodesInput = async (session: Session, names: readonly string[]) => ({
+  nodes: await resolveNodeRefs(session, names),
+  cluster: await getSelectedClusterId(session),
+});

@@ -1,0 +1,279 @@
+// Sends a mutation, waits for its operation to finish and reports the result.
+import { randomUUID } from 'node:crypto';
+import { isFinal } from '../shared/operation-states.ts';
+import { CliError } from './cli-error.ts';
+import { type ExitStatus, exitStatusFromError, exitStatusFromOperation } from './exit-codes.ts';
+import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow-operation.ts';
+import { describeDryRun, describeFailure, printWarnings } from './format-operation.ts';
+import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
+import { createProgressReporter } from './progress.ts';
+import type { Session } from './session.ts';
+
+/** The options that every action accepts. */
+export type ActionOptions = {
+  reason?: string;
+  dryRun?: boolean;
+  /** How long to wait, in seconds. False does not wait; undefined waits until the operation finishes. */
+  wait?: number | false;
+  override?: Guard[];
+  idempotencyKey?: string;
+};
+
+type CommonInput = {
+  reason?: string | null | undefined;
+  dryRun?: boolean | null | undefined;
+  waitSeconds?: number | null | undefined;
+  override?: Guard[] | null | undefined;
+  idempotencyKey?: string | null | undefined;
+};
+
+type MutationPayload = OperationFieldsFragment | { operation: OperationFieldsFragment };
+/** A mutation with a single field that returns an operation, or a payload that contains one. */
+export type ActionDocument<Input, Payload extends MutationPayload> = TypedDocumentString<
+  Record<string, Payload>,
+  { input: Input }
+>;
+
+export type ActionResult<Payload> = { operation: OperationFieldsFragment; payload: Payload };
+
+const getOperation = (payload: MutationPayload): OperationFieldsFragment =>
+  'operation' in payload ? payload.operation : payload;
+
+/**
+ * How long one request waits when --wait is not set, because proxies cut off longer requests. After that, the
+ * CLI waits on events.
+ */
+const defaultRequestSeconds = 45;
+const maxRequestSeconds = 120;
+/**
+ * After this delay the CLI fetches the operation, so that it can show progress and name the operation on
+ * Ctrl-C.
+ */
+const progressDelayMs = 1_000;
+
+/**
+ * Sends one mutation and waits as long as --wait specifies. Ctrl-C stops the wait and names the operation,
+ * which continues.
+ *
+ * @param secret the response contains a secret that is returned only once, so the request is not repeated to
+ * show progress
+ */
+export const performAction = async <Input extends CommonInput, Payload extends MutationPayload>(
+  session: Session,
+  document: ActionDocument<Input, Payload>,
+  actionInput: Omit<Input, keyof CommonInput>,
+  options: ActionOptions,
+  { secret = false } = {},
+): Promise<ActionResult<Payload>> => {
+  const startedAt = Date.now();
+  const limitMs =
+    options.wait === false ? 0 : options.wait === undefined ? Number.POSITIVE_INFINITY : options.wait * 1_000;
+  const dryRun = options.dryRun === true;
+  const idempotencyKey = dryRun ? undefined : (options.idempotencyKey ?? randomUUID());
+  const send = async (waitSeconds: number): Promise<Payload> => {
+    const input = {
+      ...actionInput,
+      reason: options.reason,
+      dryRun: dryRun || undefined,
+      override: options.override,
+      idempotencyKey,
+      waitSeconds,
+    } as unknown as Input;
+    const [payload] = Object.values(await session.request(document, { input }));
+    if (payload === undefined) throw new CliError('failed', 'INTERNAL', 'The server returned no operation.');
+    return payload;
+  };
+  const retryUntilReachable = async (firstError: unknown): Promise<Payload> => {
+    let lastError = firstError;
+    while (!session.signal.aborted && Date.now() - startedAt < limitMs) {
+      await waitBeforeRetry(session.signal);
+      try {
+        return await send(0);
+      } catch (error) {
+        if (!isServerUnreachable(error)) throw error;
+        lastError = error;
+      }
+    }
+    throw lastError;
+  };
+  // The same idempotency key refers to the same operation, so repeating the request only reads it.
+  const fetchOperation = async (): Promise<OperationFieldsFragment> => getOperation(await send(0));
+
+  const progress = createProgressReporter(session);
+  let latest: OperationFieldsFragment | null = null;
+  const interrupted = new Promise<'interrupted'>((resolve) => {
+    if (session.signal.aborted) resolve('interrupted');
+    session.signal.addEventListener('abort', () => resolve('interrupted'), { once: true });
+  });
+  const finished = new AbortController();
+  const watchProgress = async (): Promise<void> => {
+    latest = await fetchOperation();
+    for await (const update of followOperation(session, latest.id, { signal: finished.signal })) {
+      latest = update;
+      progress.show(update);
+    }
+  };
+  const progressTimer =
+    dryRun || secret || limitMs === 0
+      ? undefined
+      : setTimeout(() => void watchProgress().catch(() => undefined), progressDelayMs);
+  try {
+    const first = send(
+      limitMs === Number.POSITIVE_INFINITY
+        ? defaultRequestSeconds
+        : Math.min(limitMs / 1_000, maxRequestSeconds),
+    ).catch(async (error: unknown) => {
+      // Retry only if the server accepted the operation: after a restart, it finds the operation by its
+      // idempotency key.
+      if (latest === null || !isServerUnreachable(error)) throw error;
+      return retryUntilReachable(error);
+    });
+    const payload = await Promise.race([first, interrupted]);
+    if (payload === 'interrupted') {
+      first.catch(() => undefined);
+      throw await createInterruptedError(
+        latest ?? (dryRun ? null : await fetchOperation().catch(() => null)),
+      );
+    }
+    latest = getOperation(payload);
+    const remainingMs = limitMs - (Date.now() - startedAt);
+    if (!isFinal(latest.state) && remainingMs > 0) {
+      const deadline = new AbortController();
+      const timer =
+        remainingMs === Number.POSITIVE_INFINITY
+          ? undefined
+          : setTimeout(() => deadline.abort(), remainingMs);
+      try {
+        for await (const update of followOperation(session, latest.id, {
+          signal: AbortSignal.any([deadline.signal, session.signal]),
+          alreadyReceived: true,
+        })) {
+          latest = update;
+          progress.show(update);
+        }
+      } catch (error) {
+        if (!session.signal.aborted) throw error;
+      } finally {
+        clearTimeout(timer);
+      }
+      if (session.signal.aborted && !isFinal(latest.state)) throw await createInterruptedError(latest);
+    }
+    return { operation: withOriginalWarnings(latest, getOperation(payload)), payload };
+  } finally {
+    clearTimeout(progressTimer);
+    finished.abort();
+    progress.end();
+  }
+};
+
+/** Only the response to the mutation says which value a warning is about. Later warnings are appended. */
+const withOriginalWarnings = (
+  latest: OperationFieldsFragment,
+  response: OperationFieldsFragment,
+): OperationFieldsFragment => ({
+  ...latest,
+  warnings: latest.warnings.map((warning, index) => {
+    const original = response.warnings[index];
+    return original?.code === warning.code ? original : warning;
+  }),
+});
+
+const createInterruptedError = async (operation: OperationFieldsFragment | null): Promise<CliError> =>
+  operation === null
+    ? new CliError(
+        'interrupted',
+        'INTERRUPTED',
+        'Stopped waiting. The change may have started.',
+        'List open operations: skep op ls --open',
+      )
+    : new CliError(
+        'interrupted',
+        'INTERRUPTED',
+        `Stopped waiting. Operation ${operation.id} continues (${operation.state}).`,
+        `Follow it: skep op wait ${operation.id}; cancel it: skep op cancel ${operation.id}`,
+      );
+
+/**
+ * Prints the result of an action.
+ * @param lines the output that Docker would print; used only on success
+ */
+export const reportResult = <Payload>(
+  session: Session,
+  { operation, payload }: ActionResult<Payload>,
+  lines: (operation: OperationFieldsFragment, answer: Payload) => readonly string[] = () => [],
+): ExitStatus => {
+  const status = exitStatusFromOperation(operation);
+  printWarnings(session, operation);
+  if (session.format === 'json') session.out(JSON.stringify(payload, null, 2));
+  else if (status === 'succeeded') {
+    if (operation.dryRun) session.out(describeDryRun(operation));
+    else for (const line of lines(operation, payload)) session.out(line);
+  }
+  if (status !== 'succeeded') session.err(describeFailure(operation));
+  return status;
+};
+
+/** Performs an action and prints its result. */
+export const runAction = async <Input extends CommonInput, Payload extends MutationPayload>(
+  session: Session,
+  document: ActionDocument<Input, Payload>,
+  actionInput: Omit<Input, keyof CommonInput>,
+  options: ActionOptions,
+  lines?: (operation: OperationFieldsFragment, answer: Payload) => readonly string[],
+): Promise<ExitStatus> =>
+  reportResult(session, await performAction(session, document, actionInput, options), lines);
+
+/** The exit statuses that guarantee that nothing was changed. */
+const unchangedStatuses: readonly ExitStatus[] = ['usage', 'refused', 'denied'];
+
+/**
+ * Runs actions in order until one does not succeed. Once an action has succeeded, a later failure never
+ * produces an exit code that means "nothing was changed".
+ */
+export const runInSequence = async (
+  session: Session,
+  { dryRun }: ActionOptions,
+  actions: readonly (() => Promise<ExitStatus>)[],
+): Promise<ExitStatus> => {
+  for (const [completed, next] of actions.entries()) {
+    const isPartial = completed > 0 && !dryRun;
+    const reportPartial = (): void =>
+      session.err(`${completed} of ${actions.length} changes were made before this one.`);
+    try {
+      const status = await next();
+      if (status === 'succeeded') continue;
+      if (isPartial) reportPartial();
+      return isPartial && unchangedStatuses.includes(status) ? 'failed' : status;
+    } catch (error) {
+      if (!isPartial) throw error;
+      reportPartial();
+      throw toPartialFailure(error);
+    }
+  }
+  return 'succeeded';
+};
+
+const toPartialFailure = (error: unknown): unknown => {
+  const { name, message, code = 'INTERNAL', hint = null, exitStatus: status } = error as Partial<CliError>;
+  const finished = name === 'SkepError' ? exitStatusFromError(code) : status;
+  return finished !== undefined && unchangedStatuses.includes(finished)
+    ? new CliError('failed', code, message ?? '', hint)
+    : error;
+};
+
+/** Runs the same action for each name, each with its own idempotency key derived from the user's key. */
+export const runForEach = (
+  session: Session,
+  names: readonly string[],
+  options: ActionOptions,
+  run: (name: string, options: ActionOptions) => Promise<ExitStatus>,
+): Promise<ExitStatus> =>
+  runInSequence(
+    session,
+    options,
+    names.map((name) => () => {
+      const { idempotencyKey: key } = options;
+      const canReuseKey = key === undefined || names.length === 1;
+      return run(name, canReuseKey ? options : { ...options, idempotencyKey: `${key} ${name}` });
+    }),
+  );

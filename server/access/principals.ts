@@ -1,0 +1,103 @@
+// A principal is an API key or a signed-in user. Code that checks permissions need not know which.
+import type { Actor } from '../audit/actor.ts';
+import type { Authorize } from '../operations/action.ts';
+import type { ExpiryNotifier } from './expiry-notifier.ts';
+import { type Permission, type RoleName, roles, stackPermissions } from './permissions.ts';
+
+export type Principal = {
+  kind: 'API_KEY' | 'PERSON';
+  id: string;
+  name: string;
+  role: RoleName;
+  /** Permissions in addition to those of the role. */
+  permissions: readonly Permission[];
+  /** The cluster ids that it is limited to. Null means all clusters, and objects that belong to none. */
+  clusters: readonly string[] | null;
+  /**
+   * The stack names that it is limited to. Null or undefined means all stacks, and objects that belong to
+   * none.
+   */
+  stacks?: readonly string[] | null;
+  /** Null if it never expires. */
+  expiresAt: Date | null;
+};
+
+/** A store of the principals of one kind. */
+export type PrincipalStore = Pick<ExpiryNotifier, 'onEnd'> & {
+  find(id: string): Principal | null;
+  /**
+   * Returns the principal if it is currently valid, and records the use. The caller must already be
+   * authenticated.
+   */
+  use(id: string): Principal | null;
+  /** Whether it is neither revoked nor expired. */
+  isValid(id: string): boolean;
+};
+
+export type Principals = PrincipalStore & {
+  authorize: Authorize;
+  /** Returns the principal's permissions, regardless of cluster. */
+  getPermissions(principal: Principal): readonly Permission[];
+  /** Returns the clusters that the actor may see, or null for all. */
+  getClusterScope(actor: Actor): readonly string[] | null;
+  /** Returns the stacks that the actor may see, or null for all, including objects in no stack. */
+  getStackScope(actor: Actor): readonly string[] | null;
+};
+
+/** The prefix of user ids. No key id has this form. */
+export const userIdPrefix = 'person_';
+
+export const toActor = ({ kind, id, name }: Principal): Actor => ({ kind, id, name });
+
+export const createPrincipals = ({
+  apiKeys,
+  users,
+}: {
+  apiKeys: PrincipalStore;
+  users: PrincipalStore;
+}): Principals => {
+  const getStore = (id: string): PrincipalStore => (id.startsWith(userIdPrefix) ? users : apiKeys);
+  /** A principal that changes is a new object, so entries never go stale. */
+  const permissionCache = new WeakMap<Principal, readonly Permission[]>();
+  /** A principal with an empty cluster list has no permissions at all. */
+  const getPermissions = (principal: Principal): readonly Permission[] => {
+    const cached = permissionCache.get(principal);
+    if (cached) return cached;
+    const granted = [...new Set([...roles[principal.role], ...principal.permissions])];
+    const applicable = principal.stacks
+      ? granted.filter((permission) => stackPermissions.includes(permission))
+      : granted;
+    const effective = principal.clusters?.length === 0 ? [] : applicable;
+    permissionCache.set(principal, effective);
+    return effective;
+  };
+  const findPrincipal = ({ kind, id }: Actor): Principal | null => {
+    const found = getStore(id).find(id);
+    return found?.kind === kind ? found : null;
+  };
+  return {
+    find: (id) => getStore(id).find(id),
+    use: (id) => getStore(id).use(id),
+    isValid: (id) => getStore(id).isValid(id),
+    onEnd: (id, listener) => getStore(id).onEnd(id, listener),
+    getPermissions,
+    authorize: (actor, permission, clusterId) => {
+      if (actor.kind === 'SYSTEM') return true;
+      const principal = findPrincipal(actor);
+      if (!principal || !getStore(principal.id).isValid(principal.id)) return false;
+      if (!getPermissions(principal).some((held) => held === permission)) return false;
+      if (clusterId === undefined || principal.clusters === null) return true;
+      return clusterId !== null && principal.clusters.includes(clusterId);
+    },
+    getClusterScope: (actor) => {
+      if (actor.kind === 'SYSTEM') return null;
+      const principal = findPrincipal(actor);
+      return principal ? principal.clusters : [];
+    },
+    getStackScope: (actor) => {
+      if (actor.kind === 'SYSTEM') return null;
+      const principal = findPrincipal(actor);
+      return principal ? (principal.stacks ?? null) : [];
+    },
+  };
+};

@@ -1,0 +1,69 @@
+// Users who signed in through OpenID Connect or with a password, with the permissions of their latest
+// sign-in. A user works like a key that the sign-in created: it expires when a session would, and can be
+// revoked. Users are cached in memory. The table and the actor kind call them persons.
+
+import { hash } from 'node:crypto';
+import type { Person as Row } from '../../prisma/generated/client.ts';
+import type { Transaction } from '../platform/database/database.ts';
+import type { Platform } from '../platform/platform.ts';
+import { createExpiryNotifier } from './expiry-notifier.ts';
+import { parseGrantColumns, toGrantColumns } from './grants.ts';
+import { type Principal, userIdPrefix } from './principals.ts';
+
+export type User = Principal & {
+  kind: 'PERSON';
+  /** The issuer and the subject together identify the user permanently. */
+  issuer: string;
+  subject: string;
+  expiresAt: Date;
+  endedAt: Date | null;
+};
+
+/**
+ * The id is the same for a user at all times and in every installation, and short enough for every filter.
+ */
+export const deriveUserId = (issuer: string, subject: string): string =>
+  `${userIdPrefix}${hash('sha256', JSON.stringify([issuer, subject]), 'base64url').slice(0, 22)}`;
+
+const toUser = (row: Row): User => ({ ...parseGrantColumns(row), kind: 'PERSON' });
+
+export type Users = Awaited<ReturnType<typeof createUsers>>;
+
+export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) => {
+  const rows = await db.read.person.findMany();
+  const users = new Map(rows.map((row) => [row.id, toUser(row)]));
+  const expiryNotifier = createExpiryNotifier(clock, (id) => users.get(id)?.expiresAt);
+  const isValid = (id: string): boolean => {
+    const user = users.get(id);
+    return user !== undefined && user.endedAt === null && user.expiresAt > clock.now();
+  };
+  const find = (id: string): User | null => users.get(id) ?? null;
+  return {
+    find,
+    use: (id: string): User | null => (isValid(id) ? find(id) : null),
+    isValid,
+    onEnd: expiryNotifier.onEnd,
+    /**
+     * Runs in the transaction of the sign-in.
+     * @returns a function that updates the cache after the commit.
+     */
+    write: async (tx: Transaction, user: User): Promise<() => void> => {
+      const { kind: _, role, permissions, clusters, ...rest } = user;
+      const row = { ...rest, ...toGrantColumns({ role, permissions, clusters }) };
+      await tx.person.upsert({ where: { id: user.id }, create: row, update: row });
+      return () => void users.set(user.id, user);
+    },
+    /** Revokes the user's access until the next sign-in. */
+    end: async (id: string): Promise<void> => {
+      const endedAt = clock.now();
+      await events.transact(
+        async (tx) => void (await tx.person.updateMany({ where: { id, endedAt: null }, data: { endedAt } })),
+        () => {
+          const user = users.get(id);
+          if (user && !user.endedAt) users.set(id, { ...user, endedAt });
+        },
+      );
+      expiryNotifier.notifyEnded(id);
+    },
+  };
+};

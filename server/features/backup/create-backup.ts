@@ -1,0 +1,164 @@
+// Creates a backup of a data folder, whether or not its server is running, and verifies it before reporting
+// success.
+import {
+  accessSync,
+  constants,
+  createWriteStream,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import type { Writable } from 'node:stream';
+import { syncPath } from '../../../shared/sync-path.ts';
+import { findSealedFile } from '../../audit/sealed-file.ts';
+import { backUpDatabase } from '../../platform/database/back-up.ts';
+import { openSqlite } from '../../platform/database/open-sqlite.ts';
+import { failpoint } from '../../platform/failpoints.ts';
+import { packBackup, verifyArchive } from './archive.ts';
+import { BackupError, toBackupError } from './backup-error.ts';
+import { copyKeyFile } from './copy-key-file.ts';
+import {
+  databaseFileName,
+  isKeyFile,
+  isMovedToPostgres,
+  listUnexpectedFiles,
+  sealedFolderName,
+  serverKeyFileName,
+} from './data-folder.ts';
+import { withPostgresSnapshot, writeSqliteFolder } from './from-postgres.ts';
+import { formatVersion, type Manifest } from './manifest.ts';
+import { withScratchFolder } from './scratch.ts';
+import { verifyDataFolder } from './verify-data-folder.ts';
+
+export type BackupResult = {
+  manifest: Manifest;
+  /** Null if the backup was written to a stream. */
+  file: string | null;
+  /** Entries of the data folder that no rule covers. They are not in the backup. */
+  skippedFiles: readonly string[];
+};
+
+const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
+
+/**
+ * Copies the database first: every sealed file that the copy references already exists by then and never
+ * changes.
+ */
+const stageFiles = (dataDir: string, keysDir: string, folder: string): void => {
+  const db = openSqlite(join(dataDir, databaseFileName), { readonly: true, timeoutMs: 10_000 });
+  try {
+    backUpDatabase(db, join(folder, databaseFileName));
+  } finally {
+    db.close();
+  }
+  for (const name of readdirSync(keysDir).filter(isKeyFile))
+    copyKeyFile(join(keysDir, name), join(folder, name));
+  const copy = openSqlite(join(folder, databaseFileName), { readonly: true });
+  try {
+    const names = copy.prepare<string>('SELECT file FROM AuditSeal').pluck().all();
+    if (names.length > 0) mkdirSync(join(folder, sealedFolderName), { mode: 0o700 });
+    for (const name of names) {
+      const path = findSealedFile(resolve(dataDir, sealedFolderName), name);
+      if (path !== null) symlinkSync(path, join(folder, sealedFolderName, name));
+    }
+  } finally {
+    copy.close();
+  }
+};
+
+/** A path with a trailing slash, such as `/backup/`, is a folder even if it does not exist yet. */
+const resolveOutputFile = (to: string, now: Date): string => {
+  try {
+    if (to.endsWith('/')) mkdirSync(to, { recursive: true, mode: 0o700 });
+  } catch (error) {
+    throw toBackupError(error, to);
+  }
+  return existsSync(to) && statSync(to).isDirectory()
+    ? join(to, `skep-${now.toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z.tar.gz`)
+    : to;
+};
+
+/**
+ * @param to a file, a folder or a stream. A file gets its final name only after it is complete, verified and
+ * synced to disk.
+ * @param force replaces an existing file.
+ * @throws BackupError
+ */
+export const createBackup = async ({
+  data,
+  postgres,
+  to,
+  force,
+  migrations,
+  version,
+  now,
+}: {
+  data: string;
+  /** The URL of the PostgreSQL database, or null if the data is in SQLite in the data folder. */
+  postgres: string | null;
+  to: string | Writable;
+  force: boolean;
+  /** The folder with this version's migrations. */
+  migrations: string;
+  version: string;
+  now: Date;
+}): Promise<BackupResult> => {
+  try {
+    accessSync(join(data, postgres === null ? databaseFileName : serverKeyFileName), constants.R_OK);
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT')
+      throw cannotProceed(
+        isMovedToPostgres(data)
+          ? `the data of ${data} was moved to PostgreSQL; set SKEP_DATABASE or --database`
+          : `there is no ${postgres === null ? databaseFileName : serverKeyFileName} in ${data}; set the server’s data folder with --data or SKEP_DATA_DIR`,
+      );
+    throw toBackupError(error, data);
+  }
+  const file = typeof to === 'string' ? resolveOutputFile(to, now) : null;
+  if (file !== null && existsSync(file) && !force)
+    throw cannotProceed(`${file} already exists; use another name, or --force to replace it`);
+  if (file !== null && !existsSync(dirname(file)))
+    throw cannotProceed(`the folder ${dirname(file)} does not exist`);
+  return withScratchFolder(file === null ? null : dirname(file), async (scratch) => {
+    const folder = join(scratch, 'data');
+    mkdirSync(folder, { mode: 0o700 });
+    try {
+      if (postgres === null) stageFiles(data, data, folder);
+      else {
+        const exportDir = join(scratch, 'rows');
+        mkdirSync(exportDir, { mode: 0o700 });
+        await withPostgresSnapshot(postgres, (session) => writeSqliteFolder(session, exportDir, migrations));
+        stageFiles(exportDir, data, folder);
+      }
+      await failpoint('backup.staged');
+      const contents = await verifyDataFolder(folder, migrations);
+      const metadata = {
+        format: 'skep-backup' as const,
+        formatVersion,
+        skepVersion: version,
+        madeAt: now.toISOString(),
+        ...contents,
+      };
+      const leftOut = listUnexpectedFiles(data);
+      if (typeof to !== 'string')
+        return { manifest: await packBackup(folder, metadata, to), file: null, skippedFiles: leftOut };
+      const partialFile = join(scratch, basename(file ?? to));
+      const manifest = await packBackup(
+        folder,
+        metadata,
+        createWriteStream(partialFile, { mode: 0o600, flush: true }),
+      );
+      await verifyArchive(partialFile, manifest);
+      await failpoint('backup.packed');
+      renameSync(partialFile, file ?? to);
+      syncPath(dirname(file ?? to));
+      return { manifest, file, skippedFiles: leftOut };
+    } catch (error) {
+      throw toBackupError(error, file === null ? dirname(scratch) : dirname(file));
+    }
+  });
+};

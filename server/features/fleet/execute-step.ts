@@ -1,0 +1,183 @@
+// Executes one step of a fleet document: plans again, then starts a child operation unless the step is no
+// longer needed.
+
+import type { Authorize, Run } from '../../operations/action.ts';
+import type { Target } from '../../operations/operation.ts';
+import type { Operations } from '../../operations/operations.ts';
+import { waitFor } from '../../operations/wait.ts';
+import { Failure, toFailureInfo } from '../../platform/failure.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import type { NodeUpdater } from '../../swarm/nodes/change.ts';
+import {
+  type ChildRecord,
+  findExistingChild,
+  getRequester,
+  startChild,
+  toChildFailure,
+  waitForChild,
+} from './child-operation.ts';
+import type { Declarations } from './declarations.ts';
+import type { FleetPlan, FleetPlanner } from './fleet-plan.ts';
+import type { StackFiles } from './stack-files.ts';
+import { describeDifferences } from './validate-steps.ts';
+
+export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'clock'> & {
+  /** A getter, because the operations are created from their actions, including this one. */
+  operations: () => Operations;
+  authorize: Authorize;
+  planFleet: FleetPlanner;
+  declarations: Declarations;
+  change: NodeUpdater;
+};
+
+export type ApplyPlan = {
+  document: string;
+  /** Null if the cluster does not exist yet. */
+  clusterId: string | null;
+  /** The keys of the steps, in the order of the targets. */
+  keys: string[];
+  /** The steps whose child operation was requested or was about to be, by step key. */
+  begun: Record<string, ChildRecord>;
+};
+
+/** Stack files are held only in memory, while the operation is active in this process. */
+export const stackFilesByPlan = new WeakMap<ApplyPlan, StackFiles>();
+
+type StepDeps = Pick<ApplyFleetDeps, 'operations' | 'planFleet' | 'clock'>;
+
+/** How long a manager may be unresponsive, for example during a leader election after a role change. */
+const readTimeoutMs = 30_000;
+/** How long to wait for the cluster to reflect the changes that its managers and engines have accepted. */
+const observeTimeoutMs = 20_000;
+const pollIntervalMs = 500;
+
+/**
+ * Plans against the current state.
+ * @throws Failure if the state cannot be read and retrying does not help.
+ */
+export const planFromCurrentState = async (
+  { planFleet }: StepDeps,
+  run: Run,
+  applyPlan: ApplyPlan,
+): Promise<FleetPlan> => {
+  const parsed = await planFleet.parse(applyPlan.document);
+  let lastError: unknown = null;
+  const plan = await waitFor(
+    run,
+    () =>
+      planFleet
+        .plan(parsed, getRequester(run.operation), stackFilesByPlan.get(applyPlan))
+        .catch((error: unknown) => {
+          if (!(error instanceof Failure) || !toFailureInfo(error).retryable) throw error;
+          lastError = error;
+          return null;
+        }),
+    { timeoutMs: readTimeoutMs, intervalMs: pollIntervalMs },
+  );
+  if (!plan) throw lastError;
+  run.operation.clusterId ??= plan.clusterId;
+  return plan;
+};
+
+/** Shares one plan between independent steps: the first step that needs it computes it. */
+export const createSharedPlanner = (
+  deps: StepDeps,
+  run: Run,
+  plan: ApplyPlan,
+): (() => Promise<FleetPlan>) => {
+  let cached: Promise<FleetPlan> | null = null;
+  return () => {
+    cached ??= planFromCurrentState(deps, run, plan);
+    return cached;
+  };
+};
+
+/**
+ * Persists the step before it requests the child operation, so that the child can be found after a restart.
+ */
+const startStep = async (
+  deps: StepDeps,
+  run: Run,
+  plan: ApplyPlan,
+  getPlan: () => Promise<FleetPlan>,
+  key: string,
+): Promise<{ begun: ChildRecord; id: string } | null> => {
+  const operations = deps.operations();
+  const recorded = plan.begun[key];
+  const existingChild = recorded ? await findExistingChild(operations, run.operation, key, recorded) : null;
+  if (recorded && existingChild) return { begun: recorded, id: existingChild.id };
+  if (key.startsWith('stack:') && !stackFilesByPlan.has(plan))
+    throw new Failure(
+      'INTERRUPTED',
+      'the server restarted before it deployed this stack, and does not store stack files',
+      'apply the document again; finished steps are not repeated',
+    );
+  const step = (await getPlan()).steps.find((candidate) => candidate.key === key);
+  if (!step) return null;
+  if (!step.ready)
+    throw new Failure(
+      'NOT_OBSERVED',
+      `${step.mutation} ${step.name} needs the result of earlier steps, which is not there`,
+      'check planFleet, then apply the document again',
+    );
+  const begun: ChildRecord = { mutation: step.mutation, id: null };
+  plan.begun[key] = begun;
+  await run.persist();
+  return { begun, id: (await startChild(operations, run, step)).id };
+};
+
+export const executeStep = async (
+  deps: StepDeps,
+  run: Run,
+  plan: ApplyPlan,
+  getPlan: () => Promise<FleetPlan>,
+  key: string,
+  target: Target,
+): Promise<void> => {
+  const child = await startStep(deps, run, plan, getPlan, key);
+  if (!child) {
+    run.skip(key, target.id, 'nothing to do');
+    return;
+  }
+  child.begun.id = child.id;
+  await run.step(key, target.id, async (report) => {
+    report(`operation ${child.id}`, { childOperationId: child.id });
+    const finished = await waitForChild(deps.operations(), run, child.id);
+    const failure = toChildFailure(finished);
+    if (!failure) return;
+    if (run.cancel.aborted && finished.state === 'CANCELLED') {
+      target.state = 'SKIPPED';
+      target.failure = { ...toFailureInfo(failure), code: 'CANCELLED' };
+      return;
+    }
+    throw failure;
+  });
+};
+
+/**
+ * Polls until a plan shows no differences; successful steps alone do not prove that.
+ * @returns the cluster's id.
+ * @throws Failure NOT_OBSERVED
+ */
+export const waitForConvergence = (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<string> =>
+  run.step('observe', null, async () => {
+    let lastPlan: FleetPlan | null = null;
+    const clusterId = await waitFor(
+      run,
+      async () => {
+        const startedAt = deps.clock.now();
+        lastPlan = await planFromCurrentState(deps, run, plan);
+        if (lastPlan.differences.length > 0 || lastPlan.clusterId === null) return null;
+        run.observed(startedAt);
+        return lastPlan.clusterId;
+      },
+      { timeoutMs: observeTimeoutMs, intervalMs: pollIntervalMs },
+    );
+    if (clusterId !== null) return clusterId;
+    const remaining = (lastPlan as FleetPlan | null)?.differences ?? [];
+    throw new Failure(
+      'NOT_OBSERVED',
+      `the cluster still differs: ${describeDifferences(remaining)}`,
+      'check planFleet, then apply the document again',
+    );
+  });

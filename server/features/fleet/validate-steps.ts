@@ -1,0 +1,101 @@
+// Validates a fleet plan: rejects differences that cannot be changed in place, and dry-runs the steps that
+// can be validated now.
+import type { ValidationResult } from '../../operations/action.ts';
+import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
+import type { Operations } from '../../operations/operations.ts';
+import { mergeGuards } from '../../operations/validation.ts';
+import { Failure } from '../../platform/failure.ts';
+import { getRequester } from './child-operation.ts';
+import type { Difference, FleetPlan, FleetStep } from './fleet-plan.ts';
+
+const formatValue = (value: unknown): string => (value === null ? 'nothing' : JSON.stringify(value));
+export const describeDifference = ({ kind, name, path, declared, actual }: Difference): string =>
+  `${[kind, name, path].filter((part) => part !== '').join(' ')} is ${formatValue(actual)}, but should be ${formatValue(declared)}`;
+
+const maxDescribed = 10;
+/** Describes the first ten differences and counts the rest. */
+export const describeDifferences = (differences: readonly Difference[]): string => {
+  const remaining = differences.length - maxDescribed;
+  return (
+    differences.slice(0, maxDescribed).map(describeDifference).join('; ') +
+    (remaining > 0 ? `; and ${remaining} more` : '')
+  );
+};
+
+/** Mutations that change membership or roles. Later steps depend on their result. */
+const membershipMutations: ReadonlySet<string> = new Set([
+  'initCluster',
+  'joinHosts',
+  'promoteNodes',
+  'demoteNodes',
+]);
+
+/** Whether no earlier step changes the state that this step is validated against. */
+const canValidateNow = (step: FleetStep, steps: readonly FleetStep[]): boolean =>
+  step.ready &&
+  !steps.some(
+    ({ stage, mutation }) =>
+      stage < step.stage &&
+      (membershipMutations.has(mutation) || (step.kind !== 'NODE' && mutation === 'createNetwork')),
+  );
+
+const serviceMutations: ReadonlySet<string> = new Set(['createService', 'updateService', 'deployStack']);
+
+/**
+ * Host access does not depend on the networks that earlier steps create, so a step that has to wait for them is refused
+ * before any change. New managers may allow more than today's, but the caller's permissions stay the same.
+ */
+const isPermanentDenial = (code: string, steps: readonly FleetStep[]): boolean =>
+  code === 'FORBIDDEN' ||
+  (code === 'NOT_ALLOWED' && !steps.some(({ mutation }) => membershipMutations.has(mutation)));
+
+/**
+ * Validates the steps against the current state, by the rules of their mutations. A step that depends on an
+ * earlier one is validated when it runs, and may still be refused then.
+ */
+export const validateSteps = async (
+  operations: Operations,
+  { steps, unchangeable }: FleetPlan,
+  operation: Operation,
+): Promise<Required<Pick<ValidationResult, 'guards' | 'warnings'>>> => {
+  if (unchangeable.length > 0)
+    throw new Failure(
+      'FLEET_UNCHANGEABLE',
+      describeDifferences(unchangeable),
+      'change the document, or remove the object and apply the document again',
+    );
+  const guards: Guard[] = [];
+  const warnings: Warning[] = [];
+  let refusal: Failure | null = null;
+  // The dry runs are concurrent, so that they share their reads.
+  const dryRuns = await Promise.all(
+    steps
+      .filter((step) => canValidateNow(step, steps) || (step.ready && serviceMutations.has(step.mutation)))
+      .map(async (step) => {
+        const dryRun = { dryRun: true, override: operation.overrides, reason: operation.reason };
+        const input = { ...step.input, ...dryRun };
+        return { step, child: await operations.perform(getRequester(operation), step.mutation, input) };
+      }),
+  );
+  for (const {
+    step,
+    child: { operation: child },
+  } of dryRuns) {
+    const { failure } = child;
+    if (canValidateNow(step, steps)) {
+      guards.push(...child.guards);
+      warnings.push(...child.warnings);
+    } else if (!failure || !isPermanentDenial(failure.code, steps)) continue;
+    if (failure && !guardNames.some((name) => name === failure.code))
+      refusal ??= new Failure(
+        failure.code,
+        `${step.mutation} ${step.name}: ${failure.message}`,
+        failure.hint,
+      );
+  }
+  const result = { guards: mergeGuards(guards), warnings };
+  if (refusal === null) return result;
+  // A refused operation still reports all guards and warnings.
+  Object.assign(operation, result);
+  throw refusal;
+};

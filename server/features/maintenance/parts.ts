@@ -1,9 +1,0 @@
-// The dependencies of a rolling maintenance.
-
-import type { MembershipDeps } from '../../swarm/membership/join.ts';
-import type { DrainDeps } from '../../swarm/nodes/drain.ts';
-import type { EngineOutages } from './away.ts';
-import type { MaintenanceHooks } from './hooks.ts';
-
-export type MaintenanceDeps = DrainDeps &
-  MembershipDeps & { hooks: MaintenanceHooks; engineOutages: EngineOutages };

@@ -1,0 +1,141 @@
+// Detects problems of a cluster as a whole: its managers, its certificates and its fleet document.
+
+import { sh } from '../../../shared/shell-quote.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { type Cluster, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
+import { getClusterAdvice } from '../../swarm/clusters/health/advice.ts';
+import { findOfflineMajority, listManagers } from '../../swarm/clusters/health/manager-states.ts';
+import { getReminders, type ReminderCode } from '../../swarm/clusters/health/reminders.ts';
+import type { WatchedDeclaration } from '../fleet/declarations.ts';
+import type { Finding, ProblemKind, Severity } from './problem.ts';
+
+/** Old tokens and few managers can be deliberate, but an expired certificate stops the cluster. */
+const reminderSeverities: Readonly<Record<ReminderCode, Severity>> = {
+  MANAGER_LOCKED: 'WARNING',
+  ROOT_CERTIFICATE_EXPIRES: 'WARNING',
+  CA_ROTATION_BLOCKED: 'WARNING',
+  JOIN_TOKEN_OLD: 'NOTE',
+  UNLOCK_KEY_NOT_KEPT: 'NOTE',
+  SINGLE_MANAGER: 'NOTE',
+  EVEN_MANAGERS: 'NOTE',
+};
+
+type BrokenState = { kind: ProblemKind; description: string; graceMs: number };
+const brokenStates: Readonly<Record<string, BrokenState>> = {
+  SPLIT: { kind: 'CLUSTER_SPLIT', description: 'is split', graceMs: 0 },
+  QUORUM_LOST: { kind: 'QUORUM_LOST', description: 'cannot be changed', graceMs: 0 },
+  // An election takes up to 30 seconds; then the state is QUORUM_LOST.
+  UNREACHABLE: { kind: 'CLUSTER_UNREACHABLE', description: 'cannot be read', graceMs: 30_000 },
+};
+
+const detectStateProblems = (
+  cluster: Cluster,
+  hosts: Hosts,
+  base: Pick<Finding, 'clusterId' | 'subject'>,
+  connectionGraceMs: number,
+): Finding[] => {
+  const { name, readError, split } = cluster;
+  const state = getClusterState(cluster);
+  const broken = brokenStates[state];
+  const getAdvice = (): { cause: string; next: NextStep } => {
+    const { cause = '', remedy = 'See what each manager needs' } = getClusterAdvice(cluster, hosts) ?? {};
+    return {
+      cause,
+      next: nextStep(remedy, sh`skep cluster advice ${name}`),
+    };
+  };
+  // When a majority of managers is lost, the state can take a minute to become QUORUM_LOST. The leader
+  // reports it sooner if it survived; otherwise the agents do.
+  const { managers, reachable, tolerates } = getClusterQuorum(cluster);
+  const managerStates = listManagers(cluster, hosts);
+  const offlineCount = readError?.leaderlessSince ? findOfflineMajority(managerStates).length : 0;
+  const isLost = offlineCount > 0 || (managers >= 3 && tolerates < 0);
+  if (broken && !(isLost && broken.graceMs > 0))
+    return [
+      {
+        ...base,
+        ...getAdvice(),
+        topic: 'cluster',
+        severity: 'ERROR',
+        kind: broken.kind,
+        what: `${name} ${broken.description}`,
+        since: split ? new Date(split.since) : (readError?.leaderlessSince ?? readError?.since ?? null),
+        // If all machines are off, an election cannot help, so the grace period is shorter.
+        graceMs: managerStates.some(({ state }) => state !== 'AGENT_AWAY')
+          ? broken.graceMs
+          : Math.min(broken.graceMs, 10_000, connectionGraceMs),
+      },
+    ];
+  // One or two managers never tolerate a failure, which is reported as a note instead.
+  if (!isLost && (managers < 3 || tolerates > 0)) return [];
+  return [
+    {
+      ...base,
+      ...getAdvice(),
+      topic: 'cluster',
+      kind: 'QUORUM_AT_RISK',
+      severity: isLost ? 'ERROR' : 'WARNING',
+      what: isLost
+        ? `${Math.max(offlineCount, managers - reachable)} of ${managers} managers of ${name} are missing`
+        : `${name} loses quorum if one more manager fails`,
+      since: null,
+      graceMs: offlineCount > 0 ? 0 : isLost ? Math.min(10_000, connectionGraceMs) : connectionGraceMs,
+    },
+  ];
+};
+
+const detectDrift = (
+  { name }: Cluster,
+  declaration: WatchedDeclaration | null,
+  base: Pick<Finding, 'clusterId' | 'subject'>,
+): Finding[] => {
+  const count = declaration?.drift.differences.length ?? 0;
+  const [first] = declaration?.drift.differences ?? [];
+  return count === 0
+    ? []
+    : [
+        {
+          ...base,
+          kind: 'FLEET_DRIFT',
+          severity: 'WARNING',
+          what: `${name} differs from its fleet document`,
+          since: declaration?.drift.since ?? null,
+          cause: `${count === 1 ? 'one difference' : `${count} differences`}, such as in ${first?.kind.toLowerCase()} ${first?.name}`,
+          next: nextStep('See the differences, then apply the document again', 'skep fleet show'),
+          graceMs: 0,
+        },
+      ];
+};
+
+export const detectClusterProblems = (
+  cluster: Cluster,
+  hosts: Hosts,
+  declaration: WatchedDeclaration | null,
+  now: Date,
+  connectionGraceMs: number,
+): Finding[] => {
+  const base = {
+    clusterId: cluster.id,
+    subject: { kind: 'CLUSTER' as const, id: cluster.id, name: cluster.name },
+  };
+  const reminders = getReminders(cluster, hosts, now).map(
+    ({ code, key, title, message, next, since, due }): Finding => ({
+      ...base,
+      // The topic includes the key, because two tokens can be old or two managers locked at once.
+      topic: `${code}-${key}`,
+      kind: code,
+      severity: code === 'ROOT_CERTIFICATE_EXPIRES' && due && due < now ? 'ERROR' : reminderSeverities[code],
+      what: title,
+      since,
+      cause: message,
+      next,
+      graceMs: 5_000,
+    }),
+  );
+  return [
+    ...detectStateProblems(cluster, hosts, base, connectionGraceMs),
+    ...detectDrift(cluster, declaration, base),
+    ...reminders,
+  ];
+};

@@ -1,0 +1,305 @@
+// Detects problems of hosts and nodes from the reports of managers and agents.
+
+import type { UnreadableDisk } from '../../../protocol/usage.ts';
+import { sh } from '../../../shared/shell-quote.ts';
+import { getEngineError } from '../../hosts/engine-error.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
+import type { HostUsage } from '../usage/usage.ts';
+import { type Finding, getProblemId } from './problem.ts';
+
+const nearlyFullRatio = 0.85;
+const fullRatio = 0.95;
+const warningGraceMs = 60_000;
+/** A shorter grace period for a disk that will soon reject writes. */
+const diskFullGraceMs = 10_000;
+const maxClockSkewMs = 2_000;
+
+/** A host or node has only one problem per topic at a time, so the id does not depend on the kind. */
+const getTopicProblemId = (topic: 'host' | 'node', id: string): string =>
+  getProblemId({ topic, kind: 'NODE_DOWN', subject: { kind: 'NODE', id, name: '' } });
+
+/**
+ * Whether the engine's socket refuses connections. An engine that is merely slow may be waiting for a leader
+ * election.
+ */
+const isEngineUnreachable = ({ report }: Host): boolean =>
+  getEngineError(report)?.code === 'ENGINE_UNREACHABLE';
+
+const diagnoseDownNode = (node: ObservedNode, host: Host | null): Pick<Finding, 'cause' | 'next'> => {
+  const { id, hostname } = node;
+  const startOrRemove = nextStep(
+    `Start ${hostname}. If it does not come back, remove it from the swarm`,
+    sh`skep decommission ${id}`,
+  );
+  if (!host) return { cause: 'it has no agent, and its engine sends no heartbeats', next: startOrRemove };
+  if (host.status !== 'CONNECTED')
+    return { cause: 'neither its agent nor its engine answers', next: startOrRemove };
+  const { name, report } = host;
+  if (!report?.swarm)
+    return {
+      cause: 'its agent answers, but its engine does not',
+      next: nextStep(`Restart the engine on ${name}`, 'systemctl restart docker'),
+    };
+  if (report.swarm.localState === 'INACTIVE')
+    return {
+      cause: 'its engine left the swarm',
+      next: nextStep('Remove the old node. To have it back, join the host again', sh`skep node rm ${id}`),
+    };
+  const addressChange = findAddressChange({ node, host });
+  if (addressChange)
+    return {
+      cause: `the other managers expect it at ${addressChange.old}, but its address is now ${addressChange.now}`,
+      next: nextStep(
+        'Join it again as a new node',
+        sh`skep decommission ${id} && skep swarm join --host ${name} --role manager`,
+      ),
+    };
+  return {
+    cause:
+      'its engine runs, but the managers do not hear from it. Its tasks may run there and on other nodes, too',
+    next: nextStep('Test the ports between the hosts', sh`skep preflight ${name}`),
+  };
+};
+
+/** Finds the node under which the same host has rejoined. */
+const findSuccessor = (cluster: Cluster, node: ObservedNode): ObservedNode | undefined =>
+  node.hostId === null
+    ? undefined
+    : [...cluster.nodes.values()].find(
+        ({ id, hostId, status }) => id !== node.id && hostId === node.hostId && status.state === 'READY',
+      );
+
+/** @param connectionGraceMs how long a lost connection is tolerated. */
+export const detectNodeProblems = (
+  cluster: Cluster,
+  node: ObservedNode,
+  hosts: Pick<Hosts, 'findByMember'>,
+  connectionGraceMs: number,
+): Finding[] => {
+  const { id, hostname, status } = node;
+  if (status.state === 'READY') return [];
+  const base = {
+    topic: 'node',
+    clusterId: cluster.id,
+    subject: { kind: 'NODE' as const, id, name: hostname },
+    since: node.downSince ? new Date(node.downSince) : null,
+  };
+  const host = hosts.findByMember(id);
+  if (status.state !== 'DOWN') {
+    // The host's own problem explains this state.
+    if (host && (host.status !== 'CONNECTED' || !host.report?.swarm)) return [];
+    return [
+      {
+        ...base,
+        kind: 'NODE_DISCONNECTED',
+        severity: 'WARNING',
+        what: `the state of ${hostname} is unknown`,
+        cause: 'the managers wait for its next heartbeat',
+        next: nextStep('See it and its tasks', sh`skep node ps ${id}`),
+        graceMs: connectionGraceMs,
+      },
+    ];
+  }
+  const successor = findSuccessor(cluster, node);
+  if (successor)
+    return [
+      {
+        ...base,
+        kind: 'NODE_STALE',
+        severity: 'WARNING',
+        what: `an old node of ${hostname} is still listed`,
+        cause: 'the host joined again as another node',
+        next: nextStep('Remove the old node', sh`skep node rm ${id}`, {
+          name: 'removeNodes',
+          input: { cluster: cluster.id, nodes: [id] },
+        }),
+        graceMs: connectionGraceMs,
+      },
+    ];
+  return [
+    {
+      ...base,
+      kind: 'NODE_DOWN',
+      severity: 'ERROR',
+      what: `${hostname} is down`,
+      ...diagnoseDownNode(node, host),
+      graceMs: Math.min(5_000, connectionGraceMs),
+      coveredBy: host?.report?.swarm?.localState === 'ERROR' ? getTopicProblemId('host', host.id) : null,
+    },
+  ];
+};
+
+const formatPercent = (ratio: number): string => `${Math.floor(ratio * 100)} %`;
+
+const detectUsageProblems = (base: Pick<Finding, 'clusterId' | 'subject'>, usage: HostUsage): Finding[] => {
+  const { name } = base.subject;
+  const checkResource = (
+    kind: 'DISK_FULL' | 'MEMORY_FULL',
+    resource: string,
+    used: number | null,
+    total: number | null,
+    next: NextStep,
+  ): Finding[] => {
+    const ratio = used !== null && total ? used / total : 0;
+    if (ratio < nearlyFullRatio) return [];
+    const severity = kind === 'DISK_FULL' && ratio >= fullRatio ? 'ERROR' : 'WARNING';
+    return [
+      {
+        ...base,
+        kind,
+        severity,
+        what: `the ${resource} of ${name} is nearly full`,
+        since: null,
+        // The threshold is reported instead of the exact value, so that the problem does not change with
+        // every reading.
+        cause: `more than ${formatPercent(ratio >= fullRatio ? fullRatio : nearlyFullRatio)} of it is in use`,
+        next,
+        graceMs: severity === 'ERROR' ? diskFullGraceMs : warningGraceMs,
+      },
+    ];
+  };
+  const prune = nextStep(`Free space on ${name}`, sh`skep host prune ${name}`);
+  const disk = checkResource('DISK_FULL', 'disk', usage.diskUsedBytes, usage.diskTotalBytes, prune);
+  return [
+    ...(disk.length > 0
+      ? disk
+      : checkResource('DISK_FULL', 'inode table', usage.inodesUsed, usage.inodesTotal, prune)),
+    ...checkResource(
+      'MEMORY_FULL',
+      'memory',
+      usage.memoryUsedBytes,
+      usage.memoryTotalBytes,
+      nextStep('See what uses it', sh`skep node ps ${name}`),
+    ),
+  ];
+};
+
+const detectClockSkew = (base: Pick<Finding, 'clusterId' | 'subject'>, aheadMs: number | null): Finding[] => {
+  if (aheadMs === null || Math.abs(aheadMs) < maxClockSkewMs) return [];
+  const { name } = base.subject;
+  const exceedsHour = Math.abs(aheadMs) >= 3_600_000;
+  return [
+    {
+      ...base,
+      kind: 'CLOCK_DIFFERENCE',
+      severity: 'WARNING',
+      what: `the clock of ${name} is ${aheadMs > 0 ? 'ahead of' : 'behind'} the server’s`,
+      since: null,
+      cause: exceedsHour
+        ? 'it differs by more than an hour, so certificates of the swarm are not valid there'
+        : 'it differs by more than two seconds, so times in logs and events are wrong',
+      next: nextStep(`Let ${name} take the time from a server`, 'timedatectl set-ntp true'),
+      graceMs: warningGraceMs,
+    },
+  ];
+};
+
+const detectUnreadableDisk = (
+  base: Pick<Finding, 'clusterId' | 'subject' | 'graceMs'>,
+  disk?: UnreadableDisk | null,
+): Finding[] => {
+  // An agent that cannot see the host's folders at all was configured that way, and logs it.
+  if (!disk || disk.code === 'ENOENT') return [];
+  const { name } = base.subject;
+  return [
+    {
+      ...base,
+      kind: 'DISK_UNREADABLE',
+      severity: 'NOTE',
+      what: `a disk of ${name} is not monitored`,
+      since: null,
+      cause: `its agent cannot read ${disk.path} (${disk.code}), so there is no warning before that disk is full`,
+      next: nextStep(`On ${name}, let all users enter the folders above it`, sh`namei -l ${disk.path}`),
+    },
+  ];
+};
+
+export const detectHostProblems = (
+  host: Host,
+  {
+    usage,
+    clockAheadMs,
+    unreadableDisk,
+  }: { usage: HostUsage | null; clockAheadMs: number | null; unreadableDisk?: UnreadableDisk | null },
+  connectionGraceMs: number,
+): Finding[] => {
+  const { id, name, status, report, quarantine, lastSeenAt, membership } = host;
+  const coveredBy = membership ? getTopicProblemId('node', membership.nodeId) : null;
+  const base = {
+    topic: 'host',
+    clusterId: getHostClusterId(host),
+    subject: { kind: 'HOST' as const, id, name },
+    since: null,
+    graceMs: connectionGraceMs,
+  };
+  if (status === 'QUARANTINED')
+    return [
+      {
+        ...base,
+        kind: 'HOST_QUARANTINED',
+        severity: 'WARNING',
+        what: `${name} is in quarantine`,
+        since: quarantine?.at ?? null,
+        cause: quarantine?.message ?? 'another machine may have the key of its agent',
+        next: nextStep('If you know why, release it', sh`skep host release ${name}`, {
+          name: 'releaseHost',
+          input: { id },
+        }),
+        graceMs: 0,
+      },
+    ];
+  if (status === 'DISCONNECTED')
+    return [
+      {
+        ...base,
+        kind: 'AGENT_SILENT',
+        severity: 'WARNING',
+        what: `the agent of ${name} is not connected`,
+        since: lastSeenAt,
+        cause: 'its machine is off, it was stopped, or it does not reach the server',
+        next: nextStep(`Start it on ${name}`, 'docker start skep-agent || systemctl start skep-agent'),
+        coveredBy,
+      },
+    ];
+  if (status !== 'CONNECTED' || !report) return [];
+  if (!report.swarm)
+    return [
+      {
+        ...base,
+        kind: 'ENGINE_DOWN',
+        severity: 'ERROR',
+        what: `the engine of ${name} does not answer`,
+        cause: getEngineError(report)?.message ?? 'Docker is stopped or hangs',
+        next: nextStep(`Restart it on ${name}`, 'systemctl restart docker'),
+        graceMs: isEngineUnreachable(host) ? Math.min(10_000, connectionGraceMs) : connectionGraceMs,
+        coveredBy,
+      },
+    ];
+  const { localState, error } = report.swarm;
+  if (localState === 'ERROR') {
+    const isExpired = /certificate.*expired/i.test(error ?? '');
+    return [
+      {
+        ...base,
+        kind: 'SWARM_ERROR',
+        severity: 'ERROR',
+        what: isExpired ? `the certificate of ${name} has expired` : `the swarm of ${name} reports an error`,
+        cause: error?.split('. ')[0] || 'its engine does not say why',
+        next: nextStep(
+          'Let it leave, then join it again',
+          sh`skep swarm leave --force --host ${name} && skep swarm join --host ${name}`,
+        ),
+      },
+    ];
+  }
+  const { topic: _, ...baseWithoutTopic } = base;
+  return [
+    ...detectClockSkew(baseWithoutTopic, clockAheadMs),
+    ...detectUnreadableDisk(baseWithoutTopic, unreadableDisk),
+    ...(usage ? detectUsageProblems(baseWithoutTopic, usage) : []),
+  ];
+};

@@ -1,0 +1,76 @@
+// Reads the current state of a stack, whoever deployed it. Its objects are identified by Docker's namespace
+// label.
+
+import * as z from 'zod';
+import type { Network } from '../../../protocol/results/networks.ts';
+import { serviceAnnotations } from '../../../protocol/results/services.ts';
+import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts';
+import { namespaceLabel } from '../../../stack-file/conversion.ts';
+import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
+import { readNetworks } from '../../swarm/networks/network.ts';
+import { readSecretsOrConfigs, type SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
+
+const serviceSchema = z
+  .looseObject({
+    ID: z.string(),
+    Version: z.object({ Index: z.number() }),
+    Spec: z.looseObject({ Name: z.string(), Labels: z.record(z.string(), z.string()).nullish() }),
+    PreviousSpec: z.record(z.string(), z.unknown()).nullish(),
+    UpdateStatus: z.object({ State: z.string().nullish() }).nullish(),
+    ServiceStatus: z.object({ RunningTasks: z.number().nullish() }).nullish(),
+    ...serviceAnnotations.shape,
+  })
+  .transform(({ ID, Version, Spec, PreviousSpec, UpdateStatus, ServiceStatus, Privileged }) => ({
+    id: ID,
+    version: Version.Index,
+    name: Spec.Name,
+    stack: Spec.Labels?.[namespaceLabel] ?? null,
+    spec: Spec,
+    previous: PreviousSpec ?? null,
+    isPaused: /paused$/.test(UpdateStatus?.State ?? ''),
+    runningTasks: ServiceStatus?.RunningTasks ?? 0,
+    isInHostNetwork: Privileged?.includes(hostNetworkDescription) ?? false,
+  }));
+
+/** A service as the engine stores it, including its environment. */
+export type DeployedService = z.output<typeof serviceSchema>;
+export type StackState = {
+  services: DeployedService[];
+  /** The networks, secrets and configs are those of the whole cluster. */
+  networks: Network[];
+  secrets: SecretOrConfig[];
+  configs: SecretOrConfig[];
+};
+
+export const getStackLabel = ({ labels }: { labels: Readonly<Record<string, string>> }): string | null =>
+  labels[namespaceLabel] ?? null;
+
+/** @throws Failure as `queryManager` does. */
+export const readStackServices = async (
+  deps: ManagerDeps,
+  clusterId: string,
+  stack: string,
+): Promise<DeployedService[]> => {
+  const { services } = await queryManager(deps, clusterId, {
+    kind: 'ReadServices',
+    ofService: null,
+    ofStack: stack,
+  });
+  // Older agents ignore the filter and return all services.
+  return services.map((item) => serviceSchema.parse(item)).filter((item) => item.stack === stack);
+};
+
+/** @throws Failure as `queryManager` does. */
+export const readStackState = async (
+  deps: ManagerDeps,
+  clusterId: string,
+  stack: string,
+): Promise<StackState> => {
+  const [services, { networks }, { kept: secrets }, { kept: configs }] = await Promise.all([
+    readStackServices(deps, clusterId, stack),
+    readNetworks(deps, clusterId, true),
+    readSecretsOrConfigs(deps, 'SECRET', clusterId, true),
+    readSecretsOrConfigs(deps, 'CONFIG', clusterId, true),
+  ]);
+  return { services, networks, secrets, configs };
+};

@@ -1,0 +1,240 @@
+// Explains from in-memory state why a task is not running: what it is waiting for, what ended it, or why no
+// node accepts it.
+import type { ObservedNode } from '../clusters/cluster.ts';
+import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
+import type { Clusters } from '../clusters/registry.ts';
+import {
+  computePlacement,
+  type ExcludedNode,
+  explainUnschedulable,
+  type Placement,
+} from '../nodes/explain-placement.ts';
+import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
+import { computeCapacities, isEligibleNode, type NodeCapacity, type PlacedTask } from '../nodes/placement.ts';
+import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
+import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
+import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/task-requirements.ts';
+import type { Task } from '../nodes/tasks.ts';
+import type { SwarmState } from './state.ts';
+
+/** `nodes` is the number of nodes that were evaluated, or 0 if the task is not waiting for a node. */
+export type TaskReason = Cause & { excluded: ExcludedNode[]; nodes: number };
+
+/**
+ * The stacks that a caller is limited to, or null for no limit. A limited caller's reasons name no other
+ * service and no user.
+ */
+type StackScope = readonly string[] | null;
+
+export type TaskExplainer = {
+  /** Returns null if the task is running or ended normally. */
+  explain(clusterId: string, task: Task, stacks?: StackScope): Promise<TaskReason | null>;
+  /**
+   * Computes where tasks with these requirements could run.
+   * @param replacedServiceId the service whose tasks they replace.
+   */
+  placement(
+    clusterId: string,
+    requirements: TaskRequirements,
+    replacedServiceId: string | null,
+    stacks?: StackScope,
+  ): Placement;
+  /**
+   * Counts the service's running tasks on nodes that these requirements exclude. The managers shut those
+   * tasks down.
+   */
+  countDisplaced(clusterId: string, requirements: TaskRequirements, serviceId: string): number;
+};
+
+/** Swarmkit counts a task as a replica until its desired state is past COMPLETE. */
+const endingStates: ReadonlySet<string> = new Set(['SHUTDOWN', 'REMOVE']);
+const placedTasks = new WeakMap<Task, PlacedTask>();
+const toPlacedTask = (task: Task): PlacedTask => {
+  const cached = placedTasks.get(task);
+  if (cached) return cached;
+  const { nanoCpus, memoryBytes, generic } = getTaskRequirements(task.spec, []);
+  const { serviceId, nodeId, state, desiredState } = task;
+  const isEnding = endingStates.has(desiredState);
+  const placedTask = {
+    serviceId,
+    nodeId,
+    state,
+    isEnding,
+    nanoCpus,
+    memoryBytes,
+    ...(generic && { generic }),
+  };
+  placedTasks.set(task, placedTask);
+  return placedTask;
+};
+
+type ClusterCache = {
+  nodes: ReadonlyMap<string, ObservedNode>;
+  capacities: NodeCapacity[];
+  placements: Map<string, Placement>;
+};
+
+export const createTaskExplainer = ({
+  clusters,
+  state,
+  findLabelLoss,
+}: {
+  clusters: Clusters;
+  state: SwarmState;
+  findLabelLoss: FindLabelLoss;
+}): TaskExplainer => {
+  const cacheByCluster = new Map<string, ClusterCache>();
+  state.onChange((clusterId) => void cacheByCluster.delete(clusterId));
+  clusters.onForgotten((clusterId) => void cacheByCluster.delete(clusterId));
+
+  /** @param excludedServiceId the service whose tasks are not counted. */
+  const getCurrentCapacities = (clusterId: string, excludedServiceId: string | null): NodeCapacity[] =>
+    computeCapacities(
+      [...(clusters.find(clusterId)?.nodes.values() ?? [])],
+      state.services(clusterId).map(({ id, name, ports }) => ({ id, name, hostPorts: getHostPorts(ports) })),
+      state
+        .tasks(clusterId)
+        .filter(({ serviceId }) => excludedServiceId === null || serviceId !== excludedServiceId)
+        .map(toPlacedTask),
+    );
+
+  const withVisibleNames = (
+    clusterId: string,
+    capacities: NodeCapacity[],
+    stacks: StackScope,
+  ): NodeCapacity[] => {
+    if (stacks === null) return capacities;
+    const visibleName = createNameFilter(stacks, state.services(clusterId));
+    return capacities.map((capacity) => ({
+      ...capacity,
+      ports: new Map([...capacity.ports].map(([port, name]) => [port, visibleName(name)])),
+    }));
+  };
+
+  const getClusterCache = (clusterId: string): ClusterCache => {
+    const nodes = clusters.find(clusterId)?.nodes ?? new Map();
+    const cached = cacheByCluster.get(clusterId);
+    if (cached?.nodes === nodes) return cached;
+    const entry = { nodes, capacities: getCurrentCapacities(clusterId, null), placements: new Map() };
+    cacheByCluster.set(clusterId, entry);
+    return entry;
+  };
+
+  /** A task of a global service already has its node, and can run only there. */
+  const getTaskPlacement = (
+    clusterId: string,
+    requirements: TaskRequirements,
+    { serviceId, nodeId }: Task,
+    stacks: StackScope,
+  ): Placement => {
+    const { capacities, placements } = getClusterCache(clusterId);
+    const key = JSON.stringify([serviceId, nodeId, requirements, stacks]);
+    const found =
+      placements.get(key) ??
+      computePlacement(
+        requirements,
+        serviceId,
+        withVisibleNames(
+          clusterId,
+          nodeId === null ? capacities : capacities.filter(({ node }) => node.id === nodeId),
+          stacks,
+        ),
+      );
+    placements.set(key, found);
+    return found;
+  };
+
+  /** All tasks with the same placement share one reason. A placement is cached until the cluster changes. */
+  const reasons = new WeakMap<Placement, Promise<TaskReason>>();
+  const explainPlacement = async (
+    found: Placement,
+    cluster: string,
+    service: string,
+    stacks: StackScope,
+  ): Promise<TaskReason> => {
+    const { excluded, nodes } = found;
+    const explanation = explainUnschedulable(found);
+    if (explanation === null) {
+      const summary = 'waits for a node';
+      return {
+        summary,
+        text: summary,
+        next: suggestPlacementStep(found, { cluster, service }),
+        excluded,
+        nodes,
+      };
+    }
+    const label = excluded.flatMap(({ refusals }) => refusals.flatMap((refusal) => refusal.label ?? []))[0];
+    const clusterNodes = clusters.find(cluster)?.nodes;
+    const loss =
+      label && stacks === null ? await findLabelLoss([...(clusterNodes?.values() ?? [])], label) : null;
+    const lostNodeIds = loss?.nodes.map(({ id }) => id);
+    return {
+      summary: explanation.summary,
+      text: `${explanation.text}${loss && label ? `. ${formatLabelLoss(loss, label)}` : ''}`,
+      next: suggestPlacementStep(found, { cluster, service }, lostNodeIds),
+      excluded,
+      nodes,
+    };
+  };
+
+  const explainPendingTask = async (
+    clusterId: string,
+    task: Task,
+    stacks: StackScope,
+  ): Promise<TaskReason> => {
+    const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
+    const requirements = getTaskRequirements(task.spec, service?.ports ?? []);
+    const found = getTaskPlacement(clusterId, requirements, task, stacks);
+    const reasonPromise =
+      reasons.get(found) ?? explainPlacement(found, clusterId, service?.name ?? task.serviceId ?? '', stacks);
+    reasons.set(found, reasonPromise);
+    const isReplacing = (old: Task): boolean =>
+      old.state === 'RUNNING' && (task.slot ? old.slot === task.slot : old.nodeId === task.nodeId);
+    const stopFirst =
+      service?.updateConfig?.order === 'start-first' && state.tasks(clusterId, service.id).some(isReplacing)
+        ? suggestStopFirst(found, { cluster: clusterId, service: service.name })
+        : null;
+    const reason = stopFirst ? { ...(await reasonPromise), next: stopFirst } : await reasonPromise;
+    // For a rule that is not evaluated here, such as cluster volumes, the engine's error is the only
+    // explanation.
+    const isUnexplained = found.excluded.length < found.nodes && task.error !== null;
+    return isUnexplained ? { ...reason, text: `${reason.text}: ${task.error}` } : reason;
+  };
+
+  return {
+    placement: (clusterId, requirements, replacedServiceId, stacks = null) => {
+      // A plan calls this for each of its services. If there are no tasks to exclude, the cached capacities
+      // apply.
+      const hasTasks = replacedServiceId !== null && state.tasks(clusterId, replacedServiceId).length > 0;
+      const capacities = hasTasks
+        ? getCurrentCapacities(clusterId, replacedServiceId)
+        : getClusterCache(clusterId).capacities;
+      return computePlacement(
+        requirements,
+        replacedServiceId,
+        withVisibleNames(clusterId, capacities, stacks),
+      );
+    },
+    countDisplaced: (clusterId, requirements, serviceId) => {
+      const nodes = clusters.find(clusterId)?.nodes;
+      return state.tasks(clusterId, serviceId).filter((task) => {
+        const node = nodes?.get(task.nodeId ?? '');
+        return task.state === 'RUNNING' && node && !isEligibleNode(requirements, node);
+      }).length;
+    },
+    explain: async (clusterId, task, stacks = null) => {
+      if (task.state === 'PENDING') return explainPendingTask(clusterId, task, stacks);
+      const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
+      const node = clusters.find(clusterId)?.nodes.get(task.nodeId ?? '');
+      const cause = getTaskCause(task, {
+        cluster: clusterId,
+        node: node?.hostname ?? 'its node',
+        service: service?.name ?? task.serviceId ?? '',
+        memoryLimitBytes: service?.resources.memoryLimitBytes ?? null,
+        endpoints: service ?? { networks: [], ports: [] },
+      });
+      return cause && { ...cause, excluded: [], nodes: 0 };
+    },
+  };
+};

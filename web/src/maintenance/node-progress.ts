@@ -1,0 +1,54 @@
+// Derives the progress of each node in a rolling maintenance.
+import type { MaintenancesQuery } from '../../generated/documents.ts';
+import { formatEnum } from '../ui/format.ts';
+
+export type MaintenanceOperation = MaintenancesQuery['operations']['edges'][number]['node'];
+
+/**
+ * Whether the node is drained and waiting to continue. If it is waiting for a hook, the server refuses a
+ * manual go-ahead.
+ */
+const isAwaitingGoAhead = ({ phase, wentOn }: { phase: string; wentOn: string | null }): boolean =>
+  phase === 'GO_AHEAD' && wentOn === null;
+
+export type NodeProgress = {
+  id: string;
+  name: string;
+  state: string;
+  /** Null until work on the node starts. */
+  phase: string | null;
+  earlier: string | null;
+  wentOn: string | null;
+  isWaiting: boolean;
+  /** A description of the node's latest step. */
+  detail: string | null;
+  failure: string | null;
+};
+
+/** Returns the nodes in the order of the operation's targets, so nodes in progress keep their position. */
+export const getNodeProgress = ({ targets, steps, maintenance }: MaintenanceOperation): NodeProgress[] => {
+  const describeLatestStep = (node: string | null) => {
+    const step = steps.findLast(({ target }) => target !== null && target === node);
+    return step ? [formatEnum(step.name), step.detail].filter(Boolean).join(': ') : null;
+  };
+  const statusByNode = new Map(maintenance?.nodes.map((status) => [status.id, status]));
+  return targets.map(({ id, name, state, failure }) => {
+    const status = id === null ? undefined : statusByNode.get(id);
+    const hasEnded = ['SUCCEEDED', 'FAILED', 'SKIPPED'].includes(state);
+    return {
+      id: id ?? name,
+      name,
+      state,
+      phase: status?.phase ?? null,
+      earlier: status?.earlier ?? null,
+      wentOn: status?.wentOn ?? null,
+      isWaiting: !hasEnded && status !== undefined && isAwaitingGoAhead(status),
+      detail: hasEnded ? null : describeLatestStep(id),
+      failure: failure?.message ?? null,
+    };
+  });
+};
+
+/** Returns why the next node cannot start yet, or null if nothing blocks it. */
+export const getNextNodeWaitReason = ({ steps }: MaintenanceOperation): string | null =>
+  steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING')?.detail ?? null;

@@ -1,0 +1,268 @@
+// The settings page for users: the viewer's profile, the accounts and the active sessions.
+import { useState } from 'react';
+import {
+  AccountsDocument,
+  type AccountsQuery,
+  CreateAccountDocument,
+  DeleteAccountDocument,
+  RevokeSessionDocument,
+  SessionsDocument,
+  type SessionsQuery,
+  UpdateAccountDocument,
+} from '../../generated/documents.ts';
+import { createAction } from '../actions/action.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { usePermission, useViewer } from '../session/viewer.tsx';
+import { Button } from '../ui/button.tsx';
+import { type OpenDialog, useDialog } from '../ui/dialog.tsx';
+import { TextField } from '../ui/field.tsx';
+import { Menu } from '../ui/menu.tsx';
+import { ErrorList } from '../ui/notice.tsx';
+import { Section } from '../ui/page.tsx';
+import { type Column, Table } from '../ui/table.tsx';
+import { Timestamp } from '../ui/time.tsx';
+import { SettingsLayout } from './frame.tsx';
+import { defaultGrant, type Grant, GrantFields, roleNames, toGrantInput, useClusterNames } from './grant.tsx';
+import { NewPasswordField, PasswordDialog } from './password.tsx';
+import { ViewerProfile } from './viewer-profile.tsx';
+
+type Account = AccountsQuery['accounts'][number];
+type Session = SessionsQuery['sessions'][number];
+
+const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
+  const request = useRequest();
+  const [name, setName] = useState('');
+  const [password, setPassword] = useState('');
+  const [grant, setGrant] = useState<Grant>(defaultGrant);
+  return (
+    <OneTimeResultDialog<string>
+      title="Add an account"
+      text="For somebody who does not sign in with a company account. They can change the password afterwards."
+      submitLabel="Add the account"
+      permission="key:admin"
+      run={async (reason) => {
+        const input = { name: name.trim(), password, ...toGrantInput(grant), reason };
+        const { state, failure } = (await request(CreateAccountDocument, { input })).act;
+        return { result: state === 'SUCCEEDED' ? name : null, failure };
+      }}
+      renderResult={(accountName) => (
+        <p>{accountName} can sign in now, with the name and the password that you chose.</p>
+      )}
+      onClose={onClose}
+    >
+      <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
+      <NewPasswordField value={password} onChange={setPassword} />
+      <GrantFields grant={grant} onChange={setGrant} />
+    </OneTimeResultDialog>
+  );
+};
+
+const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => void }) => {
+  const [grant, setGrant] = useState<Grant>({ ...account, clusters: account.clusters ?? [] });
+  const { clusters, permissions, role } = toGrantInput(grant);
+  const action = createAction(
+    useRequest(),
+    UpdateAccountDocument,
+    { account: account.id, role, permissions: permissions ?? [], clusters, allClusters: clusters === null },
+    {
+      title: 'Change what',
+      subject: `${account.name} may do`,
+      meaning: 'It applies from their next click. What they have started continues.',
+      permission: 'key:admin',
+    },
+  );
+  return (
+    <ActionDialog action={action} onClose={onClose}>
+      <GrantFields grant={grant} onChange={setGrant} />
+    </ActionDialog>
+  );
+};
+
+const AccountMenu = ({ account }: { account: Account }) => {
+  const request = useRequest();
+  const openDialog = useDialog();
+  const isOwn = useViewer().id === account.id;
+  const { id, name, disabledAt } = account;
+  const common = { subject: name, permission: 'key:admin' };
+  const toggleBlockAction = createAction(
+    request,
+    UpdateAccountDocument,
+    { account: id, disabled: disabledAt === null },
+    {
+      ...common,
+      title: disabledAt === null ? 'Block' : 'Unblock',
+      meaning:
+        disabledAt === null
+          ? 'They are signed out and cannot sign in again. You can unblock them.'
+          : 'They can sign in again.',
+    },
+  );
+  const deleteAction = createAction(
+    request,
+    DeleteAccountDocument,
+    { account: id },
+    {
+      ...common,
+      title: 'Delete',
+      meaning: 'They are signed out. API keys that they created stay valid.',
+      confirm: name,
+    },
+  );
+  return (
+    <Menu
+      label={`Actions for ${name}`}
+      items={[
+        {
+          title: 'Change what they may do',
+          disabledReason: isOwn ? 'Not your own' : null,
+          onChoose: () => openDialog((close) => <GrantDialog account={account} onClose={close} />),
+        },
+        {
+          title: 'Set a new password',
+          onChoose: () =>
+            openDialog((close) => <PasswordDialog account={isOwn ? null : name} onClose={close} />),
+        },
+        null,
+        {
+          title: toggleBlockAction.title,
+          onChoose: () => openDialog((close) => <ActionDialog action={toggleBlockAction} onClose={close} />),
+        },
+        {
+          title: 'Delete',
+          isRisky: true,
+          onChoose: () => openDialog((close) => <ActionDialog action={deleteAction} onClose={close} />),
+        },
+      ]}
+    />
+  );
+};
+
+const Accounts = () => {
+  const openDialog = useDialog();
+  const formatClusters = useClusterNames();
+  const { data, errors, reload } = useLiveQuery(AccountsDocument, {}, { topics: ['operation'] });
+  const accounts = data?.accounts ?? [];
+  const columns: readonly Column<Account>[] = [
+    {
+      title: 'Name',
+      cell: ({ name, disabledAt }) => (
+        <>
+          <b>{name}</b> {disabledAt && <span className="tag">blocked</span>}
+        </>
+      ),
+      sortValue: ({ name }) => name,
+    },
+    {
+      title: 'May',
+      cell: ({ role, permissions }) =>
+        `${roleNames[role]}${permissions.length > 0 ? ` and ${permissions.length} more` : ''}`,
+      sortValue: ({ role }) => role,
+    },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'm' },
+    { title: 'Password set', cell: ({ passwordSetAt }) => <Timestamp at={passwordSetAt} />, breakpoint: 'm' },
+    { title: '', cell: (account) => <AccountMenu account={account} />, isNumber: true },
+  ];
+  return (
+    <Section
+      title="Accounts"
+      text="For people who sign in with a name and a password"
+      end={
+        <Button variant="bare" onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
+          Add an account
+        </Button>
+      }
+    >
+      <ErrorList errors={errors} onRetry={reload} />
+      {accounts.length > 0 ? (
+        <Table label="Accounts" items={accounts} columns={columns} isDense={false} />
+      ) : (
+        <p className="quiet">None yet.</p>
+      )}
+    </Section>
+  );
+};
+
+/** Sorts the current session first, then the newest. */
+const compareSessions = (a: Session, b: Session): number =>
+  Number(b.isCurrent) - Number(a.isCurrent) || Date.parse(b.createdAt) - Date.parse(a.createdAt);
+
+const getActorName = ({ actor }: Session): string => actor?.name ?? 'Deleted';
+
+const SignOutButton = ({ session, openDialog }: { session: Session; openDialog: OpenDialog }) => {
+  const action = createAction(
+    useRequest(),
+    RevokeSessionDocument,
+    { id: session.id },
+    {
+      title: 'Sign out',
+      subject: getActorName(session),
+      meaning: session.isCurrent
+        ? 'This is your own session: you will be signed out.'
+        : 'The browser is signed out at once.',
+      permission: 'session:create',
+    },
+  );
+  return (
+    <Button
+      variant="bare"
+      label={`Sign out ${getActorName(session)}`}
+      onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
+    >
+      Sign out
+    </Button>
+  );
+};
+
+const Sessions = () => {
+  const openDialog = useDialog();
+  const { data, errors, reload } = useLiveQuery(
+    SessionsDocument,
+    {},
+    // The query polls because a viewer who cannot read the audit log receives no event for a sign-in.
+    { topics: ['operation', 'audit'], pollSeconds: 30 },
+  );
+  const columns: readonly Column<Session>[] = [
+    {
+      title: 'Who',
+      cell: (session) => (
+        <span data-session={getActorName(session)}>
+          <b>{getActorName(session)}</b> {session.isCurrent && <span className="tag">this browser</span>}
+        </span>
+      ),
+    },
+    { title: 'From', cell: ({ sourceAddress }) => sourceAddress ?? 'not known' },
+    { title: 'Since', cell: ({ createdAt }) => <Timestamp at={createdAt} />, breakpoint: 'm' },
+    { title: 'Ends', cell: ({ expiresAt }) => <Timestamp at={expiresAt} />, breakpoint: 'm' },
+    {
+      title: '',
+      cell: (session) => <SignOutButton session={session} openDialog={openDialog} />,
+      isNumber: true,
+    },
+  ];
+  return (
+    <Section title="Signed in now" text={data?.sessions.length}>
+      <ErrorList errors={errors} onRetry={reload} />
+      {data && (
+        <Table
+          label="Signed in now"
+          items={[...data.sessions].sort(compareSessions)}
+          columns={columns}
+          isDense={false}
+        />
+      )}
+    </Section>
+  );
+};
+
+export default () => {
+  const isAdmin = usePermission()('key:admin') === null;
+  return (
+    <SettingsLayout>
+      <ViewerProfile />
+      {isAdmin && <Accounts />}
+      <Sessions />
+    </SettingsLayout>
+  );
+};
