@@ -83,7 +83,8 @@ export const createLocks = (
     acquire: async (names, owner, waitMs, signal) => {
       const held: string[] = [];
       const releaseAll = (): void => releaseOwned(held.splice(0), owner);
-      const deadline = clock.monotonicMs() + clock.workTimeoutMs(waitMs);
+      // The lock's owner does real work, so the whole wait is real time, also on a fast test clock.
+      const deadline = clock.monotonicMs() + clock.workTimeoutMs(waitMs, waitMs);
       try {
         for (const name of [...new Set(names)].sort()) {
           signal.throwIfAborted();
