@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
-import { beside, pledges, type Shown } from './list.ts';
+import { corePromises, furtherPromises, type PromiseTest } from './list.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -41,7 +41,7 @@ const copyCheckout = (): string => {
  * @returns `passed`, `failed`, `not built`, or `not run` if the title does not exist or the file cannot be
  * loaded.
  */
-const runTest = async (copy: string, { test, name }: Shown): Promise<string> => {
+const runTest = async (copy: string, { test, name }: PromiseTest): Promise<string> => {
   const run = (...args: string[]): Promise<number | null> =>
     new Promise((resolve) => {
       const env = { ...process.env, SKEP_ENGINES: 'simulated', CI: '' };
@@ -76,11 +76,15 @@ const { values } = parseArgs({
 });
 const only = values.only?.split(',');
 const queue = [
-  ...pledges.map(({ number, shown }) => ({ label: `promise ${number}`, key: String(number), shown })),
-  ...beside.map(({ shown }, index) => ({ label: `beside ${index + 1}`, key: `b${index + 1}`, shown })),
+  ...corePromises.map(({ number, tests }) => ({ label: `promise ${number}`, key: String(number), tests })),
+  ...furtherPromises.map(({ tests }, index) => ({
+    label: `further promise ${index + 1}`,
+    key: `b${index + 1}`,
+    tests,
+  })),
 ]
   .filter(({ key }) => only === undefined || only.includes(key))
-  .flatMap(({ label, shown }) => shown.map((testCase) => ({ label, testCase })))
+  .flatMap(({ label, tests }) => tests.map((testCase) => ({ label, testCase })))
   .filter(({ testCase }) =>
     [testCase.name, testCase.test, testCase.broken.file].some((text) => text.includes(values.name)),
   );

@@ -2,18 +2,18 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { beside, pledges } from './list.ts';
+import { corePromises, furtherPromises } from './list.ts';
 
 const read = (path: string): string =>
   readFileSync(fileURLToPath(new URL(`../../${path}`, import.meta.url)), 'utf8');
 
 describe('the nine promises', () => {
   it('are nine, in order, each with a test', () => {
-    expect(pledges.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
-    expect(pledges.filter(({ shown }) => shown.length === 0)).toEqual([]);
+    expect(corePromises.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    expect(corePromises.filter(({ tests }) => tests.length === 0)).toEqual([]);
   });
 
-  it.each([...pledges, ...beside].flatMap(({ shown }) => shown))(
+  it.each([...corePromises, ...furtherPromises].flatMap(({ tests }) => tests))(
     '$test has «$name», and the break applies',
     (one) => {
       const titles =

@@ -1,25 +1,26 @@
-// What Skep promises, the test that shows each, and the break in the code that the test must notice.
+// Skep's promises, the tests for each, and the deliberate break in the code that each test must detect.
 
-/** One edit that takes a promise away: `find` occurs once in the file. */
+/** An edit that violates a promise. `find` occurs exactly once in the file. */
 export type Break = { file: string; find: string; replace: string };
 
-export type Shown = {
+export type PromiseTest = {
   /** The vitest file. */
   test: string;
   /** The title of the test, or the end of it. */
   name: string;
-  /** With this edit the named test fails: `npm run promises` makes it in a copy, looks, and throws the copy away. */
+  /** With this edit the named test fails: `npm run promises` applies it to a temporary copy of the checkout. */
   broken: Break;
 };
 
-export type Pledge = { number: number; says: string; shown: readonly Shown[] };
+export type ProductPromise = { number: number; statement: string; tests: readonly PromiseTest[] };
 
 /** In the order of docs/architecture.md, which links to the first test of each. */
-export const pledges: readonly Pledge[] = [
+export const corePromises: readonly ProductPromise[] = [
   {
     number: 1,
-    says: 'Skep records every change durably before it makes it. If it cannot record a change, it does not make it.',
-    shown: [
+    statement:
+      'Skep records every change durably before it makes it. If it cannot record a change, it does not make it.',
+    tests: [
       {
         test: 'test/promises/recorded-first.test.ts',
         name: 'no record, no action: the engine receives nothing, reads continue, and it recovers by itself',
@@ -34,7 +35,7 @@ export const pledges: readonly Pledge[] = [
         name: 'an intent is on disk before the engine is called, even if the server dies right then',
         broken: {
           file: 'server/operations/store.ts',
-          find: 'await intent(tx, emit, operation);',
+          find: 'await appendIntent(tx, emit, operation);',
           replace: '',
         },
       },
@@ -61,7 +62,7 @@ export const pledges: readonly Pledge[] = [
         name: 'keeps nine of ten when one fails, in their order, and shows none of them before the COMMIT',
         broken: {
           file: 'server/platform/database/write-queue.ts',
-          find: '    await (keep ? transaction.release() : transaction.undo());',
+          find: '    await (succeeded ? transaction.release() : transaction.undo());',
           replace: '    await transaction.release();',
         },
       },
@@ -69,8 +70,8 @@ export const pledges: readonly Pledge[] = [
   },
   {
     number: 2,
-    says: 'Every recorded change gets exactly one outcome, also after a crash.',
-    shown: [
+    statement: 'Every recorded change gets exactly one outcome, also after a crash.',
+    tests: [
       {
         test: 'test/server/operations/lifecycle.test.ts',
         name: 'each operation has one intent and one outcome, and the chain of records holds',
@@ -93,8 +94,8 @@ export const pledges: readonly Pledge[] = [
   },
   {
     number: 3,
-    says: 'A command takes effect at most once, even if the server, an agent or an engine is killed.',
-    shown: [
+    statement: 'A command takes effect at most once, even if the server, an agent or an engine is killed.',
+    tests: [
       {
         test: 'test/e2e/restart/lost-responses.slow.test.ts',
         name: 'neither reports SUCCEEDED nor retries when the call had no effect and its outcome is unknown',
@@ -117,14 +118,14 @@ export const pledges: readonly Pledge[] = [
   },
   {
     number: 4,
-    says: '`SUCCEEDED` means that Skep saw the cluster in the new state after the change.',
-    shown: [
+    statement: '`SUCCEEDED` means that Skep saw the cluster in the new state after the change.',
+    tests: [
       {
         test: 'test/e2e/restart/lost-responses.slow.test.ts',
         name: 'neither reports SUCCEEDED nor retries when the call had no effect and its outcome is unknown',
         broken: {
           file: 'server/swarm/nodes/change.ts',
-          find: 'if (fresh && node && seen(node, fresh)) return fresh;',
+          find: 'if (fresh && node && isApplied(node, fresh)) return fresh;',
           replace: 'if (fresh && node) return fresh;',
         },
       },
@@ -133,16 +134,17 @@ export const pledges: readonly Pledge[] = [
         name: 'ends when the node is empty, not when drain is set, and reports progress',
         broken: {
           file: 'server/swarm/nodes/empty.ts',
-          find: 'if (now.left.length > 0) {',
-          replace: 'if (now.left.length > 9) {',
+          find: 'if (snapshot.left.length > 0) {',
+          replace: 'if (snapshot.left.length > 9) {',
         },
       },
     ],
   },
   {
     number: 5,
-    says: 'Skep never breaks the majority of managers. To give up fault tolerance, you must override a check with a reason.',
-    shown: [
+    statement:
+      'Skep never breaks the majority of managers. To give up fault tolerance, you must override a check with a reason.',
+    tests: [
       {
         test: 'test/server/refusals/quorum.test.ts',
         name: 'no override allows losing the quorum',
@@ -157,8 +159,8 @@ export const pledges: readonly Pledge[] = [
         name: 'allows no sequence of steps that loses the majority, even with multi-target calls and external changes between them',
         broken: {
           file: 'server/swarm/nodes/role-rules.ts',
-          find: 'if (then.tolerates < 0)',
-          replace: 'if (then.tolerates < -1)',
+          find: 'if (quorum.tolerates < 0)',
+          replace: 'if (quorum.tolerates < -1)',
         },
       },
       {
@@ -166,8 +168,8 @@ export const pledges: readonly Pledge[] = [
         name: 'counts a delayed demotion as both done and not done',
         broken: {
           file: 'server/swarm/nodes/role-rules.ts',
-          find: 'const leaving = nodes.filter(isLeaving);',
-          replace: 'const leaving = nodes.filter(isLeaving).slice(0, 0);',
+          find: 'const leaving = nodes.filter(isLeavingRaft);',
+          replace: 'const leaving = nodes.filter(isLeavingRaft).slice(0, 0);',
         },
       },
       {
@@ -175,8 +177,8 @@ export const pledges: readonly Pledge[] = [
         name: 'executes only one of several concurrent drains',
         broken: {
           file: 'server/swarm/nodes/drain-guards.ts',
-          find: 'before(operation).find(drainsNow);',
-          replace: 'before(operation).find(() => false);',
+          find: 'listEarlierOperations(operation).find(isDraining);',
+          replace: 'listEarlierOperations(operation).find(() => false);',
         },
       },
       {
@@ -192,15 +194,16 @@ export const pledges: readonly Pledge[] = [
   },
   {
     number: 6,
-    says: 'A subscriber gets every change after its cursor once and in order, or the error `CURSOR_TOO_OLD`. Slow subscribers do not affect others.',
-    shown: [
+    statement:
+      'A subscriber gets every change after its cursor once and in order, or the error `CURSOR_TOO_OLD`. Slow subscribers do not affect others.',
+    tests: [
       {
         test: 'test/server/api/live/cursors.test.ts',
         name: 'lets each query continue as a subscription that leads to the final state',
         broken: {
           file: 'server/platform/events/recent-events.ts',
-          find: 'while ((kept[first - 1]?.event.seq ?? 0) > seq) first -= 1;',
-          replace: 'while ((kept[first - 1]?.event.seq ?? 0) > seq + 1) first -= 1;',
+          find: 'while ((entries[first - 1]?.event.seq ?? 0) > seq) first -= 1;',
+          replace: 'while ((entries[first - 1]?.event.seq ?? 0) > seq + 1) first -= 1;',
         },
       },
       {
@@ -226,7 +229,7 @@ export const pledges: readonly Pledge[] = [
         name: 'has its connection closed, over a WebSocket and SSE, while reading clients receive everything',
         broken: {
           file: 'server/api/live/slow-readers.ts',
-          find: 'else if (now - seen.well > seconds * 1_000) socket.destroy();',
+          find: 'else if (now - progress.lastProgressAt > seconds * 1_000) socket.destroy();',
           replace: '',
         },
       },
@@ -234,8 +237,9 @@ export const pledges: readonly Pledge[] = [
   },
   {
     number: 7,
-    says: 'No secret, environment value or driver option value is written to logs, records, errors or journals, or unencrypted to the database.',
-    shown: [
+    statement:
+      'No secret, environment value or driver option value is written to logs, records, errors or journals, or unencrypted to the database.',
+    tests: [
       {
         test: 'test/server/audit/secrets.test.ts',
         name: 'one that a user put into the wrong field is redacted',
@@ -259,8 +263,8 @@ export const pledges: readonly Pledge[] = [
         name: 'no secret reaches journal, log or failure',
         broken: {
           file: 'protocol/commands.ts',
-          find: "{ unlockKey: text }, ['unlockKey']",
-          replace: '{ unlockKey: text }',
+          find: "{ unlockKey: stringSchema }, ['unlockKey']",
+          replace: '{ unlockKey: stringSchema }',
         },
       },
       {
@@ -268,7 +272,7 @@ export const pledges: readonly Pledge[] = [
         name: 'no file of the server or an agent contains one, except for the line of the first start',
         broken: {
           file: 'server/features/webhooks/webhook.ts',
-          find: 'seal.close(text, ',
+          find: 'seal.encrypt(text, ',
           replace: '((open: string, _of: string): string => open)(text, ',
         },
       },
@@ -276,14 +280,15 @@ export const pledges: readonly Pledge[] = [
   },
   {
     number: 8,
-    says: 'Changed, deleted or reordered history is detected, even after it was rebuilt and signed again.',
-    shown: [
+    statement:
+      'Changed, deleted or reordered history is detected, even after it was rebuilt and signed again.',
+    tests: [
       {
         test: 'test/server/audit/history.test.ts',
         name: 'detects an edit, even one made with the triggers removed',
         broken: {
           file: 'server/audit/chain.ts',
-          find: 'return row.hash === hashOf(row) ? null',
+          find: 'return row.hash === hashRecord(row) ? null',
           replace: 'return row.hash !== null ? null',
         },
       },
@@ -301,7 +306,7 @@ export const pledges: readonly Pledge[] = [
         name: 'detects a forged seal that hides deleted records',
         broken: {
           file: 'server/audit/verify-seals.ts',
-          find: 'if (!isSigned(publicKey, sealText(seal), seal.signature))',
+          find: 'if (!verifySignature(publicKey, formatSealText(seal), seal.signature))',
           replace: "if (publicKey === '')",
         },
       },
@@ -309,14 +314,14 @@ export const pledges: readonly Pledge[] = [
   },
   {
     number: 9,
-    says: 'A list is complete, or says that it is not.',
-    shown: [
+    statement: 'A list is complete, or says that it is not.',
+    tests: [
       {
         test: 'test/promises/lists.test.ts',
         name: 'a list that cannot be read now says so, of each node and of the cluster, and never shrinks',
         broken: {
           file: 'server/swarm/nodes/schema/node.ts',
-          find: 'clusters.find(clusterId)?.trouble != null,',
+          find: 'clusters.find(clusterId)?.readError != null,',
           replace: 'clusters.find(clusterId) === null,',
         },
       },
@@ -334,16 +339,16 @@ export const pledges: readonly Pledge[] = [
 ];
 
 /** What holds beside the nine. */
-export const beside: readonly Omit<Pledge, 'number'>[] = [
+export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
   {
-    says: 'Only enrolled agents can connect. Relayed, copied and revoked ones are refused.',
-    shown: [
+    statement: 'Only enrolled agents can connect. Relayed, copied and revoked ones are refused.',
+    tests: [
       {
         test: 'test/agent/tls.test.ts',
         name: 'a relay between two TLS connections never sees the enrolment secret',
         broken: {
           file: 'agent/link/trusted-server.ts',
-          find: 'if (!isSigned(publicKey, serverProof(opening, generation), signature)) {',
+          find: 'if (!verifySignature(publicKey, formatServerProof(opening, generation), signature)) {',
           replace: "if (publicKey === '') {",
         },
       },
@@ -352,7 +357,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         name: 'a captured attach is useless on another connection',
         broken: {
           file: 'server/hosts/agents/agent-session.ts',
-          find: '(await proves(host.publicKey, agentProof(opening, claim), claim.signature));',
+          find: '(await verifyAgentSignature(host.publicKey, formatAgentProof(opening, claim), claim.signature));',
           replace: 'true;',
         },
       },
@@ -370,7 +375,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         name: 'is disconnected within a second although it sends nothing, and cannot reconnect',
         broken: {
           file: 'server/hosts/actions.ts',
-          find: "links.of(id)?.close(4403, 'revoked');",
+          find: "deps.agentConnections.get(id)?.close(4403, 'revoked');",
           replace: '',
         },
       },
@@ -386,15 +391,16 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     ],
   },
   {
-    says: 'A key can see and do only what its role and clusters allow, over every transport. Guessing is limited.',
-    shown: [
+    statement:
+      'A key can see and do only what its role and clusters allow, over every transport. Guessing is limited.',
+    tests: [
       {
         test: 'test/server/api/fast-path.slow.test.ts',
         name: 'never returns bytes that were cached for a key with other permissions',
         broken: {
           file: 'server/api/compiled/response-cache.ts',
-          find: 'permissionsKey(asker.viewer)}\\n',
-          replace: 'asker.viewer.role}\\n',
+          find: 'getPermissionsKey(caller.viewer)}\\n',
+          replace: 'caller.viewer.role}\\n',
         },
       },
       {
@@ -402,8 +408,8 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         name: 'a key for no cluster has no permissions anywhere, but may query its own identity',
         broken: {
           file: 'server/access/principals.ts',
-          find: 'holder.clusters?.length === 0 ? [] : all;',
-          replace: 'all;',
+          find: 'principal.clusters?.length === 0 ? [] : applicable;',
+          replace: 'applicable;',
         },
       },
       {
@@ -411,15 +417,16 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         name: '120 from one address: after 20 it must wait; the right key is accepted, from there and from elsewhere',
         broken: {
           file: 'server/api/authenticate.ts',
-          find: 'await attempts.failed(sourceAddress);',
+          find: 'await attempts.recordFailure(sourceAddress);',
           replace: '',
         },
       },
     ],
   },
   {
-    says: 'Forged answers of an OpenID provider are refused. A person gets the rights of one group until the session ends.',
-    shown: [
+    statement:
+      'Forged answers of an OpenID provider are refused. A person gets the rights of one group until the session ends.',
+    tests: [
       {
         test: 'test/server/access/oidc-protocol.slow.test.ts',
         name: 'an ID token whose groups were added after signing',
@@ -443,15 +450,15 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         name: 'ends immediately when revoked, with its connections, but the user’s other sessions do not',
         broken: {
           file: 'server/access/sessions.ts',
-          find: '        () => drop(id),\n      );\n      endings.ended(id);',
-          replace: '      );\n      endings.ended(id);',
+          find: '        () => evict(id),\n      );\n      expiryNotifier.notifyEnded(id);',
+          replace: '      );\n      expiryNotifier.notifyEnded(id);',
         },
       },
     ],
   },
   {
-    says: 'After a restore, old cursors are refused and no command is sent again.',
-    shown: [
+    statement: 'After a restore, old cursors are refused and no command is sent again.',
+    tests: [
       {
         test: 'test/e2e/restart/restore.slow.test.ts',
         name: 'starts a new generation when the database is older than the data directory indicates',
@@ -464,14 +471,14 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     ],
   },
   {
-    says: 'An alarm is delivered with the same id, even if the server is killed in between.',
-    shown: [
+    statement: 'An alarm is delivered with the same id, even if the server is killed in between.',
+    tests: [
       {
         test: 'test/server/features/webhooks/killed.slow.test.ts',
         name: 'an alarm is still delivered if only its event was stored',
         broken: {
           file: 'server/features/webhooks/watch.ts',
-          find: 'let position = Math.min(kept ? Number(kept.value) : reader.head(), reader.head());',
+          find: 'let position = Math.min(stored ? Number(stored.value) : reader.head(), reader.head());',
           replace: 'let position = reader.head();',
         },
       },
@@ -480,15 +487,16 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         name: 'an alarm that ends within the grace period is never sent, however often it recurs',
         broken: {
           file: 'server/features/webhooks/conditions.ts',
-          find: 'if (!known.toldAt) continue;',
+          find: 'if (!existing.toldAt) continue;',
           replace: '',
         },
       },
     ],
   },
   {
-    says: 'Skep never rebuilds a working cluster from one manager, and changes nothing while two swarms have the same id.',
-    shown: [
+    statement:
+      'Skep never rebuilds a working cluster from one manager, and changes nothing while two swarms have the same id.',
+    tests: [
       {
         test: 'test/agent/recover-swarm.test.ts',
         name: 'refuses an engine that sees a leader',
@@ -503,8 +511,8 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         name: 'finds two when two hosts claim to be the same node',
         broken: {
           file: 'server/swarm/clusters/health/split-brain.ts',
-          find: 'const key = twins.length > 0 ?',
-          replace: 'const key = twins.length > 9 ?',
+          find: 'const key = duplicates.length > 0 ?',
+          replace: 'const key = duplicates.length > 9 ?',
         },
       },
     ],

@@ -62,7 +62,7 @@ type EffectRequest<Name extends CommandName> = {
 
 /**
  * A change that the watcher will observe when the command takes effect, and must not record as EXTERNAL
- * (swarm/clusters/explain.ts).
+ * (swarm/clusters/report-error.ts).
  */
 export type Expectation = { clusterId: string; subjectId: string; path: string; value: unknown };
 

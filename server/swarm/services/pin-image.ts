@@ -29,7 +29,7 @@ export const getPullContext = (
   labels: toLabelMap(labels ?? before?.labels ?? []),
 });
 
-/** @param credentials the caller's credentials, in the form that `credentialsList` produces. */
+/** @param credentials the caller's credentials, in the form that `credentialsListSchema` produces. */
 export const pinImage = async (
   deps: ManagerDeps & { registries: Registries },
   clusterId: string,

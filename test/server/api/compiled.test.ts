@@ -143,8 +143,8 @@ const contextOf = (nodes: readonly object[], services: readonly object[]): Conte
           .tasks.map((each: object, at: number) => ({ ...each, id: `t${at}` })),
     },
     usage: {
-      ofService: (_: string, id: string) => known.find((each) => each.id === id).usage,
-      look: () => undefined,
+      getServiceUsage: (_: string, id: string) => known.find((each) => each.id === id).usage,
+      markWatched: () => undefined,
     },
     requester: { actor: { kind: 'API_KEY', id: 'k', name: 'k' } },
     scopeOf: () => null,

@@ -27,7 +27,7 @@ const entryOf = (service: object): ServiceEntry => {
 
 /** Each secret and config has the name that it is asked for by. */
 const engine = {
-  fileObject: async (_: string, ref: string) => ({ ID: `id-of-${ref}`, Spec: { Name: ref } }),
+  inspectSecretOrConfig: async (_: string, ref: string) => ({ ID: `id-of-${ref}`, Spec: { Name: ref } }),
   network: async (ref: string) => ({ Id: ref, Driver: 'overlay', Scope: 'swarm' }),
 } as unknown as Engine;
 

@@ -50,7 +50,7 @@ const task = (slot: number, state: string, seconds: number, more: object = {}): 
   } as Task;
 };
 const explainTask = {
-  of: async (_: string, { error, state }: Task) => ({
+  explain: async (_: string, { error, state }: Task) => ({
     text: error ?? `is ${state}`,
     next: { text: 'Look', command: null, mutation: null },
     excluded: [],

@@ -30,8 +30,8 @@ const startDeliver = (due: () => Promise<object[]>, post: Post, changes: object[
     } as never,
     deliveries: {
       prune: async () => undefined,
-      due,
-      nextDue: async () => null,
+      listDue: due,
+      getNextDueAt: async () => null,
       change: (_: unknown, id: string, changed: object) => changes.push({ id, ...changed }),
     } as never,
     post,

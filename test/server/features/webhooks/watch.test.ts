@@ -66,7 +66,7 @@ const problem = (kind: string, id: string, since = new Date()): Listed => ({
   since,
 });
 const world = {
-  problems: { all: () => problems, onChange: (listener: () => void) => void listeners.add(listener) },
+  problems: { listAll: () => problems, onChange: (listener: () => void) => void listeners.add(listener) },
   hosts: {
     findByMember: () => null,
     find: (id: string) => hosts.get(id) ?? null,
@@ -101,7 +101,7 @@ const opened = async () => {
           return payload.push(message);
         },
       } as never,
-      deliver: { wake: () => undefined, unwritten: async () => undefined } as never,
+      deliver: { wake: () => undefined, sendUnrecorded: async () => undefined } as never,
     });
     onTestFinished(() => made.stop());
   };

@@ -48,7 +48,7 @@ const agreed = (first: string, second: (string | null)[]) => {
   const readAgreed = createConfirmedRead({
     clock: createClock(),
     clusters: { find: () => ({ id: 'c' }) },
-    managers: { of: () => [{ id: 'host a' }, { id: 'host b', name: 'b' }] },
+    managers: { listConnected: () => [{ id: 'host a' }, { id: 'host b', name: 'b' }] },
     read: { fresh: async () => ({ hostId: 'host a', nodes: ['a', 'b', 'c'].map(node) }) },
     listCluster,
   } as unknown as Parameters<typeof createConfirmedRead>[0]);
