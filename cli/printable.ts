@@ -2,8 +2,8 @@
 // instead of interpreting them.
 
 /** Matches C0 and C1 control characters except tab and newline, and the bidirectional text controls. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern is meant to match them
 const controlCharacters =
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern is meant to match them
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
 
 const escapeCharacter = (character: string): string =>

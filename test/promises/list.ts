@@ -338,7 +338,7 @@ export const corePromises: readonly ProductPromise[] = [
   },
 ];
 
-/** What holds beside the nine. */
+/** The promises from number 10 on. */
 export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
   {
     statement: 'Only enrolled agents can connect. Relayed, copied and revoked ones are refused.',

@@ -99,7 +99,7 @@ export const resumeAfterRestart = async (deps: StacksDeps, run: Run, plan: Deplo
       await awaitTasks(
         { deps, run, plan },
         target,
-        { known: noTasks, earlier: noTasks, unchanged },
+        { previouslyRunningIds: noTasks, previousTaskIds: noTasks, unchanged },
         onProgress,
       );
     },

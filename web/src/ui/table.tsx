@@ -180,8 +180,8 @@ export const Table = <Item extends { id: string }>({
       <Cells item={item} columns={columns} />
     </tr>
   );
-  // biome-ignore lint/a11y/noAriaHiddenOnFocusable: a spacer row cannot receive focus
   const renderSpacer = (height: number): ReactNode =>
+    // biome-ignore lint/a11y/noAriaHiddenOnFocusable: a spacer row cannot receive focus
     height > 0 && <tr aria-hidden="true" style={{ height }} />;
   const selectedCount = onSelect ? rows.filter(({ id }) => selected?.has(id)).length : 0;
   return (
