@@ -329,7 +329,7 @@ it('hosts: agents, engines, certificates, clocks, disks', () => {
 
 it('an update that paused because a node was lost is continued, not rolled back', async () => {
   const lost = task(1, 'SHUTDOWN', 5);
-  const whyNot = { ...explainTask, of: async () => null } as unknown as TaskExplainer;
+  const withoutCause = { ...explainTask, explain: async () => null } as unknown as TaskExplainer;
   const updateStatus = {
     ...paused,
     message: `update paused due to failure or early termination of task ${lost.id}`,
@@ -337,7 +337,7 @@ it('an update that paused because a node was lost is continued, not rolled back'
   const facts = await detectServiceProblems(
     [service({ replicas: 1, updateStatus })],
     () => [task(1, 'RUNNING', 60), lost],
-    { clusterId: 'c', explainTask: whyNot, now },
+    { clusterId: 'c', explainTask: withoutCause, now },
   );
   expect(facts.map(({ kind, next }) => [kind, next.command])).toEqual([
     ['UPDATE_PAUSED', 'skep service update --force web'],
