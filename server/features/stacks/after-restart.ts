@@ -1,7 +1,8 @@
 // Resumes a deployment that an earlier process started. The stack files are lost, but the commands are
 // stored: this waits for those that were sent, and the rest must be deployed again.
 import { parseResult } from '../../../protocol/results.ts';
-import { type PreviousCommand, toCommandFailure } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/command-result.ts';
+import type { PreviousCommand } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { interrupted } from '../../platform/failure.ts';

@@ -2,7 +2,7 @@
 // environment values; Skep stores none.
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
-import { toCommandFailure } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';

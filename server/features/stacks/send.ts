@@ -2,7 +2,7 @@
 
 import type { CommandName, NamedCommand } from '../../../protocol/commands.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
-import { toCommandFailure } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';

@@ -3,7 +3,7 @@
 
 import * as z from 'zod';
 import { findHost } from '../../hosts/actions.ts';
-import { toCommandFailure } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';

@@ -11,7 +11,6 @@ import {
   redactArguments,
   redactCommandError,
 } from '../../../protocol/commands.ts';
-import type { CommandOutcome, EngineTimes } from '../../../protocol/messages.ts';
 import { parseResult, type ResultOf } from '../../../protocol/results.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { hasRedactedValues, redact } from '../../../shared/redact.ts';
@@ -19,37 +18,11 @@ import type { Run } from '../../operations/action.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { rethrowAsAuditUnavailable } from '../../platform/database/database-error.ts';
 import { failpoint } from '../../platform/failpoints.ts';
-import { Failure, isFailureCode, optionsLost } from '../../platform/failure.ts';
+import { Failure, optionsLost } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { createReadCoalescer } from '../../platform/read-coalescer.ts';
 import type { AgentConnections, CommandEnvelope } from './agent-connections.ts';
-
-/** How a command ended, before its result is parsed. */
-export type CommandResult = {
-  outcome: CommandOutcome;
-  result: unknown;
-  failure: { code: string; message: string } | null;
-  /**
-   * The state that the agent read after the effect. It is only present in a fresh result and is never stored.
-   */
-  seen?: unknown;
-  /**
-   * The engine calls that the agent reports, if they were requested. They are neither stored nor verified.
-   */
-  engine?: EngineTimes | null;
-};
-
-/** How a command ended, with the result that its name implies. */
-export type Completion<Name extends CommandName> = Omit<CommandResult, 'outcome' | 'result'> &
-  ({ outcome: 'DONE'; result: ResultOf<Name> } | { outcome: Exclude<CommandOutcome, 'DONE'>; result: null });
-
-const toCompletion = <Name extends CommandName>(
-  kind: Name,
-  { outcome, result, ...rest }: CommandResult,
-): Completion<Name> =>
-  outcome === 'DONE'
-    ? { ...rest, outcome, result: parseResult(kind, result) }
-    : { ...rest, outcome, result: null };
+import { type CommandResult, type Completion, toCommandFailure, toCompletion } from './command-result.ts';
 
 type EffectRequest<Name extends CommandName> = {
   run: Run;
@@ -62,7 +35,7 @@ type EffectRequest<Name extends CommandName> = {
 
 /**
  * A change that the watcher will observe when the command takes effect, and must not record as EXTERNAL
- * (swarm/clusters/report-error.ts).
+ * (swarm/clusters/changes/attribution.ts).
  */
 export type Expectation = { clusterId: string; subjectId: string; path: string; value: unknown };
 
@@ -102,20 +75,6 @@ const changedArgumentsResult: CommandResult = {
   outcome: 'UNKNOWN',
   result: null,
   failure: { code: 'INTERRUPTED', message: 'the server restarted and would now send another command' },
-};
-
-/** Converts a command's failure to the one that the operation reports. */
-export const toCommandFailure = ({ failure, outcome }: CommandResult): Failure => {
-  const code = failure && isFailureCode(failure.code) ? failure.code : 'ENGINE_ERROR';
-  if (outcome === 'UNKNOWN')
-    return new Failure(
-      'OUTCOME_UNKNOWN',
-      failure?.message ?? 'the agent sent no result',
-      'check the result, then decide',
-    );
-  // Strip the gRPC prefix from the managers' messages.
-  const message = failure?.message.replaceAll(/rpc error: code = \w+ desc = /g, '');
-  return new Failure(code, message ?? 'the command failed');
 };
 
 /**

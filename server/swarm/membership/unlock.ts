@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
 import { findHostsOfOneCluster, getReachableHost } from '../../hosts/actions.ts';
-import { toCommandFailure } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';

@@ -1,5 +1,5 @@
 // Creates a secret or config: sends the command with its value, then polls until a manager lists it.
-import type { Completion } from '../../hosts/agents/commands.ts';
+import type { Completion } from '../../hosts/agents/command-result.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';

@@ -2,7 +2,7 @@
 // service has converged.
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
-import { type CommandResult, toCommandFailure } from '../../hosts/agents/commands.ts';
+import { type CommandResult, toCommandFailure } from '../../hosts/agents/command-result.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';

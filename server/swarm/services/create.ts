@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import type { Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
-import { toCommandFailure } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';

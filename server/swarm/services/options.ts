@@ -7,27 +7,17 @@ import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { dedupeLabels, labelInputSchema } from '../nodes/labels.ts';
-
-/** Creates a ServiceSpec that contains only `value` at `path`. */
-const createPartialSpec = (path: string, value: unknown): Json =>
-  path.split('.').reduceRight<unknown>((inner, key) => ({ [key]: inner }), value) as Json;
-
-const readString = (value: unknown): string | null =>
-  typeof value === 'string' && value !== '' ? value : null;
-const readNumber = (value: unknown): number | null => (typeof value === 'number' ? value : null);
-const readFromNanos = (value: unknown): number | null => (typeof value === 'number' ? value / 1e9 : null);
-const readArray = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
-const readStrings = (value: unknown): string[] => readArray(value).map(String);
-const toNanos = (value: number | null): number | null => (value === null ? null : Math.round(value * 1e9));
-/** Drops the null values, so that those fields stay unchanged. */
-const omitNulls = (values: Json): Json =>
-  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null));
-
-/** Drops the null values, and returns undefined if none remain. */
-const omitNullsOrUndefined = (values: Json): Json | undefined => {
-  const found = omitNulls(values);
-  return Object.keys(found).length > 0 ? found : undefined;
-};
+import {
+  defineOption,
+  omitNulls,
+  omitNullsOrUndefined,
+  readArray,
+  readFromNanos,
+  readNumber,
+  readString,
+  readStrings,
+  toNanos,
+} from './define-option.ts';
 
 export const singleLineSchema = (maxLength: number) =>
   z
@@ -44,31 +34,6 @@ const stringsSchema = z.array(z.string().max(65_536)).max(1_000);
 /** Accepts a GraphQL enum value and converts it to the engine's spelling. */
 const dockerEnumSchema = <const Values extends readonly [string, ...string[]]>(values: Values) =>
   z.enum(values).transform((value) => value.toLowerCase().replaceAll('_', '-'));
-
-type Option<Input, Output> = {
-  /** The path of the option in a ServiceSpec. */
-  specPath: string;
-  /** The input schema. Null means that the option was not specified. */
-  input: z.ZodType<Input | null>;
-  /** Returns a ServiceSpec that contains only this option. A null in it removes the existing value. */
-  write(value: Input): Json;
-  read(spec: Json): Output;
-};
-
-const defineOption = <Schema extends z.ZodType, Output>(
-  schema: Schema,
-  at: string,
-  read: (value: unknown) => Output,
-  write: (value: z.output<Schema>) => unknown = (value) => value,
-): Option<z.output<Schema>, Output> => ({
-  specPath: at,
-  input: optional(schema) as unknown as z.ZodType<z.output<Schema> | null>,
-  write: (value) => {
-    const written = write(value);
-    return written === undefined ? {} : createPartialSpec(at, written);
-  },
-  read: (spec) => read(getAtPath(spec, at)),
-});
 
 const containerSpecPath = 'TaskTemplate.ContainerSpec';
 

@@ -1,7 +1,7 @@
 // removeService: like `docker service rm`. It succeeds once the service is no longer listed and none of its
 // tasks is left. https://docs.docker.com/engine/swarm/services/#remove-a-service
 import * as z from 'zod';
-import { toCommandFailure } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { defineAction } from '../../operations/action.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';

@@ -1,7 +1,8 @@
 // Sends a change through one of a cluster's managers. This is the only place that does so, and that decides
 // when a command is retried.
 import type { CommandName, NamedCommand } from '../../../../protocol/commands.ts';
-import { type Completion, type Expectation, toCommandFailure } from '../../../hosts/agents/commands.ts';
+import { type Completion, toCommandFailure } from '../../../hosts/agents/command-result.ts';
+import type { Expectation } from '../../../hosts/agents/commands.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { ConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
