@@ -13,7 +13,10 @@ export const readSettings = (path: string): Setting[] => {
     ([, meaning = '', name = '', type = '']) => {
       // Matches the default in the syntax of both zod and zod/mini.
       const [, literal = ''] = /(?:\.default\(|_default\(.*, )([\w'"./-]+)\)/s.exec(type) ?? [];
-      const value = type === 'yes' ? 'no' : literal.replaceAll(/['"]|(?<=\d)_(?=\d)/g, '');
+      // Released versions call the schema of a yes/no setting `yes`.
+      const value = ['yes', 'yesNoSchema'].includes(type)
+        ? 'no'
+        : literal.replaceAll(/['"]|(?<=\d)_(?=\d)/g, '');
       return { name, value, meaning };
     },
   );
