@@ -111,12 +111,15 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
       expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
       await waitForAgents(system.graphql);
     }
-    const isLast = ({ changes, node }: Record<string, any>): boolean =>
+    const isLast = ({ changes }: Record<string, any>): boolean =>
       changes.some(
         (change: Record<string, unknown>) => change.path === 'labels.l' && change.new === 'server 2',
-      ) && node.id === ids[0];
+      );
     const rest = at(transports, 0).listen(system, query, { after: heard.at(-1)?.cursor ?? start });
-    if (!heard.some(isLast)) await rest.next(isLast, 'the last change');
+    await until(
+      () => [...heard, ...rest.received].filter(isLast).length >= ids.length,
+      'the last change of every node arrives',
+    );
     const whole = at(transports, 1).listen(system, query, { after: start });
     const all = (): Record<string, any>[] => [...heard, ...rest.received];
     await until(() => whole.received.length >= all().length, 'the whole is told again');
