@@ -11,6 +11,7 @@ import {
   redactArguments,
   redactCommandError,
 } from '../../../protocol/commands.ts';
+import type { CommandOutcome } from '../../../protocol/messages.ts';
 import { parseResult, type ResultOf } from '../../../protocol/results.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { hasRedactedValues, redact } from '../../../shared/redact.ts';
