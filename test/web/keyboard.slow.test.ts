@@ -77,14 +77,13 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.press('Enter');
       await page.keyboard.press('ArrowDown');
       await page.keyboard.press('Enter');
-      await page
-        .getByRole('dialog')
-        .getByRole('heading', { name: `Pause ${second}?` })
-        .waitFor();
-      await page.getByRole('button', { name: 'Pause', exact: true, disabled: false }).last().waitFor();
+      const dialog = page.getByRole('dialog');
+      await dialog.getByRole('heading', { name: `Pause ${second}?` }).waitFor();
+      // The button is enabled when the dry run has returned.
+      await dialog.getByRole('button', { name: 'Pause', exact: true, disabled: false }).waitFor();
       await page.keyboard.type('a look at the disk');
       await page.keyboard.press('Enter');
-      expect(await waitForOutcome(page.getByRole('dialog'))).toBe('SUCCEEDED');
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       await rows().nth(0).focus();
       await page.keyboard.press('k');
       const first = await rows().nth(0).locator('a').innerText();
