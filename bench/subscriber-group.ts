@@ -32,7 +32,7 @@ export const startSubscribers = async (
           const counts = await fetchCounts();
           return counts.frames >= expectedFrames ? counts : null;
         },
-        'all have been told',
+        'all subscribers received the event',
         60_000,
       );
       if (last.frames !== expectedFrames) throw new Error(`${last.frames} frames, and not ${expectedFrames}`);

@@ -55,7 +55,7 @@ export function createEngineCall({
   };
   let engineVersion: string | undefined;
 
-  // Only reads reuse connections: if the engine closes an idle one, nobody knows whether it executed the request.
+  // Only reads reuse connections: if the engine closes an idle one, it is unknown whether it executed the request.
   const sendRequest = async (
     call: DockerCall,
     active: ActiveCall,

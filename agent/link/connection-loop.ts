@@ -114,7 +114,7 @@ export async function maintainConnection({
     log.info({ host: opening.host }, 'attached to the server');
     await failpoint('link.attached');
     if (response.recall) {
-      log.warn('the server was restored: it is told what was carried out since');
+      log.warn('the server was restored: reporting the commands executed since its backup');
       await connection.ask('recall', { commands: listJournaled().slice(-maxRecalledCommands) });
     }
     await onAttached(connection);

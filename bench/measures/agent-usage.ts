@@ -75,7 +75,7 @@ const run = async (context: MeasureContext) => {
       );
       const reportedTasks = server.findReceived('usage').at(-1)?.input.tasks;
       if (!Array.isArray(reportedTasks) || reportedTasks.length !== containerCount)
-        throw new Error('not all tasks were told');
+        throw new Error('not all tasks were reported');
       const pid = agent.pid ?? 0;
       const cpuMs = await measureCpuMs(pid, () => delay(durationMs));
       return { cpu: (cpuMs / durationMs) * 100, memory: readMemoryUsage(pid).pssKb };

@@ -14,7 +14,7 @@ const createArrivalTracker = () => {
     notify: (name: string): void => waiters.get(name)?.(performance.now()),
     wait: (name: string): Promise<number> =>
       new Promise((resolve, reject) => {
-        const timer = setTimeout(() => reject(new Error(`nobody heard of ${name}`)), timeoutMs);
+        const timer = setTimeout(() => reject(new Error(`no event for ${name}`)), timeoutMs);
         waiters.set(name, (at) => {
           clearTimeout(timer);
           waiters.delete(name);

@@ -45,7 +45,7 @@ const startSkepSide = async (
     env: { SKEP_SOCKETS: '20000', SKEP_SOCKETS_PER_ADDRESS: '20000' },
   });
   const keys = [];
-  for (const name of ['told', 'untold']) {
+  for (const name of ['watched', 'unwatched']) {
     const input = { name, role: 'ADMIN' };
     keys.push((await server.request(createKeyMutation, { input })).createApiKey);
   }
@@ -86,7 +86,9 @@ const startSkepSide = async (
     sample,
     cost: async () => {
       const [total, baseline] = [await measureWatched(), await measureUnwatched()];
-      context.log(`${subscribers}: ${total.toFixed(2)} µs, of which ${baseline.toFixed(2)} with nobody told`);
+      context.log(
+        `${subscribers}: ${total.toFixed(2)} µs, of which ${baseline.toFixed(2)} without subscribers`,
+      );
       return total - baseline;
     },
   };

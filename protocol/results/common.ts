@@ -10,7 +10,7 @@ export const dockerObject = z.custom<Json>(isObject);
 
 /**
  * Types a result that the server does not read. It is not validated, because a change that took effect must not fail over
- * a value that nobody uses. Replace it with a schema before the server reads a field.
+ * an unused value. Replace it with a schema before the server reads a field.
  */
 export const unvalidated = <Result>(): z.ZodMiniType<Result> => z.custom<Result>();
 

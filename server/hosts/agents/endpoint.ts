@@ -110,7 +110,7 @@ export const createAgentEndpoint = ({
       onClose?.();
       session
         .end()
-        .catch((error: unknown) => log.warn({ err: error }, 'the end of an agent’s socket was not told'));
+        .catch((error: unknown) => log.warn({ err: error }, 'could not handle an agent’s disconnect'));
     });
   };
 
