@@ -24,7 +24,13 @@ const formatImpactLines = ({ impact }: OperationFieldsFragment): string[] => {
     if (before !== null && after !== null) lines.push(`${label}: ${before} before, ${after} after`);
   };
   addChange('Managers', impact.managersBefore, impact.managersAfter);
-  addChange('Managers that can fail', impact.toleratesBefore, impact.toleratesAfter);
+  // The API's number is negative while the quorum is lost.
+  const atLeastZero = (count: number | null): number | null => (count === null ? null : Math.max(count, 0));
+  addChange(
+    'Managers that can fail',
+    atLeastZero(impact.toleratesBefore),
+    atLeastZero(impact.toleratesAfter),
+  );
   if (impact.tasksMoving !== null) lines.push(`Tasks to move: ${impact.tasksMoving}`);
   if (impact.servicesWithGap?.length)
     lines.push(`Services with downtime: ${impact.servicesWithGap.join(', ')}`);

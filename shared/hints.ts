@@ -5,6 +5,13 @@ export const hints = {
   listClusters: { api: 'list clusters', cli: 'List clusters: skep cluster ls' },
   listHosts: { api: 'list hosts', cli: 'List hosts: skep host ls' },
   listNodes: { api: 'list nodes', cli: 'List nodes: skep node ls' },
+  listNetworks: { api: 'list networks', cli: 'List networks: skep network ls' },
+  listSecrets: { api: 'list secrets', cli: 'List secrets: skep secret ls' },
+  listConfigs: { api: 'list configs', cli: 'List configs: skep config ls' },
+  listAccounts: { api: 'list accounts', cli: 'List accounts: skep account ls' },
+  listApiKeys: { api: 'list apiKeys', cli: 'List keys: skep key ls' },
+  listOperations: { api: 'list operations', cli: 'List operations: skep op ls' },
+  listWebhooks: { api: 'list webhooks', cli: 'List webhooks: skep webhook ls' },
   nameCluster: {
     api: 'name the cluster, or use the full id',
     cli: 'Choose one with --cluster NAME, or use the full id',

@@ -40,7 +40,7 @@ export async function runInTask(
   const [summary] = await engine.containersOfTask(args.task);
   const container = summary && (await engine.containerDetails(summary.Id));
   if (summary === undefined || !container?.State.Running)
-    throw new CommandFailure('REFUSED', 'NOT_FOUND', `task ${args.task} does not run on this host`);
+    throw new CommandFailure('REFUSED', 'NOT_FOUND', `task ${args.task} has no running container`);
   assertExecAllowed(container, serviceRules, args);
 
   const id = randomUUID();

@@ -1,12 +1,17 @@
 // The schema builder with its plugins and scalars. The schema/ folder of each slice adds types.
 import SchemaBuilder, { type ArgBuilder } from '@pothos/core';
 import RelayPlugin from '@pothos/plugin-relay';
-import ScopeAuthPlugin from '@pothos/plugin-scope-auth';
+import ScopeAuthPlugin, { type AuthFailure, AuthScopeFailureType } from '@pothos/plugin-scope-auth';
 import { DateTimeISOResolver, JSONResolver } from 'graphql-scalars';
 import type { Permission } from '../access/permissions.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Context } from './context.ts';
 import { projectionFields } from './projection.ts';
+
+const listMissingPermissions = (failure: AuthFailure): string[] => {
+  if (failure.kind === AuthScopeFailureType.AuthScope) return [String(failure.parameter)];
+  return 'failures' in failure ? failure.failures.flatMap(listMissingPermissions) : [];
+};
 
 export const builder = new SchemaBuilder<{
   Context: Context;
@@ -29,11 +34,14 @@ export const builder = new SchemaBuilder<{
     authScopes: ({ principals, requester }) => ({
       permission: (permission) => principals.authorize(requester.actor, permission),
     }),
-    unauthorizedError: (_parent, { denials, requester }, info) => {
+    unauthorizedError: (_parent, { denials, requester }, info, result) => {
+      const missing = listMissingPermissions(result.failure);
       const failure = new Failure(
         'FORBIDDEN',
         `you lack the permission for ${info.fieldName}`,
-        'the field’s description names the permission',
+        missing.length > 0
+          ? `it needs ${missing.join(', ')}`
+          : 'the field’s description names the permission',
       );
       // Only denials of root fields are recorded. A client that selects every field would otherwise cause a
       // record for a nested field in each response.

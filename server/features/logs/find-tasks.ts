@@ -28,6 +28,8 @@ export type PlacedTask = {
   nodeId: string;
   /** The hostname of the node. */
   node: string;
+  /** Swarm keeps the ended tasks of a node that was removed from the cluster. */
+  isNodeRemoved: boolean;
   createdAt: Date;
   isRunning: boolean;
 };
@@ -113,9 +115,23 @@ export const createTaskFinder = ({ clusters, services, state, clock }: TaskFinde
         const serviceId = task.serviceId ?? '';
         if (nodeId === null || statesWithoutContainer.includes(task.state)) return [];
         const service = state.service(clusterId, serviceId)?.name ?? serviceId;
-        const node = clusters.find(clusterId)?.nodes.get(nodeId)?.hostname ?? nodeId;
+        const nodes = clusters.find(clusterId)?.nodes;
+        const node = nodes?.get(nodeId)?.hostname ?? nodeId;
+        const isNodeRemoved = nodes !== undefined && nodes.size > 0 && !nodes.has(nodeId);
         const isRunning = hasNotEnded(task);
-        return [{ id, serviceId, service, slot, nodeId, node, createdAt: new Date(createdAt), isRunning }];
+        return [
+          {
+            id,
+            serviceId,
+            service,
+            slot,
+            nodeId,
+            node,
+            isNodeRemoved,
+            createdAt: new Date(createdAt),
+            isRunning,
+          },
+        ];
       })
       .sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime());
 

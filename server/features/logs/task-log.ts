@@ -38,6 +38,8 @@ export async function* readTaskLog(
 
   async function* read(): AsyncGenerator<LogChunk> {
     const host = hosts.findByMember(task.nodeId);
+    // Like the log of a removed container, it no longer exists in the cluster.
+    if (!host && task.isNodeRemoved && !task.isRunning) return;
     if (!host) throw new Failure('HOST_OFFLINE', `node ${node} has no agent`, 'add its host: skep host add');
     const body = { kind: 'ReadLogs', ...args, after: position, task: task.id } as const;
     const channel = channels.open(host, body, window);
@@ -65,7 +67,11 @@ export async function* readTaskLog(
       channel.end();
     }
     const failure = getChannelFailure(channel);
-    if (failure && !signal.aborted) throw failure;
+    if (!failure || signal.aborted) return;
+    // An agent's own messages do not say which host they come from.
+    throw failure.code.startsWith('ENGINE_')
+      ? new Failure(failure.code, `${node}: ${failure.message}`, failure.hint)
+      : failure;
   }
 
   while (!signal.aborted) {

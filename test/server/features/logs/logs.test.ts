@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createSkepClient, type SkepClient } from '../../../../client/client.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
@@ -219,7 +220,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     const { payload } = await perform('createApiKey', { name: 'nosy', role: 'VIEWER' });
     const nosy = createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: payload.key });
     for (const [line, permission] of [
-      ['service logs talk', 'lack the permission for logLines'],
+      ['service logs talk', 'lack the permission for logLines\nHint: it needs log:read'],
       ['exec talk.1 sh', 'requires the permission task:exec'],
     ] as const)
       expect(await nosy(line)).toMatchObject({ code: 5, out: '', err: expect.stringContaining(permission) });
@@ -228,5 +229,26 @@ describe(`logs, on ${enginesLabel}`, () => {
         /does not allow running programs in tasks\n.*SKEP_AGENT_ALLOW=default,.*exec.* in \/etc\/skep\/agent\.env/,
       ),
     });
+  });
+
+  it('name the node whose engine is stopped, and skip the tasks of a removed node', async () => {
+    const manager = createEngineApi(at(system.members, 0).host);
+    const { host } = at(system.members, 1);
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    const { ID: nodeId } = (await manager.nodes())[host.hostname];
+    const hasRunningTask = async () =>
+      (await manager.get('/tasks')).some(
+        (task: any) => task.NodeID === nodeId && task.Status.State === 'running',
+      );
+    await until(hasRunningTask, 'a task on the worker');
+    await host.kill9();
+    expect((await skep('service logs --tail 1 talk')).err).toContain(host.hostname);
+
+    await host.start();
+    await until(async () => (await page('last: 1')).notices.length === 0, 'the worker’s logs');
+    const decommissioned = await perform('decommissionNodes', { cluster, nodes: [nodeId], waitSeconds: 120 });
+    expect(decommissioned.state).toBe('SUCCEEDED');
+    expect((await manager.get('/tasks')).some((task: any) => task.NodeID === nodeId)).toBe(true);
+    expect(await skep('service logs --tail 1 talk')).toMatchObject({ code: 0, err: '' });
   });
 });
