@@ -136,11 +136,15 @@ describe(`recoverCluster (${enginesLabel})`, () => {
   });
 
   it('rebuilds the cluster from the chosen manager, keeping the id, the tokens, the CA and the labels', async () => {
-    const done = await perform('recoverCluster', {
-      ...input(),
-      override: ['MAJORITY_RECOVERABLE'],
-      reason: 'their disks are gone',
-    });
+    // The lost nodes are Unknown only until their heartbeats time out.
+    const { done, seen } = await system.whileHolding('nodeDown', async () => ({
+      done: await perform('recoverCluster', {
+        ...input(),
+        override: ['MAJORITY_RECOVERABLE'],
+        reason: 'their disks are gone',
+      }),
+      seen: await readCluster(system.graphql, cluster),
+    }));
     expect(done).toMatchObject({
       state: 'SUCCEEDED',
       impact: { managersBefore: 3, managersAfter: 1, reachableAfter: 1, toleratesAfter: 0 },
@@ -166,7 +170,6 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       1,
     );
 
-    const seen = await readCluster(system.graphql, cluster);
     expect(seen).toMatchObject({ id: cluster, state: 'AT_RISK', watcher: { stale: false } });
     expect(seen.quorum).toMatchObject({ managers: 1, reachable: 1, tolerates: 0 });
     for (const member of [1, 2]) expect(seen.quorum.advice).toContain(name(member));
