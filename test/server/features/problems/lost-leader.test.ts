@@ -12,11 +12,14 @@ beforeAll(async () => {
 afterAll(() => system?.stop());
 
 it('names the missing managers before the state is QUORUM_LOST', async () => {
-  await Promise.all(system.members.slice(0, 2).map(({ host }) => host.kill9()));
-  const problem = await until(async () => {
-    const { problems } = await system.graphql('{ problems { kind severity what cause } }');
-    return problems.find(({ severity }: { severity: string }) => severity === 'ERROR');
-  }, 'the cluster is listed');
+  // The state becomes QUORUM_LOST when the time for an election has passed.
+  const problem = await system.withFrozenClock(async () => {
+    await Promise.all(system.members.slice(0, 2).map(({ host }) => host.kill9()));
+    return until(async () => {
+      const { problems } = await system.graphql('{ problems { kind severity what cause } }');
+      return problems.find(({ severity }: { severity: string }) => severity === 'ERROR');
+    }, 'the cluster is listed');
+  });
   expect(problem).toMatchObject({
     kind: 'QUORUM_AT_RISK',
     severity: 'ERROR',
