@@ -14,6 +14,7 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
   let system: System;
   let receiver: Receiver;
   let secret: string;
+  let cluster: string;
   const env: NodeJS.ProcessEnv = {
     // Long enough for agents to be back after a restart, at four times the speed: their silence would be an alarm of its own.
     SKEP_WEBHOOK_GRACE_SECONDS: '12',
@@ -26,13 +27,13 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
       hosts: 2,
       env,
     });
-    await system.formSwarm();
+    cluster = await system.formSwarm();
     receiver = await startReceiver();
     const perform = createPerform(system.server.url, system.server.adminKey);
     const made = await perform('createWebhook', {
       name: 'pager',
       url: receiver.url,
-      alarms: ['NODE_DOWN'],
+      alarms: ['NODE_DOWN', 'OPERATION_FAILED'],
     });
     secret = made.payload.secret;
   });
@@ -76,13 +77,37 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     expect(webhooks[0].deliveries.edges.map(({ node }: any) => node.id)).toEqual([up.id, down.id]);
   };
 
-  it('an alarm is still delivered if only its event was stored', () => killedAt('webhook.eventsRead'));
-
   it.each(
     repetitions(
-      // At the first, the alarm is not stored yet. At the second, the receiver has it but the server has not recorded that.
-      ['webhook.beforeAlarm', 'webhook.answered'],
+      // At the first two, the alarm is not stored yet. At the third, the receiver has it but the server has not recorded that.
+      ['webhook.eventsRead', 'webhook.beforeAlarm', 'webhook.answered'],
       ['webhook.alarmWritten', 'webhook.beforeSend'],
     ),
   )('a server that is killed at %s delivers it with the same id', killedAt);
+
+  // A node that is down is found again in the cluster's state, but a failed operation only in the events.
+  it('an alarm is still delivered if only its event was stored', async () => {
+    await system.server.stop();
+    env.SKEP_FAILPOINTS = 'webhook.beforeAlarm=kill@1';
+    await system.server.start();
+    await waitForAgents(system.graphql);
+    const killed = system.server.whenEnded();
+    const { id } = await createPerform(system.server.url, system.server.adminKey)('createService', {
+      cluster,
+      name: 'nowhere',
+      image: 'bb:1',
+      constraints: ['node.labels.zone==none'],
+      deadlineSeconds: 10,
+      waitSeconds: 0,
+    });
+    expect(await killed).toMatchObject({ signal: 'SIGKILL' });
+    delete env.SKEP_FAILPOINTS;
+    await restartKilledServer(system);
+    const alarm = await until(
+      () => receiver.received.find(({ body }) => body.type === 'operation.failed'),
+      'the alarm of the failed operation',
+      30_000,
+    );
+    expect(alarm.body.data.operation).toMatchObject({ id, state: 'FAILED' });
+  });
 });
