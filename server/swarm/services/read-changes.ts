@@ -82,7 +82,7 @@ export const createReadChanges = ({
     // Not awaited, so that an agent that is slow to explain a killed task blocks nothing.
     void explainKills(tasks).then((explained) => {
       const killed = explained.filter((task, index) => task !== tasks[index]);
-      if (killed.length > 0) state.keepTasks(clusterId, { found: killed, of: ids, at });
+      if (killed.length > 0) state.explainTasks(clusterId, killed);
     });
   };
 

@@ -49,6 +49,8 @@ export type WritableSwarmState = SwarmState & {
   keepTasks(clusterId: string, read: TasksRead): string[];
   /** Records that all tasks have been read since that time. */
   hasAllTasks(clusterId: string, since: Date): void;
+  /** Adds why tasks were killed. Unlike `keepTasks`, it also applies after a later read of their service. */
+  explainTasks(clusterId: string, explained: readonly Task[]): void;
   /** Records a container event that a node's agent reported before the managers did. */
   happened(clusterId: string, nodeId: string | null, event: ContainerEvent): void;
   failed(clusterId: string): void;
@@ -171,6 +173,18 @@ export const createSwarmState = (): WritableSwarmState => {
       }
       if (updatedIds.length > 0) notifyListeners(clusterId);
       return updatedIds;
+    },
+    explainTasks: (clusterId, explained) => {
+      for (const { id, serviceId, error, outOfMemory, endedByOomKill } of explained) {
+        const known = clusters.get(clusterId)?.tasks.get(serviceId ?? '');
+        if (!known) continue;
+        known.tasks = known.tasks.map((task) =>
+          task.id === id
+            ? { ...task, error, outOfMemory: outOfMemory || task.outOfMemory, endedByOomKill }
+            : task,
+        );
+      }
+      notifyListeners(clusterId);
     },
     hasAllTasks: (clusterId, since) => {
       getOrCreateCache(clusterId).tasksAt = since;

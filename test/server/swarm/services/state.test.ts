@@ -102,12 +102,13 @@ describe(`the cached state of services and tasks, on ${enginesLabel}`, () => {
         RestartPolicy: { Condition: 'none' },
       },
     });
+    // The cause is added to the error once the task's agent has confirmed it.
+    const isExplained = ({ error }: SeenTask) => error?.endsWith('killed for lack of memory');
     const task = await until(
-      async () =>
-        (await read('greedy')).one?.tasks.find(({ outOfMemory, error }: SeenTask) => outOfMemory && error),
+      async () => (await read('greedy')).one?.tasks.find(isExplained),
       'the lack of memory is known',
     );
-    expect(task).toMatchObject({ exitCode: 137, error: expect.stringMatching(/killed for lack of memory$/) });
+    expect(task).toMatchObject({ exitCode: 137, outOfMemory: true });
   });
 
   it('counts no task on a node that is down, though Docker does', async () => {
