@@ -91,7 +91,9 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
     }, 'the task runs');
     expect(told).toMatchObject({
       code: 1,
-      err: expect.stringMatching(/^Warning: task \S+ keeps no log that can be read: its log driver is none/),
+      err: expect.stringMatching(
+        /^Warning: \S+: task \S+ keeps no log that can be read: its log driver is none/,
+      ),
     });
   });
 
