@@ -42,18 +42,24 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     await system?.stop();
   });
 
-  const killedAt = async (place: string): Promise<void> => {
-    const { host } = at(system.members, 1);
-    const before = receiver.received.length;
+  /** Runs `trigger`, which makes the server kill itself at the failpoint, and restarts the server. */
+  const killAndRestart = async <T>(failpoint: string, trigger: () => Promise<T>): Promise<T> => {
     await system.server.stop();
-    env.SKEP_FAILPOINTS = `${place}=kill@1`;
+    env.SKEP_FAILPOINTS = `${failpoint}=kill@1`;
     await system.server.start();
     await waitForAgents(system.graphql);
     const killed = system.server.whenEnded();
-    await host.kill9();
+    const result = await trigger();
     expect(await killed).toMatchObject({ signal: 'SIGKILL' });
     delete env.SKEP_FAILPOINTS;
     await restartKilledServer(system);
+    return result;
+  };
+
+  const killedAt = async (place: string): Promise<void> => {
+    const { host } = at(system.members, 1);
+    const before = receiver.received.length;
+    await killAndRestart(place, () => host.kill9());
     const news = () => receiver.received.slice(before);
     const down = await until(
       () => news().find(({ body }) => body.type === 'node.down'),
@@ -87,22 +93,16 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
 
   // A node that is down is found again in the cluster's state, but a failed operation only in the events.
   it('an alarm is still delivered if only its event was stored', async () => {
-    await system.server.stop();
-    env.SKEP_FAILPOINTS = 'webhook.beforeAlarm=kill@1';
-    await system.server.start();
-    await waitForAgents(system.graphql);
-    const killed = system.server.whenEnded();
-    const { id } = await createPerform(system.server.url, system.server.adminKey)('createService', {
-      cluster,
-      name: 'nowhere',
-      image: 'bb:1',
-      constraints: ['node.labels.zone==none'],
-      deadlineSeconds: 10,
-      waitSeconds: 0,
-    });
-    expect(await killed).toMatchObject({ signal: 'SIGKILL' });
-    delete env.SKEP_FAILPOINTS;
-    await restartKilledServer(system);
+    const { id } = await killAndRestart('webhook.beforeAlarm', () =>
+      createPerform(system.server.url, system.server.adminKey)('createService', {
+        cluster,
+        name: 'nowhere',
+        image: 'bb:1',
+        constraints: ['node.labels.zone==none'],
+        deadlineSeconds: 10,
+        waitSeconds: 0,
+      }),
+    );
     const alarm = await until(
       () => receiver.received.find(({ body }) => body.type === 'operation.failed'),
       'the alarm of the failed operation',
