@@ -18,6 +18,7 @@ const allFiles = 'test/**/*.test.ts';
 const slowFiles = 'test/**/*.slow.test.ts';
 const longFiles = 'test/**/*.long.test.ts';
 const realFiles = 'test/**/*.real.test.ts';
+const longRealFiles = 'test/**/*.long.real.test.ts';
 const contractFiles = 'test/lab/contract/*.test.ts';
 const mainJob = 'test/e2e/main-job.real.test.ts';
 const oldestVersion = '20.10';
@@ -41,6 +42,7 @@ const realSuite = (
       name: 'real:oldest',
       engines: oldestVersion,
       include: [realFiles, contractFiles, 'test/agent/executors.test.ts'],
+      exclude: [longRealFiles],
       env: fewRepetitions,
     },
     {
