@@ -1,0 +1,102 @@
+// The temporary constraints and replicas that Skep adds to a service while it moves tasks. Each is recorded in a
+// service label that is written and removed together with it, so the record cannot disagree with the spec, even
+// after a crash, a restored backup or Docker's own rollback. Service labels do not restart tasks.
+import { getAtPath, isObject, type Json } from './json.ts';
+
+/** EXCLUSION keeps tasks off a node, and PIN keeps them on it. */
+export type TemporaryConstraint = { kind: 'EXCLUSION' | 'PIN'; nodeId: string; operationId: string };
+/** One more replica than the user's `replicas`. */
+export type TemporaryReplica = { kind: 'REPLICA'; replicas: number; operationId: string };
+export type TemporaryChange = TemporaryConstraint | TemporaryReplica;
+
+type Labels = Readonly<Record<string, unknown>>;
+
+const labelPattern = /^skep\.temporary\.(?:(exclusion|pin)\.([a-z0-9]+)|replica\.(\d{1,9}))$/;
+const constraintsPath = 'TaskTemplate.Placement.Constraints';
+const replicasPath = 'Mode.Replicated.Replicas';
+
+export const isTemporaryLabel = (key: string): boolean => labelPattern.test(key);
+
+/** The label's value is the id of the operation that made the change. */
+export const toTemporaryLabel = (change: TemporaryChange): string =>
+  `skep.temporary.${change.kind.toLowerCase()}.${change.kind === 'REPLICA' ? change.replicas : change.nodeId}`;
+
+/** Swarm ignores the case of `node.ID`. The unusual spelling keeps it apart from a constraint of the user. */
+export const toConstraint = ({ kind, nodeId }: Pick<TemporaryConstraint, 'kind' | 'nodeId'>): string =>
+  `node.ID${kind === 'PIN' ? '==' : '!='}${nodeId}`;
+
+/** @param labels the labels of a service, such as `spec.Labels`. */
+export const listTemporaryChanges = (labels: unknown): TemporaryChange[] =>
+  Object.entries(isObject(labels) ? labels : {}).flatMap(([key, value]): TemporaryChange[] => {
+    const [match, kind, nodeId, replicas] = labelPattern.exec(key) ?? [];
+    if (match === undefined) return [];
+    const operationId = String(value);
+    return nodeId === undefined
+      ? [{ kind: 'REPLICA', replicas: Number(replicas), operationId }]
+      : [{ kind: kind === 'pin' ? 'PIN' : 'EXCLUSION', nodeId, operationId }];
+  });
+
+const getLabels = (spec: Json): Labels => (isObject(spec.Labels) ? spec.Labels : {});
+
+const getConstraints = (spec: Json): unknown[] => {
+  const constraints = getAtPath(spec, constraintsPath);
+  return Array.isArray(constraints) ? constraints : [];
+};
+
+/** The engine omits an empty list. The Placement always stays: see spec-policy/placement.ts. */
+const withConstraints = (spec: Json, constraints: readonly unknown[]): Json => {
+  const { Constraints: _, ...placement } = Object(getAtPath(spec, 'TaskTemplate.Placement') ?? {});
+  const Placement = constraints.length > 0 ? { ...placement, Constraints: constraints } : placement;
+  return { ...spec, TaskTemplate: { ...Object(spec.TaskTemplate), Placement } };
+};
+
+const withReplicas = (spec: Json, Replicas: number): Json => ({
+  ...spec,
+  Mode: { Replicated: { ...Object(getAtPath(spec, 'Mode.Replicated')), Replicas } },
+});
+
+/** False if someone has removed the constraint or scaled the service, so that only the label is left. */
+export const isInEffect = (spec: Json, change: TemporaryChange): boolean =>
+  change.kind === 'REPLICA'
+    ? getAtPath(spec, replicasPath) === change.replicas + 1
+    : getConstraints(spec).includes(toConstraint(change));
+
+export const addTemporaryChange = (spec: Json, change: TemporaryChange): Json => {
+  const labelled = {
+    ...spec,
+    Labels: { ...getLabels(spec), [toTemporaryLabel(change)]: change.operationId },
+  };
+  if (isInEffect(spec, change)) return labelled;
+  return change.kind === 'REPLICA'
+    ? withReplicas(labelled, change.replicas + 1)
+    : withConstraints(labelled, [...getConstraints(spec), toConstraint(change)]);
+};
+
+/** A replica count that someone has changed meanwhile stays. */
+export const removeTemporaryChange = (spec: Json, change: TemporaryChange): Json => {
+  const { [toTemporaryLabel(change)]: _, ...Labels } = getLabels(spec);
+  const unlabelled = { ...spec, Labels };
+  if (!isInEffect(spec, change)) return unlabelled;
+  if (change.kind === 'REPLICA') return withReplicas(unlabelled, change.replicas);
+  const constraint = toConstraint(change);
+  return withConstraints(
+    unlabelled,
+    getConstraints(spec).filter((other) => other !== constraint),
+  );
+};
+
+/** Returns the spec as its user wrote it, for comparisons, versions and exports. */
+export const stripTemporaryChanges = (spec: Json): Json =>
+  listTemporaryChanges(spec.Labels).reduce(removeTemporaryChange, spec);
+
+/**
+ * Returns `next` with the temporary changes of `current` and no others. A new replica count ends a temporary
+ * replica. Read `current` while holding the service's lock, which Skep also holds to add and remove them.
+ */
+export const carryOverTemporaryChanges = (current: Json, next: Json): Json => {
+  const stripped = stripTemporaryChanges(next);
+  return listTemporaryChanges(current.Labels)
+    .filter((change) => isInEffect(current, change))
+    .filter((change) => change.kind !== 'REPLICA' || getAtPath(stripped, replicasPath) === change.replicas)
+    .reduce(addTemporaryChange, stripped);
+};
