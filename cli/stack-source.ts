@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { type LoadedStack, loadStack } from '../stack-file/load.ts';
 import { readStack } from '../stack-file/stack.ts';
-import { StackFileError } from '../stack-file/value.ts';
+import { formatDiagnostic, StackFileError } from '../stack-file/value.ts';
+import { parseVariablesFile } from '../stack-file/variables-file.ts';
 import { CliError, usageError } from './cli-error.ts';
 import type { DeployStackInput } from './generated/documents.ts';
 import { readDocument } from './values.ts';
@@ -33,6 +34,34 @@ const withStackFileErrors = <T>(run: () => T): T => {
     if (!(error instanceof StackFileError)) throw error;
     throw new CliError('usage', 'BAD_STACK_FILE', error.message);
   }
+};
+
+/**
+ * Adds the variables of `--variables-file` to the environment. As in Compose, a later file overrides an earlier
+ * one, and the environment overrides all files.
+ * @throws CliError BAD_STACK_FILE with the line number
+ */
+export const readVariables = (
+  { composeFile = [], variablesFile = [] }: { composeFile?: string[][]; variablesFile?: string[] },
+  env: NodeJS.ProcessEnv,
+  warn: (line: string) => void,
+): NodeJS.ProcessEnv => {
+  if ([...composeFile.flat(), ...variablesFile].filter((path) => path === '-').length > 1)
+    throw usageError('Only one file can come from standard input.');
+  const getVariable = (name: string): string | null =>
+    Object.hasOwn(env, name) ? (env[name] ?? null) : null;
+  let variables = new Map<string, string>();
+  for (const path of variablesFile) {
+    const file = { name: path === '-' ? 'standard input' : path, text: readDocument(path) };
+    const parsed = withStackFileErrors(() => parseVariablesFile(file, getVariable, variables));
+    for (const warning of parsed.warnings) warn(`Warning: ${formatDiagnostic(warning)}`);
+    variables = parsed.variables;
+  }
+  for (const [name, value] of variables)
+    if ((getVariable(name) ?? value) !== value)
+      warn(`Warning: ${name} is also set in your environment, which overrides --variables-file.`);
+  // Without a prototype, a variable named like one of Object's methods is not set.
+  return Object.assign(Object.create(null), Object.fromEntries(variables), env);
 };
 
 const messageByErrno: Record<string, string> = {

@@ -3,14 +3,7 @@
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
 import { notFoundError } from '../cli-error.ts';
-import {
-  addGroup,
-  addSubcommand,
-  type CliRuntime,
-  noOptions,
-  parsedOption,
-  repeatableParsedOption,
-} from '../command.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
 import {
   DeployStackDocument,
   PlanStackDocument,
@@ -30,8 +23,8 @@ import { printTasks } from '../tasks.ts';
 import { parseDuration, parseEnum } from '../values.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
+import { addFileOption, addStackConfig, type FileOptions } from './stack-files.ts';
 
-type FileOptions = { composeFile?: string[][] };
 type DeployOptions = FileOptions & {
   prune?: boolean;
   detach?: boolean;
@@ -40,15 +33,6 @@ type DeployOptions = FileOptions & {
   resolveImage?: ResolveImage;
   withRegistryAuth?: boolean;
 };
-
-const addFileOption = (command: Command): Command =>
-  command.addOption(
-    repeatableParsedOption(
-      '-c, --compose-file <file,…>',
-      'stack file; may be repeated; - reads standard input',
-      (text) => text.split(','),
-    ),
-  );
 
 const stackColumns: Column<{ name: string; services: ServiceRowFragment[] }>[] = [
   ['NAME', ({ name }) => name],
@@ -92,8 +76,9 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
       // The cluster is resolved while the files are read, but an error in the files is reported first.
       const clusterPromise = resolveCluster(session);
       clusterPromise.catch(() => undefined);
-      const { readStackSource } = await import('../stack-source.ts');
-      const { source, images } = readStackSource(name, (options.composeFile ?? []).flat(), runtime.env);
+      const { readStackSource, readVariables } = await import('../stack-source.ts');
+      const variables = readVariables(options, runtime.env, session.err);
+      const { source, images } = readStackSource(name, (options.composeFile ?? []).flat(), variables);
       const { id: cluster } = await clusterPromise;
       const { readRegistryCredentials } = await import('../registry-auth.ts');
       const input = {
@@ -235,22 +220,5 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  const config = stack
-    .command('config')
-    .summary('Print stack files as one, with variables replaced')
-    .description('Print stack files as one, with variables replaced. Does not ask the server.');
-  addFileOption(config)
-    .option('--skip-interpolation', 'leave variables as they are written')
-    .addHelpText('after', '\nExamples:\n  skep stack config -c stack.yml -c production.yml\n')
-    .action(async () => {
-      const { composeFile = [], skipInterpolation = false } = config.opts<
-        FileOptions & { skipInterpolation?: boolean }
-      >();
-      const { loadStackFiles } = await import('../stack-source.ts');
-      const { formatStackConfig } = await import('../../stack-file/format-config.ts');
-      const { formatStackWarnings } = await import('../format-stack-plan.ts');
-      const loaded = loadStackFiles(composeFile.flat(), runtime.env, skipInterpolation);
-      for (const line of formatStackWarnings(loaded)) process.stderr.write(`${line}\n`);
-      process.stdout.write(formatStackConfig(loaded));
-    });
+  addStackConfig(runtime, stack);
 };

@@ -1,0 +1,111 @@
+// Parses a file of variables for interpolation, with the syntax of Compose's .env files. A service's `env_file`
+// has other rules: see env-file.ts.
+// https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax
+import { type Diagnostic, StackFileError } from './value.ts';
+import type { VariableLookup } from './variables.ts';
+import type { SourceFile } from './yaml.ts';
+
+export type VariablesFile = { variables: Map<string, string>; warnings: Diagnostic[] };
+
+const escapes: Record<string, string> = { n: '\n', r: '\r', t: '\t', '"': '"', '\\': '\\', $: '$$' };
+const referencePattern = /\$(?:\$|([a-z_]\w*)|\{([a-z_]\w*)(?:(:?)([-+?])([^{}]*))?\}|\{)/gi;
+
+/**
+ * Messages never quote the text, which is often a password.
+ * @throws Error
+ */
+const expandReferences = (text: string, lookup: VariableLookup, onUnset: () => void): string =>
+  text.replace(referencePattern, (match, bare, braced, colon, operator, operand: string) => {
+    if (match === '$$') return '$';
+    if (match === '${') throw new Error('has a ${ that starts no variable; put the value in single quotes');
+    const value = lookup(bare ?? braced);
+    const isSet = value !== null && (value !== '' || !colon);
+    if (operator === '+') return isSet ? operand : '';
+    if (isSet) return value;
+    if (operator === '-') return operand;
+    if (operator === '?') throw new Error(`needs the variable ${braced}`);
+    onUnset();
+    return '';
+  });
+
+/** Returns -1 if the quote is not closed. */
+const findClosingQuote = (text: string, start: number): number => {
+  for (let index = start + 1; index < text.length; index += 1) {
+    if (text[index] === text[start]) return index;
+    if (text[index] === '\\') index += 1;
+  }
+  return -1;
+};
+
+const maxExpandedLength = 16 * 1_024 * 1_024;
+
+/**
+ * @param lookup resolves references in values before the file's own variables do
+ * @param earlier the variables of earlier files, which this file overrides
+ * @throws StackFileError with the line
+ */
+export const parseVariablesFile = (
+  file: SourceFile,
+  lookup: VariableLookup,
+  earlier: ReadonlyMap<string, string> = new Map(),
+): VariablesFile => {
+  const text = file.text.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n');
+  const variables = new Map(earlier);
+  const warnings: Diagnostic[] = [];
+  let [offset, line, expandedLength] = [0, 1, 0];
+  const findLineEnd = (from: number): number => {
+    const end = text.indexOf('\n', from);
+    return end === -1 ? text.length : end;
+  };
+  const toDiagnostic = (path: string, message: string): Diagnostic => ({
+    file: file.name,
+    line,
+    path,
+    message,
+  });
+  const expand = (name: string, value: string): string => {
+    const findValue: VariableLookup = (key) => {
+      const found = lookup(key) ?? variables.get(key) ?? null;
+      expandedLength += found?.length ?? 0;
+      if (expandedLength > maxExpandedLength) throw new Error('expands to more than 16 MiB');
+      return found;
+    };
+    const message = 'uses a variable that is not set; for a literal $, put the value in single quotes';
+    return expandReferences(value, findValue, () => warnings.push(toDiagnostic(name, message)));
+  };
+  /** Returns the end of the value's last line. */
+  const readValue = (name: string, start: number): number => {
+    const rest = text.slice(start, findLineEnd(start));
+    const quoteIndex = start + rest.length - rest.trimStart().length;
+    const quote = text[quoteIndex];
+    if (quote !== '"' && quote !== "'") {
+      variables.set(name, expand(name, rest.replace(/\s#.*/s, '').trim()));
+      return start + rest.length;
+    }
+    const close = findClosingQuote(text, quoteIndex);
+    if (close === -1) throw new Error(`has a ${quote} without its end`);
+    const end = findLineEnd(close);
+    if (!/^\s*(#|$)/.test(text.slice(close + 1, end))) throw new Error(`has text after the closing ${quote}`);
+    const quoted = text.slice(quoteIndex + 1, close);
+    const unescaped = (): string => quoted.replace(/\\(.)/gs, (match, char) => escapes[char] ?? match);
+    variables.set(name, quote === "'" ? quoted.replaceAll("\\'", "'") : expand(name, unescaped()));
+    return end;
+  };
+  while (offset < text.length) {
+    let end = findLineEnd(offset);
+    const current = text.slice(offset, end);
+    // A name without a value takes it from the environment, which is what happens anyway.
+    if (!/^\s*(?:#|$|(?:export\s+)?[\w.-]+\s*$)/.test(current)) {
+      const [head, name = ''] = /^\s*(?:export\s+)?([\w.-]+)\s*[=:]/.exec(current) ?? [];
+      try {
+        if (head === undefined) throw new Error('expected NAME=VALUE');
+        end = readValue(name, offset + head.length);
+      } catch (error) {
+        throw new StackFileError([toDiagnostic(name, (error as Error).message)]);
+      }
+    }
+    line += text.slice(offset, end).split('\n').length;
+    offset = end + 1;
+  }
+  return { variables, warnings };
+};
