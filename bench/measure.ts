@@ -28,8 +28,6 @@ export type MeasureRow = {
   compare: 'ratio' | 'difference' | 'ours';
   /** The maximum allowed value. */
   goal: number;
-  /** Displays this row on the same line as the previous one in the table of bench/README.md. */
-  isInSameLine?: true;
 };
 
 /** The settings and helpers that a measure receives. */

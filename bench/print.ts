@@ -36,22 +36,14 @@ export const printResults = (results: readonly RowResult[], print: (line: string
     print,
   );
 
-/** Groups the results that share a line of the table. */
-const groupByLine = (results: readonly RowResult[]): RowResult[][] => {
-  const groups: RowResult[][] = [];
-  for (const result of results)
-    if (result.isInSameLine) groups.at(-1)?.push(result);
-    else groups.push([result]);
-  return groups;
-};
-
 export const formatMarkdownTable = (results: readonly RowResult[]): string =>
   [
     '| what | Skep | reference | compared | spread | goal | holds |',
     '| --- | --- | --- | --- | --- | --- | --- |',
-    ...groupByLine(results).map((line) => {
-      const rows = line.map(toCells);
-      const columns = ['what', 'ours', 'reference', 'compared', 'spread', 'goal', 'holds'] as const;
-      return `| ${columns.map((column) => rows.map((row) => row[column]).join('<br>')).join(' | ')} |`;
-    }),
+    ...results
+      .map(toCells)
+      .map(
+        ({ what, ours, reference, compared, spread, goal, holds }) =>
+          `| ${[what, ours, reference, compared, spread, goal, holds].join(' | ')} |`,
+      ),
   ].join('\n');

@@ -19,7 +19,6 @@ export type RowResult = {
   holds: boolean;
   unit: string;
   compare: MeasureRow['compare'];
-  isInSameLine?: true;
 };
 
 /** Runs both sides in each round and alternates which one goes first: ours, reference, reference, ours, … */
@@ -73,6 +72,5 @@ export const summarizeSamples = (row: MeasureRow, samples: readonly Sample[]): R
     holds: getComparedValue(row, { ours, reference }) <= row.goal,
     unit: row.unit,
     compare: row.compare,
-    ...(row.isInSameLine && { isInSameLine: true }),
   };
 };

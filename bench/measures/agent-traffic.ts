@@ -13,7 +13,7 @@ export const agentTraffic: Measure = {
   rows: [
     {
       id: 'agentTraffic',
-      what: 'What the reporting agent of a cluster with 1,000 nodes at rest sends',
+      what: 'Traffic of the reporting agent of an idle cluster with 1,000 nodes',
       unit: 'kB/s',
       compare: 'ours',
       goal: 10,

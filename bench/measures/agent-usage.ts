@@ -99,18 +99,17 @@ export const agentUsage: Measure = {
   rows: [
     {
       id: 'agentUsageCpu',
-      what: 'CPU of an agent that tells the usage of its host and 20 tasks every 2 s, over one that does not',
+      what: 'Agent CPU while reporting the usage of its host and 20 tasks every 2 s, against an agent that does not',
       unit: '% of a core',
       compare: 'difference',
       goal: 0.5,
     },
     {
       id: 'agentUsageMemory',
-      what: 'The same for its memory (PSS)',
+      what: 'Agent memory (PSS) while reporting usage, against an agent that does not',
       unit: 'kB',
       compare: 'difference',
       goal: 10_240,
-      isInSameLine: true,
     },
   ],
   run,

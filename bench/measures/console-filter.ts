@@ -52,7 +52,10 @@ export const consoleFilter: Measure = {
       'consoleServices',
       'A letter in the filter of 2,000 services, until the list is painted, against two empty frames',
     ),
-    { ...createRow('consoleNodes', 'of 1,000 nodes'), isInSameLine: true },
+    createRow(
+      'consoleNodes',
+      'A letter in the filter of 1,000 nodes, until the list is painted, against two empty frames',
+    ),
   ],
   run: async (context) => {
     const [nodes, services] = context.short ? [12, 120] : [1_000, 2_000];

@@ -15,7 +15,7 @@ export const deathToProblem: Measure = {
   rows: [
     {
       id: 'deathToProblem',
-      what: 'From a container’s death to its entry in `problems`, as a subscriber hears of it; 3 real engines',
+      what: 'From a container’s exit until a subscriber receives the problem; 3 real engines',
       unit: 'ms',
       compare: 'ours',
       goal: 2_000,

@@ -58,11 +58,10 @@ export const largeFleet: Measure = {
     },
     {
       id: 'fleetApplied',
-      what: 'The same document, applied',
+      what: 'Applying a fleet document that changes 500 nodes and adds 200 networks',
       unit: 'ms',
       compare: 'ours',
       goal: 60_000,
-      isInSameLine: true,
     },
   ],
   run: async (context) => {

@@ -33,8 +33,12 @@ type CostSampler = () => Promise<number>;
 
 export const nodes: Measure = {
   rows: [
-    createRow('nodesKept', '50 nodes of 16 fields, a kept answer, against node:http with the bytes ready', 2),
-    createRow('nodesComputed', '50 nodes, every node written anew, against mercurius with jit', 1),
+    createRow(
+      'nodesKept',
+      'A cached query of 50 nodes with 16 fields, against node:http sending the same bytes',
+      2,
+    ),
+    createRow('nodesComputed', 'A query of 50 nodes that have all changed, against Mercurius with JIT', 1),
   ],
   run: async (context: MeasureContext) => {
     const server = await startBenchServer(context, { nodes: 50 });

@@ -96,34 +96,22 @@ export const services: Measure = {
   rows: [
     createRow(
       'servicesPage',
-      'A page of 50 services with tasks, of 2,000 with 20,000 tasks; beside it the same calls to the engine',
+      'A page of 50 services with tasks, of 2,000 with 20,000 tasks; reference: the same calls to the engine',
       'ms',
       'ours',
       100,
     ),
-    {
-      ...createRow(
-        'servicesAgent',
-        'memory (PSS) of the agent that reports it over that of an idle agent',
-        'kB',
-        'difference',
-        102_400,
-      ),
-      isInSameLine: true,
-    },
-    {
-      ...createRow(
-        'servicesCalls',
-        'calls of the engine for each service whose label changes',
-        'calls',
-        'ours',
-        1,
-      ),
-      isInSameLine: true,
-    },
+    createRow(
+      'servicesAgent',
+      'Memory (PSS) of the agent that reports 2,000 services, against an idle agent',
+      'kB',
+      'difference',
+      102_400,
+    ),
+    createRow('servicesCalls', 'Engine calls for each service whose label changes', 'calls', 'ours', 1),
     createRow(
       'servicesList',
-      'The same swarm: `skep service ls` against `docker service ls`',
+      '`skep service ls` of 2,000 services, against `docker service ls`',
       'ms',
       'ratio',
       1,

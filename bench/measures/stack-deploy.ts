@@ -43,11 +43,10 @@ export const stackDeploy: Measure = {
     },
     {
       id: 'stackAgain',
-      what: 'the same file again',
+      what: 'Deploying that stack again unchanged, against `docker stack deploy`',
       unit: 'ms',
       compare: 'ratio',
       goal: 1.2,
-      isInSameLine: true,
     },
   ],
   run: async (context) => {

@@ -14,7 +14,7 @@ const deployStack = 'mutation($input: DeployStackInput!) { deployStack(input: $i
 const operationQuery = 'query($id: ID!) { operation(id: $id) { state endedAt failure { message } } }';
 
 const createRow = (id: string, what: string, goal: number) =>
-  ({ id, what, unit: 'ms', compare: 'ours', goal, isInSameLine: true }) as const;
+  ({ id, what, unit: 'ms', compare: 'ours', goal }) as const;
 
 /** The services have no tasks, because tasks would measure the simulated engine instead. */
 const createStackFile = (services: number, configs: number): string =>
@@ -114,16 +114,24 @@ export const stackLimits: Measure = {
     ),
     createRow(
       'limitRefusalWait',
-      'longest wait of another caller meanwhile; beside it the CPU of the server’s main thread in one wait',
+      'Longest wait of another caller during these refusals; reference: CPU of the server’s main thread in one wait',
       200,
     ),
     createRow(
       'largeConfigsWait',
-      'the same while a stack with 10 MB of configs is planned and deployed',
+      'Longest wait of another caller while a stack with 10 MB of configs is deployed',
       200,
     ),
-    createRow('largeStackWait', 'the same while a stack of 2,000 services is planned and deployed', 200),
-    createRow('largeUpdateWait', 'the same while all of them are changed', 200),
+    createRow(
+      'largeStackWait',
+      'Longest wait of another caller while a stack of 2,000 services is deployed',
+      200,
+    ),
+    createRow(
+      'largeUpdateWait',
+      'Longest wait of another caller while 2,000 services of a stack are changed',
+      200,
+    ),
   ],
   run: async (context) => {
     const server = await startBenchServer(context, { nodes: 1 });

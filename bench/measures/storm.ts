@@ -28,13 +28,10 @@ export const storm: Measure = {
   rows: [
     createRow(
       'storm1000',
-      'Links of 1,000 agents cut, all dial: until all are attached; beside it a bare ws server that checks the signatures',
+      '1,000 agents reconnect at once; reference: a bare ws server that verifies their signatures',
       3_000,
     ),
-    {
-      ...createRow('stormQueries', 'p99 of a page of 50 hosts, asked meanwhile by another caller', 200),
-      isInSameLine: true,
-    },
+    createRow('stormQueries', 'A page of 50 hosts while 1,000 agents reconnect, p99', 200),
   ],
   run: async (context) => {
     const count = context.short ? 50 : 1_000;

@@ -67,8 +67,8 @@ describe('npm run bench', () => {
     const ids = measures.flatMap(({ rows }) => rows.map(({ id }) => id));
     expect(new Set(ids).size).toBe(ids.length);
     expect(ids.filter((id) => !/^[a-z][a-zA-Z0-9]*$/.test(id))).toEqual([]);
-    const lines = measures.flatMap(({ rows }) => rows.filter(({ isInSameLine }) => !isInSameLine));
-    expect(lines.length).toBeLessThanOrEqual(15);
+    const rows = measures.flatMap((measure) => measure.rows);
+    expect(rows.filter(({ what }) => what.length > 120)).toEqual([]);
   });
 
   it('refuses an unknown measure', () => {
