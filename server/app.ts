@@ -96,6 +96,7 @@ export const createApp = async ({
     scopeOf,
     digestKey: identity.sign('skep: digests of environments'),
     seal: createSeal(identity.derive('registries')),
+    versionSeal: createSeal(identity.derive('versions')),
     openOperations: () => operations.listOpen(),
     isTakeover: storage.isTakeover,
     clock,

@@ -13,6 +13,7 @@ const slices = [
   'access',
   'hosts',
   'swarm/clusters',
+  'swarm/versions',
   'swarm/nodes',
   'swarm/membership',
   'swarm/secrets',

@@ -38,6 +38,7 @@ export const permissions = {
   'key:admin': 'See, create and revoke API keys and accounts; see and end sessions of others.',
   'session:create': 'Create your own sign-in links and end your own sessions.',
   'secret:reveal': 'Read join tokens and unlock keys. Not in any role.',
+  'config:reveal': 'Read the contents of configs in stored versions and exports. Not in any role.',
   'service:privileged':
     'Give services bind mounts, added capabilities and the host network. Not in any role.',
   'service:engine':
@@ -51,6 +52,7 @@ export type Permission = keyof typeof permissions;
 /** These must be granted explicitly. No role includes them. */
 export const separatePermissions: readonly Permission[] = [
   'secret:reveal',
+  'config:reveal',
   'service:privileged',
   'service:engine',
   'task:exec',
@@ -66,6 +68,7 @@ export const stackPermissions: readonly Permission[] = [
   'service:write',
   'network:write',
   'config:write',
+  'config:reveal',
   'secret:write',
   'log:read',
   'service:privileged',

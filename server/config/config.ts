@@ -88,6 +88,8 @@ const environment = z.object({
   SKEP_DRIFT_INTERVAL_MS: z.coerce.number().int().min(100).max(3_600_000).default(10_000),
   /** Events to keep for subscribers that reconnect. */
   SKEP_EVENTS_KEPT: z.coerce.number().int().min(1_000).default(100_000),
+  /** Versions to keep of each stack and service; `0` stores none and deletes the stored ones. */
+  SKEP_MAX_VERSIONS: z.coerce.number().int().min(0).max(1_000).default(20),
   /** Days until history moves from the database to sealed files; unset: never. */
   SKEP_AUDIT_RETENTION_DAYS: z.coerce.number().int().min(1).optional(),
   /** Address for agents, `wss://…/agent`; default: the address it listens on. With two servers, list both, separated by a comma. A server’s own is the one with the host of `SKEP_CONSOLE_URL`, otherwise the first. */

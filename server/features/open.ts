@@ -55,7 +55,7 @@ export const openFeatures = async ({
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
   }) => {
-  const { clusters, managers, services, registries, state, explainTask, read } = swarm;
+  const { clusters, managers, services, registries, versions, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
   const usage = createUsage({ hosts, clock });
   const { parseStack, parseFleet, stop: stopParsers } = createParsers();
@@ -65,6 +65,7 @@ export const openFeatures = async ({
       managers,
       services,
       registries,
+      versions,
       state,
       explainTask,
       read,

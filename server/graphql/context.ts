@@ -31,6 +31,7 @@ export type Deps = Access &
     | 'sortedNodes'
     | 'workload'
     | 'registries'
+    | 'versions'
     | 'services'
     | 'state'
     | 'explainTask'

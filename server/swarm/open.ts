@@ -37,12 +37,14 @@ import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
 import { createTaskExplainer } from './services/task-explainer.ts';
+import { createVersionStore } from './versions/store.ts';
 
 export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 
 /**
  * @param digestKey this installation's key for digests of environment variables.
  * @param seal encrypts registry credentials.
+ * @param versionSeal encrypts versions.
  * @param openOperations returns all unfinished operations in order of arrival.
  * @param isTakeover whether this server was a standby before it became active.
  */
@@ -54,6 +56,7 @@ export const openSwarm = async ({
   scopeOf,
   digestKey,
   seal,
+  versionSeal,
   openOperations,
   isTakeover,
   db,
@@ -63,9 +66,10 @@ export const openSwarm = async ({
   log,
 }: AuditDeps &
   Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
-    config: { watchIntervalMs: number; objectsIntervalMs: number; ownHost: string };
+    config: { watchIntervalMs: number; objectsIntervalMs: number; ownHost: string; maxVersions: number };
     digestKey: string;
     seal: Seal;
+    versionSeal: Seal;
     openOperations: () => readonly Operation[];
     isTakeover: boolean;
   }) => {
@@ -98,6 +102,8 @@ export const openSwarm = async ({
   const state = createSwarmState();
   clusters.onForgotten(state.forget);
   const registries = await createRegistries({ db, clusters, seal, log });
+  const { maxVersions } = config;
+  const versions = await createVersionStore({ db, clusters, seal: versionSeal, maxVersions, clock, log });
   const readServices = createReadServices({ clusters, managers, commands, explainKills, state, clock });
   const readChanges = createReadChanges({ clusters, managers, commands, state, explainKills, clock });
   const watchObjects = createObjectWatcher({
@@ -139,6 +145,7 @@ export const openSwarm = async ({
     }),
     workload: createWorkloadReader({ clusters, managers, commands, hosts, agentConnections, explainKills }),
     registries,
+    versions,
     services: readServices,
     /** The cached services and tasks. Reading them does not query an engine. */
     state: state as SwarmState,

@@ -101,6 +101,7 @@ export const wireApi = ({
     sortedNodes: swarm.sortedNodes,
     workload: swarm.workload,
     registries: swarm.registries,
+    versions: swarm.versions,
     explainTask: swarm.explainTask,
 
     declarations,

@@ -93,6 +93,7 @@ export const wireOperations = ({
     workload: swarm.workload,
     tasksOf: swarm.workload.ofNode,
     registries: swarm.registries,
+    versions: swarm.versions,
     state: swarm.state,
     explainTask: swarm.explainTask,
     dataPathPortOf: (clusterId) => clusters.find(clusterId)?.swarm?.dataPathPort || null,

@@ -9,12 +9,14 @@ import type { Cluster } from '../clusters/cluster.ts';
 import { findWritableCluster } from '../clusters/find.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import type { Registries } from '../registries/saved.ts';
+import type { VersionStore } from '../versions/store.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
 import type { TaskExplainer } from './task-explainer.ts';
 
 export type ServicesDeps = ObjectDeps & {
   hosts: Hosts;
   registries: Registries;
+  versions: VersionStore;
   services: ReadServices;
   explainTask: TaskExplainer;
   authorize: Authorize;

@@ -1,0 +1,117 @@
+// Builds the content of a version from the engine's specs and from the files of a deployment.
+import { isDeepStrictEqual } from 'node:util';
+import { getAtPath, type Json } from '../../../shared/json.ts';
+import { withPlacement } from '../../../shared/spec-policy/placement.ts';
+import type { Stack } from '../../../stack-file/stack.ts';
+import type { VersionContent, VersionSecret, VersionService, VersionSource } from './version.ts';
+
+export const getSpecImage = (spec: Json): string =>
+  String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image') ?? '');
+
+const listAt = (spec: Json, path: string): Json[] => {
+  const list = getAtPath(spec, path);
+  return Array.isArray(list) ? list : [];
+};
+
+const uniqueByName = <Item extends { name: string }>(items: readonly Item[]): Item[] => [
+  ...new Map(items.map((item) => [item.name, item])).values(),
+];
+
+const listFileReferences = (
+  services: readonly VersionService[],
+  type: 'Secret' | 'Config',
+): VersionSecret[] =>
+  uniqueByName(
+    services.flatMap(({ spec }) =>
+      listAt(spec, `TaskTemplate.ContainerSpec.${type}s`).map((reference) => ({
+        name: String(reference[`${type}Name`]),
+        id: String(reference[`${type}ID`] ?? '') || null,
+      })),
+    ),
+  );
+
+/**
+ * Returns the content of services as the engine stores them, with references to the objects that they use.
+ * @param networks the cluster's networks, which give names to the ids in the specs.
+ */
+export const toServicesContent = (
+  services: readonly VersionService[],
+  networks: readonly { id: string; name: string }[] = [],
+): VersionContent => ({
+  services: services.map(({ name, id, spec }) => ({ name, id, spec })),
+  networks: uniqueByName(
+    services
+      .flatMap(({ spec }) => [...listAt(spec, 'TaskTemplate.Networks'), ...listAt(spec, 'Networks')])
+      .flatMap(({ Target }) => networks.filter(({ id, name }) => id === Target || name === Target))
+      .map(({ id, name }) => ({ name, id, spec: null })),
+  ),
+  configs: listFileReferences(services, 'Config').map((config) => ({ ...config, spec: null, data: null })),
+  secrets: listFileReferences(services, 'Secret'),
+  source: null,
+});
+
+/** The fields of `deployStack`, whose lists are JSON texts. */
+type SourceTexts = { files: string; attachments: string; variables: string; folder?: string | null };
+type Attachment = { path: string; content: string; encoding?: string | null };
+
+const hasData = (objects: Stack['secrets'], bytes: Uint8Array): boolean =>
+  objects.some(({ data }) => data !== null && Buffer.compare(data, bytes) === 0);
+
+/** Secrets are recognized by their content, so that a second path or a variable cannot bring one in. */
+export const toVersionSource = (source: SourceTexts, { secrets, configs }: Stack): VersionSource => {
+  const attachments: Attachment[] = JSON.parse(source.attachments) ?? [];
+  const variables: { name: string; value: string }[] = JSON.parse(source.variables) ?? [];
+  return {
+    files: JSON.parse(source.files),
+    attachments: attachments.map(({ path, content, encoding }) => {
+      const bytes = Buffer.from(content, encoding === 'BASE64' ? 'base64' : 'utf8');
+      if (hasData(secrets, bytes)) return { path, kind: 'SECRET', content: null };
+      return {
+        path,
+        kind: hasData(configs, bytes) ? 'CONFIG' : 'ENV_FILE',
+        content: bytes.toString('base64'),
+      };
+    }),
+    variables: variables.map(({ name, value }) => ({
+      name,
+      value: hasData(secrets, Buffer.from(value)) ? null : value,
+    })),
+    folder: source.folder ?? null,
+  };
+};
+
+/** Returns the content of a parsed stack. Its specs refer to networks, secrets and configs by name. */
+export const toStackContent = (stack: Stack, source: VersionSource | null): VersionContent => {
+  const listExternal = (kind: string) =>
+    stack.external.filter((object) => object.kind === kind).map(({ name }) => ({ name, id: null }));
+  return {
+    services: stack.services.map(({ name, spec }) => ({ name, id: null, spec })),
+    networks: [
+      ...stack.networks.map(({ name, spec }) => ({ name, id: null, spec })),
+      ...listExternal('NETWORK').map((network) => ({ ...network, spec: null })),
+    ],
+    configs: [
+      ...stack.configs.map(({ name, spec, data }) => ({
+        name,
+        id: null,
+        spec,
+        data: data === null || hasData(stack.secrets, data) ? null : Buffer.from(data).toString('base64'),
+      })),
+      ...listExternal('CONFIG').map((config) => ({ ...config, spec: null, data: null })),
+    ],
+    secrets: [...stack.secrets.map(({ name }) => ({ name, id: null })), ...listExternal('SECRET')],
+    source,
+  };
+};
+
+/** Compares two specs that the engine returned. An absent Placement equals an empty one. */
+export const isSameSpec = (a: Json, b: Json): boolean =>
+  isDeepStrictEqual(withPlacement(a), withPlacement(b));
+
+export const hasSameServices = (a: VersionContent, b: VersionContent): boolean => {
+  const specs = new Map(b.services.map(({ name, spec }) => [name, spec]));
+  return (
+    a.services.length === specs.size &&
+    a.services.every(({ name, spec }) => specs.has(name) && isSameSpec(spec, specs.get(name) ?? {}))
+  );
+};

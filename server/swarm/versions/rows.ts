@@ -1,0 +1,69 @@
+// Reads versions from their rows, and selects the rows that retention deletes.
+import type { Version as Row } from '../../../prisma/generated/client.ts';
+import { isOpen } from '../../../shared/operation-states.ts';
+import type { Database, Transaction } from '../../platform/database/database.ts';
+import {
+  isGoodVersion,
+  type Version,
+  type VersionCause,
+  type VersionOutcome,
+  type VersionSubject,
+} from './version.ts';
+
+type MetadataRow = Omit<Row, 'contentSealed'>;
+
+export const toSubject = ({ clusterId, kind, name }: VersionSubject): VersionSubject => ({
+  clusterId,
+  kind,
+  name,
+});
+
+export const fromRow = ({ actorJson, imagesJson, ...row }: MetadataRow): Version => ({
+  ...row,
+  kind: row.kind as Version['kind'],
+  cause: row.cause as VersionCause,
+  outcome: row.outcome as VersionOutcome,
+  actor: JSON.parse(actorJson),
+  images: JSON.parse(imagesJson),
+});
+
+/** An operation can end without finishing its version, for example after a restart of the server. */
+const inferOutcome = (state: string | undefined): VersionOutcome => {
+  if (state !== undefined && isOpen(state)) return 'IN_PROGRESS';
+  return state === 'FAILED' || state === 'CANCELLED' ? state : 'UNVERIFIED';
+};
+
+/** Returns the matching versions, highest number first. */
+export const readVersions = async (
+  client: Database['read'] | Transaction,
+  where: Partial<VersionSubject & Pick<Version, 'operationId'>>,
+): Promise<Version[]> => {
+  const rows = await client.version.findMany({
+    where,
+    omit: { contentSealed: true },
+    orderBy: { number: 'desc' },
+  });
+  const versions = rows.map(fromRow);
+  const unfinished = versions.filter(({ outcome }) => outcome === 'IN_PROGRESS');
+  if (unfinished.length === 0) return versions;
+  const operations = await client.operation.findMany({
+    where: { id: { in: unfinished.map(({ operationId }) => operationId) } },
+    select: { id: true, state: true },
+  });
+  for (const version of unfinished)
+    version.outcome = inferOutcome(operations.find(({ id }) => id === version.operationId)?.state);
+  return versions;
+};
+
+/**
+ * Returns the numbers beyond the limit. The last good version before the newest one is exempt, because a
+ * rollback returns to it. So is the state before a removal, which an undo restores.
+ * @param versions highest number first.
+ */
+export const listExpiredNumbers = (versions: readonly Version[], maxVersions: number): number[] => {
+  const exempt = [versions.slice(1).find(isGoodVersion), versions[0]?.cause === 'REMOVE' && versions[1]];
+  return versions
+    .slice(maxVersions)
+    .filter((version) => !exempt.includes(version))
+    .map(({ number }) => number);
+};

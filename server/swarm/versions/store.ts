@@ -1,0 +1,185 @@
+// Stores the versions of stacks and services. Their specs, files and variables are encrypted.
+import { namespaceLabel } from '../../../stack-file/conversion.ts';
+import { externalActor } from '../../audit/actor.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { Seal } from '../../platform/seal.ts';
+import type { Clusters } from '../clusters/registry.ts';
+import { getSpecImage, hasSameServices } from './content.ts';
+import { fromRow, listExpiredNumbers, readVersions, toSubject } from './rows.ts';
+import {
+  isGoodVersion,
+  type Version,
+  type VersionCause,
+  type VersionContent,
+  type VersionOutcome,
+  type VersionSubject,
+} from './version.ts';
+
+export type VersionStore = Awaited<ReturnType<typeof createVersionStore>>;
+
+type Author = Pick<Operation, 'id' | 'actor' | 'reason'>;
+type VersionKey = VersionSubject & Pick<Version, 'number'>;
+type NewVersion = {
+  cause: VersionCause;
+  content: VersionContent;
+  restoredFrom?: number | null;
+  /** Defaults to IN_PROGRESS. */
+  outcome?: VersionOutcome;
+};
+
+/** Binds the ciphertext to its row, so that it cannot be read as the version of another stack. */
+const toSealContext = ({ clusterId, kind, name, number }: VersionKey): string =>
+  `version ${clusterId} ${kind} ${name} ${number}`;
+
+const getStack = ({ kind, name }: VersionSubject, { services }: VersionContent): string | null =>
+  kind === 'STACK' ? name : (Object(services[0]?.spec.Labels)[namespaceLabel] ?? null);
+
+/** @param maxVersions how many versions of each subject are retained. With 0, none are stored. */
+export const createVersionStore = async ({
+  db,
+  clusters,
+  seal,
+  maxVersions,
+  clock,
+  log,
+}: Pick<Platform, 'db' | 'clock' | 'log'> & {
+  clusters: Pick<Clusters, 'onForgotten'>;
+  seal: Seal;
+  maxVersions: number;
+}) => {
+  const isEnabled = maxVersions > 0;
+  if (!isEnabled) await db.write((tx) => tx.version.deleteMany());
+  clusters.onForgotten(
+    (clusterId) =>
+      void db
+        .write((tx) => tx.version.deleteMany({ where: { clusterId } }))
+        .catch((err) => log.error({ err, clusterId }, 'versions were not removed')),
+  );
+
+  const toContentColumns = (key: VersionKey, content: VersionContent) => ({
+    imagesJson: JSON.stringify(
+      content.services.map(({ name, spec }) => ({ service: name, image: getSpecImage(spec) })),
+    ),
+    contentSealed: seal.encrypt(JSON.stringify(content), toSealContext(key)),
+  });
+
+  const list = (subject: VersionSubject): Promise<Version[]> => readVersions(db.read, toSubject(subject));
+
+  const findContent = async (version: VersionKey): Promise<VersionContent | null> => {
+    const row = await db.read.version.findFirst({
+      where: { ...toSubject(version), number: version.number },
+      select: { contentSealed: true },
+    });
+    const text = row && seal.decrypt(row.contentSealed, toSealContext(version));
+    return text ? JSON.parse(text) : null;
+  };
+
+  const append = (
+    subject: VersionSubject,
+    { id: operationId, actor, reason }: Author,
+    { cause, content, restoredFrom = null, outcome = 'IN_PROGRESS' }: NewVersion,
+  ): Promise<Version> =>
+    db.write(async (tx) => {
+      const where = toSubject(subject);
+      const earlier = await readVersions(tx, where);
+      const existing = earlier.find((item) => item.operationId === operationId && item.cause === cause);
+      if (existing && cause !== 'OBSERVED') return existing;
+      const key = { ...where, number: (earlier[0]?.number ?? 0) + 1 };
+      const row = await tx.version.create({
+        data: {
+          ...key,
+          stack: cause === 'REMOVE' ? (earlier[0]?.stack ?? getStack(key, content)) : getStack(key, content),
+          cause,
+          outcome,
+          actorJson: JSON.stringify(actor),
+          reason,
+          operationId,
+          restoredFrom,
+          createdAt: clock.now(),
+          ...toContentColumns(key, content),
+        },
+        omit: { contentSealed: true },
+      });
+      const version = fromRow(row);
+      const expired = listExpiredNumbers([version, ...earlier], maxVersions);
+      if (expired.length > 0) await tx.version.deleteMany({ where: { ...where, number: { in: expired } } });
+      return version;
+    });
+
+  const finish = async (
+    version: VersionKey | null,
+    outcome: VersionOutcome,
+    resolved?: VersionContent,
+  ): Promise<void> => {
+    if (version === null) return;
+    const data = { outcome, ...(resolved && toContentColumns(version, resolved)) };
+    const unfinished = ['IN_PROGRESS', ...(resolved ? [] : ['UNVERIFIED'])];
+    const where = { ...toSubject(version), number: version.number, outcome: { in: unfinished } };
+    await db.write((tx) => tx.version.updateMany({ where, data }));
+  };
+
+  return {
+    /** False if the server is set to store no versions. Writes then return null. */
+    isEnabled,
+    /** Returns the versions without their content, newest first. */
+    list,
+    /** Returns the versions that an operation made or saved, highest number first. */
+    listByOperation: (operationId: string): Promise<Version[]> => readVersions(db.read, { operationId }),
+    /** Returns the newest good version, or with `before` the newest one with a lower number. */
+    findLastGood: async (subject: VersionSubject, before = Infinity): Promise<Version | null> =>
+      (await list(subject)).find((version) => version.number < before && isGoodVersion(version)) ?? null,
+    /**
+     * Decrypts a version. It checks no permission and writes no audit record.
+     * @throws Failure NOT_FOUND if the version was deleted, or was encrypted with another server key.
+     */
+    readContent: async (version: VersionKey): Promise<VersionContent> => {
+      const content = await findContent(version);
+      if (content) return content;
+      throw new Failure(
+        'NOT_FOUND',
+        `version ${version.number} of ${version.name} is no longer stored, or was encrypted with another server key`,
+        `see: skep ${version.kind.toLowerCase()} history ${version.name}`,
+      );
+    },
+    /**
+     * Adds a version, before the first write to the cluster. A resumed operation gets the version that it
+     * added earlier for the same subject and cause.
+     */
+    begin: async (
+      subject: VersionSubject,
+      operation: Author,
+      version: NewVersion,
+    ): Promise<Version | null> => (isEnabled ? append(subject, operation, version) : null),
+    /**
+     * Sets the outcome. A finished version never changes, except that an UNVERIFIED one can be verified.
+     * @param resolved replaces the content with what the engine stored, including the ids of new objects.
+     */
+    finish,
+    /**
+     * Saves the current state before it is overwritten, unless it is the newest version already.
+     * @param isRunning whether its tasks run. That makes a new or UNVERIFIED version a good one.
+     * @param matches compares the newest version with the state. By default, the specs must be equal.
+     * @returns the version that has this state, or null if it has no services.
+     */
+    saveObserved: async (
+      subject: VersionSubject,
+      operation: Pick<Author, 'id'>,
+      content: VersionContent,
+      { isRunning, matches }: { isRunning: boolean; matches?: (stored: VersionContent) => boolean },
+    ): Promise<Version | null> => {
+      if (!isEnabled || content.services.length === 0) return null;
+      const [newest] = await list(subject);
+      const stored = newest ? await findContent(newest) : null;
+      if (newest && stored && (matches ? matches(stored) : hasSameServices(stored, content))) {
+        if (newest.outcome !== 'UNVERIFIED' || !isRunning) return newest;
+        await finish(newest, 'SUCCEEDED');
+        return { ...newest, outcome: 'SUCCEEDED' };
+      }
+      const author = { id: operation.id, actor: externalActor, reason: null };
+      const outcome = isRunning ? 'SUCCEEDED' : 'UNVERIFIED';
+      return append(subject, author, { cause: 'OBSERVED', content, outcome });
+    },
+  };
+};

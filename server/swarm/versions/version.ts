@@ -1,0 +1,80 @@
+// The types of a version, which records one state of a stack or service.
+import type { Json } from '../../../shared/json.ts';
+import type { Actor } from '../../audit/actor.ts';
+
+/** A service is identified by its name, so that its versions outlive its removal. */
+export type VersionSubject = { clusterId: string; kind: 'STACK' | 'SERVICE'; name: string };
+
+/** OBSERVED is a state that Skep found and saved before overwriting it. */
+export const versionCauses = [
+  'DEPLOY',
+  'CREATE',
+  'UPDATE',
+  'SCALE',
+  'ROLLBACK',
+  'REMOVE',
+  'OBSERVED',
+] as const;
+export type VersionCause = (typeof versionCauses)[number];
+
+/** UNVERIFIED means that nobody saw whether the tasks run, for example after a detached deployment. */
+export const versionOutcomes = ['IN_PROGRESS', 'SUCCEEDED', 'FAILED', 'CANCELLED', 'UNVERIFIED'] as const;
+export type VersionOutcome = (typeof versionOutcomes)[number];
+
+/** The part of a version that is not encrypted. It contains nothing that a viewer may not read. */
+export type Version = VersionSubject & {
+  /** Counts from 1 for each subject. */
+  number: number;
+  /** The stack that the subject belongs to, which decides the access of keys limited to stacks. */
+  stack: string | null;
+  cause: VersionCause;
+  outcome: VersionOutcome;
+  actor: Actor;
+  reason: string | null;
+  /** The operation that made the version, or that saved it if it was OBSERVED. */
+  operationId: string;
+  /** The number of the version that a rollback or undo deployed again. */
+  restoredFrom: number | null;
+  images: { service: string; image: string }[];
+  createdAt: Date;
+};
+
+/** `spec` is a complete ServiceSpec, including its environment. An id is null until the object exists. */
+export type VersionService = { name: string; id: string | null; spec: Json };
+/** `spec` is the request that creates the network, or null if the subject only uses it. */
+export type VersionNetwork = { name: string; id: string | null; spec: Json | null };
+/** `data` is in base64, and null if Skep never had it. `spec` is null if the subject only uses the config. */
+export type VersionConfig = { name: string; id: string | null; spec: Json | null; data: string | null };
+export type VersionSecret = { name: string; id: string | null };
+
+/** What the caller of a deployment sent, without the contents of secrets. */
+export type VersionSource = {
+  files: { name: string; content: string }[];
+  /** `content` is in base64, and null for a secret. */
+  attachments: { path: string; kind: 'CONFIG' | 'SECRET' | 'ENV_FILE'; content: string | null }[];
+  /** `value` is null if it is the content of a secret. */
+  variables: { name: string; value: string | null }[];
+  folder: string | null;
+};
+
+/** The encrypted part of a version. */
+export type VersionContent = {
+  services: VersionService[];
+  networks: VersionNetwork[];
+  configs: VersionConfig[];
+  secrets: VersionSecret[];
+  source: VersionSource | null;
+};
+
+/** The content of a REMOVE version. */
+export const emptyContent: VersionContent = {
+  services: [],
+  networks: [],
+  configs: [],
+  secrets: [],
+  source: null,
+};
+
+/** Whether a rollback may choose this version by itself. */
+export const isGoodVersion = ({ outcome, cause }: Pick<Version, 'outcome' | 'cause'>): boolean =>
+  outcome === 'SUCCEEDED' && cause !== 'REMOVE';
