@@ -27,6 +27,7 @@ const slices = [
   'features/logs',
   'features/shell',
   'features/stacks',
+  'features/versions',
   'features/fleet',
   'features/maintenance',
   'features/problems',

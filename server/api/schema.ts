@@ -13,6 +13,7 @@ import '../swarm/services/schema.ts';
 import '../swarm/objects/schema.ts';
 import '../features/usage/schema.ts';
 import '../features/stacks/schema.ts';
+import '../features/versions/schema.ts';
 import '../features/logs/schema.ts';
 import '../features/fleet/schema.ts';
 import '../features/maintenance/schema.ts';

@@ -20,7 +20,9 @@ export const AuditPhase = builder.enumType('AuditPhase', {
     OUTCOME: { description: 'Written once, when an operation has ended.' },
     SECRET_READ: { description: 'Written before a secret is read.' },
     AUDIT_EXPORT: { description: 'Written before an audit export is sent.' },
-    ACCESS: { description: 'Written before logs are read or a program is run in a task.' },
+    ACCESS: {
+      description: 'Written before logs or the values of a version are read, or a program is run in a task.',
+    },
     OBSERVED: { description: 'A change that Skep saw but did not make.' },
     DENIED: {
       description:

@@ -64,6 +64,8 @@ export type VersionContent = {
   configs: VersionConfig[];
   secrets: VersionSecret[];
   source: VersionSource | null;
+  /** In the version of a service: the spec that `rollbackService` returns to after a housekeeping write. */
+  previousSpec?: Json | null;
 };
 
 /** The content of a REMOVE version. */

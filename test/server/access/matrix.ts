@@ -43,6 +43,22 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     logs: { permission: 'log:read', selection: 'logs(cluster: "nosuch", service: "x") { before }' },
     problems: { permission: 'cluster:read', selection: 'problems { id }' },
     stacks: { permission: 'cluster:read', selection: 'stacks(cluster: "nosuch") { name }' },
+    stackVersions: {
+      permission: 'cluster:read',
+      selection: 'stackVersions(cluster: "nosuch", stack: "x") { number }',
+    },
+    serviceVersions: {
+      permission: 'cluster:read',
+      selection: 'serviceVersions(cluster: "nosuch", service: "x") { number }',
+    },
+    versionContent: {
+      permission: 'service:write',
+      selection: 'versionContent(cluster: "nosuch", kind: STACK, name: "x", number: 1) { folder }',
+    },
+    versionDiff: {
+      permission: 'service:write',
+      selection: 'versionDiff(cluster: "nosuch", kind: STACK, name: "x", from: 1, to: 2) { name }',
+    },
     planStack: {
       permission: 'service:write',
       selection: `planStack(input: { cluster: "nosuch", stack: "x", ${stackFiles} }) { steps { name } }`,

@@ -1,0 +1,100 @@
+// Compares the contents of two versions.
+import { getAtPath, type Json } from '../../../shared/json.ts';
+import { diffValues } from '../../platform/changes.ts';
+import type { Change } from '../../platform/events/event.ts';
+import type { VersionContent } from '../../swarm/versions/version.ts';
+import { withEngineDefaults } from '../stacks/engine-defaults.ts';
+
+export const differenceKinds = ['SERVICE', 'NETWORK', 'SECRET', 'CONFIG', 'FILE', 'VARIABLE'] as const;
+
+export type VersionDifference = {
+  kind: (typeof differenceKinds)[number];
+  name: string;
+  change: 'ADDED' | 'REMOVED' | 'CHANGED';
+  changes: Change[];
+  oldText: string | null;
+  newText: string | null;
+};
+
+/** `text` is null where it is hidden, binary or not stored. */
+type Item = { name: string; fields?: Json; text?: string | null };
+
+/** Returns null for binary data. */
+export const decodeText = (base64: string | null): string | null => {
+  if (base64 === null) return null;
+  const bytes = Buffer.from(base64, 'base64');
+  const text = bytes.toString('utf8');
+  return !text.includes('\0') && Buffer.from(text).equals(bytes) ? text : null;
+};
+
+/** Gives a spec the short paths of a deployment plan, with one path for each environment variable. */
+const toServiceFields = (spec: Json, networkName: (target: string) => string): Json => {
+  const { TaskTemplate, ...service } = withEngineDefaults(spec, networkName);
+  const { ContainerSpec, ...task } = Object(TaskTemplate);
+  const { Env = [], Labels: ContainerLabels, ...container } = Object(ContainerSpec);
+  const variables = Env.map((variable: string) => {
+    const [name, ...value] = variable.split('=');
+    return [name, value.join('=')];
+  });
+  return {
+    ...service,
+    ...task,
+    ...container,
+    ContainerLabels,
+    ForceUpdate: getAtPath(spec, 'TaskTemplate.ForceUpdate') ?? 0,
+    Env: Object.fromEntries(variables),
+  };
+};
+
+const diffItems = (
+  kind: VersionDifference['kind'],
+  before: readonly Item[],
+  after: readonly Item[],
+): VersionDifference[] => {
+  const [oldItems, newItems] = [before, after].map(
+    (items) => new Map(items.map((item) => [item.name, item])),
+  );
+  return [...new Set([...before, ...after].map(({ name }) => name))].flatMap((name): VersionDifference[] => {
+    const [old, next] = [oldItems?.get(name), newItems?.get(name)];
+    const [oldText, newText] = [old?.text ?? null, next?.text ?? null];
+    if (!old || !next)
+      return [{ kind, name, change: old ? 'REMOVED' : 'ADDED', changes: [], oldText, newText }];
+    const changes = diffValues(old.fields ?? {}, next.fields ?? {});
+    const hasOtherText = oldText !== null && newText !== null && oldText !== newText;
+    return changes.length > 0 || hasOtherText
+      ? [{ kind, name, change: 'CHANGED', changes, oldText, newText }]
+      : [];
+  });
+};
+
+/**
+ * Files and variables are compared only if both versions have them.
+ * @param clusterNetworks gives names to the network ids that the versions do not name themselves.
+ */
+export const diffVersions = (
+  before: VersionContent,
+  after: VersionContent,
+  clusterNetworks: readonly { id: string; name: string }[],
+): VersionDifference[] => {
+  const names = new Map(
+    [...clusterNetworks, ...before.networks, ...after.networks].map(({ id, name }) => [id, name]),
+  );
+  const networkName = (target: string): string => names.get(target) ?? target;
+  const hasSources = before.source !== null && after.source !== null;
+  const listItems = ({ services, networks, secrets, configs, source }: VersionContent) => {
+    const { files = [], attachments = [], variables = [] } = (hasSources && source) || {};
+    return {
+      SERVICE: services.map(({ name, spec }) => ({ name, fields: toServiceFields(spec, networkName) })),
+      NETWORK: networks,
+      SECRET: secrets,
+      CONFIG: configs.map(({ name, data }) => ({ name, text: decodeText(data) })),
+      FILE: [
+        ...files.map(({ name, content }) => ({ name, text: content })),
+        ...attachments.map(({ path, content }) => ({ name: path, text: decodeText(content) })),
+      ],
+      VARIABLE: variables.map(({ name, value }) => ({ name, text: value })),
+    };
+  };
+  const [oldItems, newItems] = [listItems(before), listItems(after)];
+  return differenceKinds.flatMap((kind) => diffItems(kind, oldItems[kind], newItems[kind]));
+};

@@ -1,0 +1,3 @@
+import './schema/content.ts';
+import './schema/queries.ts';
+import './schema/version.ts';

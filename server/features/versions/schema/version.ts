@@ -1,0 +1,61 @@
+// GraphQL types for the versions of stacks and services.
+import { ActorRef } from '../../../audit/schema/record.ts';
+import { builder, toEnumValues } from '../../../graphql/builder.ts';
+import {
+  isGoodVersion,
+  type Version,
+  type VersionCause,
+  type VersionOutcome,
+} from '../../../swarm/versions/version.ts';
+
+export const VersionKindEnum = builder.enumType('VersionKind', { values: ['STACK', 'SERVICE'] as const });
+
+const VersionCauseEnum = builder.enumType('VersionCause', {
+  description: 'More values may be added.',
+  values: toEnumValues<VersionCause>({
+    DEPLOY: 'The stack was deployed.',
+    CREATE: 'The service was created.',
+    UPDATE: 'The service was updated.',
+    SCALE: 'The service was scaled.',
+    ROLLBACK: 'A rollback or an undo restored an earlier state.',
+    REMOVE: 'The stack or service was removed. This version is empty.',
+    OBSERVED: 'Skep found this state, and saved it before overwriting it.',
+  }),
+});
+
+const VersionOutcomeEnum = builder.enumType('VersionOutcome', {
+  description: 'More values may be added.',
+  values: toEnumValues<VersionOutcome>({
+    IN_PROGRESS: 'Its operation has not ended.',
+    SUCCEEDED: 'Skep saw it run.',
+    FAILED: 'Its operation failed.',
+    CANCELLED: 'Its operation was cancelled.',
+    UNVERIFIED: 'Skep did not see it run, for example because of `detach`.',
+  }),
+});
+
+const VersionImageRef = builder.objectRef<Version['images'][number]>('VersionImage').implement({
+  fields: (t) => ({
+    service: t.exposeString('service'),
+    image: t.exposeString('image', { description: 'With its digest, if that was resolved.' }),
+  }),
+});
+
+export const VersionRef = builder.objectRef<Version>('Version').implement({
+  description: 'A stored state of a stack or service. `versionContent` returns its specs and files.',
+  fields: (t) => ({
+    number: t.exposeInt('number', { description: 'Counts from 1 for each stack or service.' }),
+    cause: t.expose('cause', { type: VersionCauseEnum }),
+    outcome: t.expose('outcome', { type: VersionOutcomeEnum }),
+    isGood: t.boolean({ description: 'Whether it ran, and is not a removal.', resolve: isGoodVersion }),
+    actor: t.expose('actor', { type: ActorRef, description: 'EXTERNAL for an OBSERVED version.' }),
+    reason: t.exposeString('reason', { nullable: true }),
+    operationId: t.exposeID('operationId', { description: 'The operation that made or saved it.' }),
+    restoredFrom: t.exposeInt('restoredFrom', {
+      nullable: true,
+      description: 'The number of the version that a rollback restored.',
+    }),
+    images: t.expose('images', { type: [VersionImageRef] }),
+    createdAt: t.expose('createdAt', { type: 'DateTime' }),
+  }),
+});
