@@ -25,9 +25,14 @@ export const toTemporaryLabel = (change: TemporaryChange): string =>
 export const toConstraint = ({ kind, nodeId }: Pick<TemporaryConstraint, 'kind' | 'nodeId'>): string =>
   `node.ID${kind === 'PIN' ? '==' : '!='}${nodeId}`;
 
-/** @param labels the labels of a service, such as `spec.Labels`. */
+const toEntries = (labels: unknown): [string, unknown][] =>
+  Array.isArray(labels)
+    ? labels.map(({ key, value }: { key: string; value: string }) => [key, value])
+    : Object.entries(isObject(labels) ? labels : {});
+
+/** @param labels the labels of a service: Docker's `spec.Labels`, or a list of keys and values. */
 export const listTemporaryChanges = (labels: unknown): TemporaryChange[] =>
-  Object.entries(isObject(labels) ? labels : {}).flatMap(([key, value]): TemporaryChange[] => {
+  toEntries(labels).flatMap(([key, value]): TemporaryChange[] => {
     const [match, kind, nodeId, replicas] = labelPattern.exec(key) ?? [];
     if (match === undefined) return [];
     const operationId = String(value);
