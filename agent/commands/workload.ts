@@ -43,22 +43,28 @@ export async function readWorkload(engine: Engine): Promise<ResultOf<'ReadWorklo
   };
 }
 
+const defaultHealthRetries = 3;
+
 /** Reads why a task's container exited. A container that is gone yields no information. */
 async function readTaskExit(
   engine: Engine,
   task: string,
-): Promise<{ outOfMemory: boolean; health: string | null }> {
+): Promise<{ outOfMemory: boolean; isUnhealthy: boolean; health: string | null }> {
   for (const { Id } of await engine.containersOfTask(task)) {
     const container = await engine.container(Id).catch(() => null);
     const health = container?.State.Health?.Log?.at(-1)?.Output?.trim().slice(0, maxHealthCharacters) || null;
-    if (container) return { outOfMemory: container.State.OOMKilled === true, health };
+    if (!container) continue;
+    // The engine calls every stopped container unhealthy, so only the failed checks tell.
+    const retries = container.Config?.Healthcheck?.Retries || defaultHealthRetries;
+    const isUnhealthy = (container.State.Health?.FailingStreak ?? 0) >= retries;
+    return { outOfMemory: container.State.OOMKilled === true, isUnhealthy, health };
   }
-  return { outOfMemory: false, health: null };
+  return { outOfMemory: false, isUnhealthy: false, health: null };
 }
 
 /**
  * GET /containers/json. Reports the running containers that belong to no task, which a drain does not move,
- * and which of the ended tasks ran out of memory.
+ * and which of the ended tasks ran out of memory or failed their health check.
  */
 export async function readContainers(
   engine: Engine,
@@ -66,10 +72,12 @@ export async function readContainers(
 ): Promise<Required<ResultOf<'ReadContainers'>>> {
   const running = await engine.containers();
   const outOfMemory: string[] = [];
+  const unhealthy: string[] = [];
   const health: { task: string; output: string }[] = [];
   for (const task of (body.endedTasks ?? []).slice(0, maxEndedTasks)) {
     const exit = await readTaskExit(engine, task);
     if (exit.outOfMemory) outOfMemory.push(task);
+    if (exit.isUnhealthy) unhealthy.push(task);
     if (exit.health !== null) health.push({ task, output: exit.health });
   }
   const standalone = running.filter(({ Labels }) => !Object.hasOwn(Labels, taskLabel));
@@ -80,6 +88,7 @@ export async function readContainers(
       .slice(0, maxNamedContainers)
       .map(({ Id, Names }) => (Names?.[0] ?? Id.slice(0, 12)).replace(/^\//, '')),
     outOfMemory,
+    unhealthy,
     health,
   };
 }

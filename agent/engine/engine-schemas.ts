@@ -181,8 +181,11 @@ export const containerSchema = z.object({
   State: z.object({
     OOMKilled: z.nullish(z.boolean()),
     /** Its last health checks, the newest last. */
-    Health: z.nullish(z.object({ Log: z.nullish(z.array(z.object({ Output: text }))) })),
+    Health: z.nullish(
+      z.object({ FailingStreak: z.nullish(z.number()), Log: z.nullish(z.array(z.object({ Output: text }))) }),
+    ),
   }),
+  Config: z.nullish(z.object({ Healthcheck: z.nullish(z.object({ Retries: z.nullish(z.number()) })) })),
 });
 
 /** GET /containers/{id}/json, reduced to its command, environment and access to the host. */

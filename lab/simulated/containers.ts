@@ -2,7 +2,7 @@
 // machine, and their exit status.
 import { createHash } from 'node:crypto';
 import { ApiError } from './api-error.ts';
-import { predictExitCode } from './exit-code.ts';
+import { predictExit, predictUnhealthyMs } from './exit-code.ts';
 import { generateId } from './identifiers.ts';
 import { getObject, getString, type JsonObject } from './json-fields.ts';
 import { type Cluster, type Engine, findNodeEngine, type Task, type World } from './model.ts';
@@ -26,10 +26,10 @@ const getContainerLabels = (cluster: Cluster | undefined, task: Task): Record<st
 };
 
 /** Checks whether the task's command needs more memory than is available. */
-const isOomKilled = (cluster: Cluster, task: Task): boolean => predictExitCode(cluster, task.spec) === 137;
+const isOomKilled = (cluster: Cluster, task: Task): boolean => predictExit(cluster, task.spec)?.code === 137;
 
 /** Returns the exit code of a finished task. A task without an error was stopped, and has the code 0. */
-export const getTaskExitCode = (task: Task): number => Number(/\((\d+)\)$/.exec(task.error)?.[1] ?? 0);
+export const getTaskExitCode = (task: Task): number => Number(/\((\d+)\)(?::|$)/.exec(task.error)?.[1] ?? 0);
 
 /** Emits a container event only on the engine that runs the task. */
 export const emitContainerEvent = (
@@ -123,10 +123,13 @@ export const inspectContainer = (engine: Engine, id: string): JsonObject => {
   const cluster = engine.membership?.cluster;
   const OOMKilled = !isRunning && cluster !== undefined && isOomKilled(cluster, task);
   const Status = isRunning ? 'running' : 'exited';
+  const Healthcheck = getObject(getObject(task.spec, 'ContainerSpec'), 'Healthcheck');
+  const isUnhealthy = predictUnhealthyMs(task.spec) !== null && ['complete', 'failed'].includes(task.state);
+  const Health = { Status: 'unhealthy', FailingStreak: Healthcheck.Retries || 3, Log: [] };
   return {
     Id: id,
-    State: { Status, Running: isRunning, OOMKilled, ExitCode: exitCode },
-    Config: { Tty: false },
+    State: { Status, Running: isRunning, OOMKilled, ExitCode: exitCode, ...(isUnhealthy && { Health }) },
+    Config: { Tty: false, ...(isUnhealthy && { Healthcheck }) },
     HostConfig: { LogConfig: { Type: 'json-file', Config: {} } },
   };
 };

@@ -72,6 +72,8 @@ export type Task = {
    * state `ready`.
    */
   isDelayed: boolean;
+  /** The run of its job. Undefined if the service is not a job. */
+  readonly jobIteration: number | undefined;
 };
 
 export type Service = {
@@ -89,6 +91,8 @@ export type Service = {
   updateStep: number;
   /** True after an update has failed. The tasks are then left unchanged. */
   isPaused: boolean;
+  /** Incremented by each write, which runs a job again. Undefined if the service is not a job. */
+  jobIteration: number | undefined;
 };
 
 export type SecretOrConfig = {

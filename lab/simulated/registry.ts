@@ -17,7 +17,7 @@ const parseRegistryAuth = (registryAuth: string): JsonObject => {
 
 /** @param registryAuth the X-Registry-Auth header, or an empty string if there is none. */
 export const canPull = (image: string, registryAuth: string): boolean =>
-  !image.startsWith('nosuch') && (!isPrivate(image) || isValidLogin(parseRegistryAuth(registryAuth)));
+  !/(?:^|\/)nosuch/.test(image) && (!isPrivate(image) || isValidLogin(parseRegistryAuth(registryAuth)));
 
 const createUnreachableError = (registry: string): ApiError =>
   new ApiError(500, `Get "https://${registry}/v2/": dial tcp ${registry}: connect: connection refused`);

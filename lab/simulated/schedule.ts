@@ -2,10 +2,10 @@
 // enforces constraints.
 
 import { emitContainerEvent, requireRunningTask } from './containers.ts';
-import { predictExitCode } from './exit-code.ts';
+import { exitsOnSigterm, predictExit, predictUnhealthyMs } from './exit-code.ts';
 import { scheduleTransition } from './hold.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
-import { getNumber, getObject, getString, getStrings, isJsonObject, type JsonObject } from './json-fields.ts';
+import { getNumber, getObject, getString, getStrings, type JsonObject } from './json-fields.ts';
 import {
   bumpVersion,
   type Cluster,
@@ -18,7 +18,7 @@ import {
 } from './model.ts';
 import { hasAddressFor } from './network-routes.ts';
 import { canPull } from './registry.ts';
-import { getServiceSlots, groupTasksByService, isUpToDate } from './service-update.ts';
+import { getServiceSlots, groupTasksByService, isGlobal, isUpToDate } from './service-update.ts';
 
 const START_MS = 700;
 const GRACEFUL_STOP_MS = 400;
@@ -26,6 +26,7 @@ const DEFAULT_GRACE_MS = 10_000;
 const RESTART_DELAY_MS = 1_000;
 /** The default of `RestartPolicy.Delay`. */
 const DEFAULT_POLICY_DELAY_MS = 5_000;
+const UNHEALTHY_ERROR = 'task: non-zero exit (137): dockerexec: unhealthy container';
 const SELF_EXITED_STATES = new Set(['complete', 'failed', 'rejected']);
 /** The observed states that a task never leaves. */
 const TERMINAL_STATES = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned']);
@@ -159,11 +160,27 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
       reschedule(world, cluster);
     }
     if (!isStillDesired(waitingState)) return;
+    const unhealthyMs = predictUnhealthyMs(task.spec);
+    if (unhealthyMs !== null) {
+      setTaskState(world, cluster, task, 'starting', 'starting');
+      world.clock.after(unhealthyMs, () => {
+        if (!isStillDesired('starting')) return;
+        // The container is stopped like any other, and an exit code of 0 leaves no trace of the cause.
+        if (exitsOnSigterm(task.spec)) endTask(world, cluster, task, 'complete', 'finished');
+        else endTask(world, cluster, task, 'failed', 'starting', UNHEALTHY_ERROR);
+      });
+      return;
+    }
     setTaskState(world, cluster, task, 'running', 'started');
-    const code = predictExitCode(cluster, task.spec);
-    if (code === null) return;
-    if (code === 0) endTask(world, cluster, task, 'complete', 'finished');
-    else endTask(world, cluster, task, 'failed', 'started', `task: non-zero exit (${code})`);
+    const exit = predictExit(cluster, task.spec);
+    if (exit === null) return;
+    const end = (): void => {
+      if (!isStillDesired('running')) return;
+      if (exit.code === 0) endTask(world, cluster, task, 'complete', 'finished');
+      else endTask(world, cluster, task, 'failed', 'started', `task: non-zero exit (${exit.code})`);
+    };
+    if (exit.afterMs === 0) end();
+    else world.clock.after(exit.afterMs, end);
   });
 };
 
@@ -226,6 +243,7 @@ const createTask = (world: World, cluster: Cluster, service: Service, slot: numb
     stateAt: formatGoTime(nano),
     desiredState: 'running',
     isDelayed: false,
+    jobIteration: service.jobIteration,
   };
   cluster.tasks.set(task.id, task);
   return task;
@@ -246,7 +264,8 @@ const getRestartDelayMs = (service: Service, history: readonly Task[]): number |
   if (last === undefined || !exited.includes(last)) return 0;
   const policy = getObject(getObject(service.spec, 'TaskTemplate'), 'RestartPolicy');
   const condition = getString(policy, 'Condition') || 'any';
-  const isDone = last.state === 'complete' && (condition === 'on-failure' || getServiceSlots(service).isJob);
+  const isDone =
+    last.state === 'complete' && (condition === 'on-failure' || service.jobIteration !== undefined);
   if (condition === 'none' || isDone) return null;
   const maxAttempts = getNumber(policy, 'MaxAttempts');
   if (maxAttempts > 0 && exited.length > maxAttempts) return null;
@@ -298,7 +317,7 @@ export const reschedule = (world: World, cluster: Cluster, changedService?: Serv
       const node = cluster.nodes.get(task.nodeId);
       if (!node || !canKeepRunningOn(service, node) || isOutdated) stopTask(world, cluster, task);
     }
-    if (isJsonObject(getObject(service.spec, 'Mode').Global)) fillNodes(world, cluster, service, tasks);
+    if (isGlobal(service)) fillNodes(world, cluster, service, tasks);
     else fillSlots(world, cluster, service, tasks);
   }
 };

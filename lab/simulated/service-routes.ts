@@ -24,6 +24,9 @@ const withDefaultReplicas = (spec: JsonObject): JsonObject => {
 
 const getServiceName = (service: Service): string => getString(service.spec, 'Name');
 
+/** The engine omits an index of 0. */
+const toIterationJson = (index: number): JsonObject => ({ JobIteration: index > 0 ? { Index: index } : {} });
+
 const toServiceJson = (cluster: Cluster, service: Service): JsonObject => ({
   ID: service.id,
   Version: { Index: service.versionIndex },
@@ -33,10 +36,16 @@ const toServiceJson = (cluster: Cluster, service: Service): JsonObject => ({
   ...(service.previousSpec ? { PreviousSpec: service.previousSpec } : {}),
   Endpoint: getServiceEndpoint(cluster, service),
   ...(service.updateStatus ? { UpdateStatus: service.updateStatus } : {}),
+  ...(service.jobIteration === undefined
+    ? {}
+    : { JobStatus: { ...toIterationJson(service.jobIteration), LastExecution: service.updatedAt } }),
 });
 
-const getDesiredState = ({ desiredState, isDelayed }: Task): string =>
-  isDelayed && desiredState === 'running' ? 'ready' : desiredState;
+const getDesiredState = ({ desiredState, isDelayed, jobIteration, state }: Task): string => {
+  if (isDelayed && desiredState === 'running') return 'ready';
+  const isJobTask = jobIteration !== undefined && (desiredState === 'running' || state === 'complete');
+  return isJobTask ? 'complete' : desiredState;
+};
 
 const toTaskJson = (cluster: Cluster, task: Task): JsonObject => ({
   ID: task.id,
@@ -59,6 +68,7 @@ const toTaskJson = (cluster: Cluster, task: Task): JsonObject => ({
     PortStatus: task.state === 'running' ? getPortStatus(cluster.services.get(task.serviceId)) : {},
   },
   DesiredState: getDesiredState(task),
+  ...(task.jobIteration === undefined ? {} : toIterationJson(task.jobIteration)),
 });
 
 /** The states in which a task has or had a container. */
@@ -137,6 +147,11 @@ export const createService = async (
     updateStatus: undefined,
     updateStep: 0,
     isPaused: false,
+    jobIteration: Object.entries(getObject(spec, 'Mode')).some(
+      ([mode, value]) => mode.endsWith('Job') && value,
+    )
+      ? 0
+      : undefined,
   };
   cluster.services.set(service.id, service);
   emit(world, cluster, service, 'create');

@@ -25,7 +25,13 @@ const toComparisonKey = (template: JsonObject): string =>
  * resources.
  */
 export const isUpToDate = (service: Service, task: Task): boolean =>
+  task.jobIteration === service.jobIteration &&
   toComparisonKey(task.spec) === toComparisonKey(getObject(service.spec, 'TaskTemplate'));
+
+export const isGlobal = ({ spec }: Service): boolean =>
+  Object.entries(getObject(spec, 'Mode')).some(
+    ([mode, value]) => mode.startsWith('Global') && isJsonObject(value),
+  );
 
 export const groupTasksByService = (cluster: Cluster): Map<string, Task[]> => {
   const groups = new Map<string, Task[]>();
@@ -65,12 +71,16 @@ const monitorUpdate = (
   reconcile: () => void,
 ): void => {
   let runningSince: number | undefined;
+  const hasEnded = ({ state }: Task): boolean => ['rejected', 'failed', 'complete'].includes(state);
+  const earlierTasks = new Set(listServiceTasks(cluster, service).filter(hasEnded));
   const poll = (): void => {
     if (service.updateStep !== step || !cluster.services.has(service.id)) return;
     const isRollback = getString(service.updateStatus ?? {}, 'State') === 'rollback_started';
     const updatedTasks = listServiceTasks(cluster, service).filter((task) => isUpToDate(service, task));
-    const failed = updatedTasks.find(({ state }) => state === 'rejected' || state === 'failed');
-    if (failed) {
+    // Swarm counts a task that exits with code 0 as a failure too.
+    const failed = updatedTasks.find((task) => hasEnded(task) && !earlierTasks.has(task));
+    const config = getUpdateConfig(service, isRollback ? 'RollbackConfig' : 'UpdateConfig');
+    if (failed && getString(config, 'FailureAction') !== 'continue') {
       handleUpdateFailure(world, cluster, service, failed, isRollback, reconcile);
       return;
     }
@@ -81,7 +91,7 @@ const monitorUpdate = (
       desiredTasks.length >= getNumber(getServiceStatus(cluster, service), 'DesiredTasks') &&
       desiredTasks.every((task) => isUpToDate(service, task) && task.state === 'running');
     const now = world.clock.nowMs();
-    if (!isDone) runningSince = undefined;
+    if (!isDone && !failed) runningSince = undefined;
     else runningSince ??= now;
     if (
       runningSince !== undefined &&
@@ -111,7 +121,6 @@ const handleUpdateFailure = (
 ): void => {
   const config = getUpdateConfig(service, isRollback ? 'RollbackConfig' : 'UpdateConfig');
   const action = getString(config, 'FailureAction') || 'pause';
-  if (action === 'continue') return;
   if (action === 'rollback' && !isRollback && service.previousSpec) {
     service.spec = service.previousSpec;
     service.previousSpec = undefined;
@@ -151,8 +160,19 @@ export const startServiceUpdate = (
   service.updateStep += 1;
   service.isPaused = false;
   service.updateStatus = undefined;
-  const dirty = listServiceTasks(cluster, service).some(
-    (task) => task.desiredState === 'running' && !isUpToDate(service, task),
+  if (service.jobIteration !== undefined) {
+    service.jobIteration += 1;
+    // Jobs have no updater, so this state never changes.
+    if (isRollback) setUpdateStatus(world, service, 'rollback_started', 'manually requested rollback', false);
+    reconcile();
+    return;
+  }
+  const tasks = listServiceTasks(cluster, service);
+  const newestTasks = new Set(new Map(tasks.map((task) => [task.slot || task.nodeId, task])).values());
+  const dirty = tasks.some(
+    (task) =>
+      (task.desiredState === 'running' || (task.state === 'complete' && newestTasks.has(task))) &&
+      !isUpToDate(service, task),
   );
   if (isRollback) setUpdateStatus(world, service, 'rollback_started', 'manually requested rollback', false);
   else if (dirty) setUpdateStatus(world, service, 'updating', 'update in progress', false);
@@ -179,14 +199,14 @@ export const getServiceStatus = (
   service: Service,
   tasks: readonly Task[] = listServiceTasks(cluster, service),
 ): JsonObject => {
-  const isGlobal = isJsonObject(getObject(service.spec, 'Mode').Global);
   return {
     RunningTasks: tasks.filter(({ state }) => state === 'running').length,
-    DesiredTasks: isGlobal
+    DesiredTasks: isGlobal(service)
       ? tasks.filter(({ desiredState }) => desiredState === 'running').length
       : getServiceSlots(service).concurrent,
-    CompletedTasks: getServiceSlots(service).isJob
-      ? tasks.filter(({ state }) => state === 'complete').length
-      : 0,
+    CompletedTasks:
+      service.jobIteration !== undefined
+        ? tasks.filter((task) => task.state === 'complete' && isUpToDate(service, task)).length
+        : 0,
   };
 };

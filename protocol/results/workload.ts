@@ -43,6 +43,8 @@ export const readContainersResult = z.object({
   names: strings,
   /** Those of `endedTasks` that were killed for lack of memory. Older agents omit it. */
   outOfMemory: z.optional(strings),
+  /** The ended tasks that failed their health check. Older agents omit it. */
+  unhealthy: z.optional(strings),
   /** The output of the last health check of each of `endedTasks`. Older agents omit it. */
   health: z.optional(z.array(z.object({ task: z.string(), output: z.string() }))),
 });

@@ -21,6 +21,7 @@ export const computeOutcome = ({ targets }: Operation, cancelled: boolean): Oper
           ),
         ),
         retryable: failed.every(({ failure }) => failure?.retryable),
+        ...(firstFailure?.task && { task: firstFailure.task }),
       },
     };
   if (failed.length > 0) return { state: 'FAILED', failure: firstFailure };

@@ -106,7 +106,9 @@ export const failureCodes = {
   JOURNAL_FAILED: 'The agent cannot write to its state folder, so it did nothing.',
   NOT_OBSERVED: 'The engine accepted the change, but the result did not appear in time.',
   DRAIN_DEADLINE: 'Tasks were left at the deadline. The node stays in drain.',
-  NOT_CONVERGED: 'Not all tasks ran at the deadline. Docker keeps trying; see `skep service ps`.',
+  NOT_CONVERGED:
+    'The tasks did not stay up, or the job did not complete in time. Docker keeps trying; see `skep service ps`.',
+  JOB_FAILED: 'A task of the job failed and is not restarted.',
   ROLLED_BACK: 'The update failed, and Docker rolled the service back.',
   UPDATE_PAUSED: 'The update or rollback failed, and Docker paused it.',
   DEMOTION_PUT_OFF: 'Docker delays the demotion until a majority would remain.',
@@ -148,10 +150,20 @@ const retryableCodes: ReadonlySet<FailureCode> = new Set<FailureCode>([
 ]);
 
 /** A failure as it appears in audit records, responses and events. */
-export type FailureInfo = { code: FailureCode; message: string; hint: string | null; retryable: boolean };
+export type FailureInfo = {
+  code: FailureCode;
+  message: string;
+  hint: string | null;
+  retryable: boolean;
+  task?: FailedTask;
+};
 
-/** Facts of a failure that other code needs, so that it does not have to read them from the message. They are not stored. */
+/** The task that made a change fail. `exitCode` is null if its program never started. */
+export type FailedTask = { id: string; serviceId: string; serviceName: string; exitCode: number | null };
+
+/** Facts of a failure that other code needs, so that it does not have to read them from the message. Only `task` is stored. */
 export type FailureDetails = {
+  task?: FailedTask;
   /** The name of the service that has the same port or name, if the caller may see it. */
   conflictingService?: string;
   /** The errors in stack files, one for each line of the message. */
@@ -233,5 +245,6 @@ export const toFailureInfo = (error: unknown): FailureInfo =>
         message: redactText(error.message),
         hint: error.hint,
         retryable: retryableCodes.has(error.code),
+        ...(error.details.task && { task: error.details.task }),
       }
     : { code: 'INTERNAL', message: 'a defect of Skep', hint: 'the log has it', retryable: false };

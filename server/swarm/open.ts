@@ -149,7 +149,7 @@ export const openSwarm = async ({
     services: readServices,
     /** The cached services and tasks. Reading them does not query an engine. */
     state: state as SwarmState,
-    explainTask: createTaskExplainer({ clusters, state, findLabelLoss: createFindLabelLoss({ db }) }),
+    explainTask: createTaskExplainer({ clusters, state, clock, findLabelLoss: createFindLabelLoss({ db }) }),
     /**
      * Registers a listener that receives the id of a cluster whose services, networks, secrets or configs
      * changed.

@@ -308,6 +308,7 @@ describe.each([
       standalone: 0,
       names: [],
       outOfMemory: [],
+      unhealthy: [],
       health: [],
     });
   });

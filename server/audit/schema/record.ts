@@ -1,10 +1,12 @@
 // The GraphQL types for an audit record and its actor, targets, changes and failure.
+
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
 import { validatePageSize } from '../../graphql/pagination.ts';
 import type { Change } from '../../platform/events/event.ts';
+import type { FailedTask } from '../../platform/failure.ts';
 import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';
 import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
@@ -49,7 +51,23 @@ const AuditTargetRef = builder.objectRef<AuditTarget>('AuditTarget').implement({
   }),
 });
 
-export type FailureView = { code: string; message: string; hint: string | null; retryable: boolean };
+export type FailureView = {
+  code: string;
+  message: string;
+  hint: string | null;
+  retryable: boolean;
+  task?: FailedTask;
+};
+
+const FailedTaskRef = builder.objectRef<FailedTask>('FailedTask').implement({
+  description: 'The task that made a change fail. Its output is not stored: read it with `logs`.',
+  fields: (t) => ({
+    id: t.exposeID('id'),
+    serviceId: t.exposeID('serviceId'),
+    serviceName: t.exposeString('serviceName'),
+    exitCode: t.exposeInt('exitCode', { nullable: true, description: 'Null if its program never started.' }),
+  }),
+});
 
 export const FailureRef = builder.objectRef<FailureView>('Failure').implement({
   description: 'Why something was refused or failed.',
@@ -64,6 +82,12 @@ export const FailureRef = builder.objectRef<FailureView>('Failure').implement({
     hint: t.exposeString('hint', { nullable: true, description: 'What to do.' }),
     retryable: t.exposeBoolean('retryable', {
       description: 'The same request may succeed later without further action.',
+    }),
+    task: t.field({
+      type: FailedTaskRef,
+      nullable: true,
+      description: 'The task that failed last, if tasks are the cause.',
+      resolve: ({ task }) => task ?? null,
     }),
   }),
 });

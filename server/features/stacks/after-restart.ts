@@ -97,12 +97,7 @@ export const resumeAfterRestart = async (deps: StacksDeps, run: Run, plan: Deplo
         );
       if (lastCommand && lastCommand.outcome !== 'DONE') throw toCommandFailure(lastCommand);
       if (target.kind !== 'SERVICE' || lastCommand?.kind === 'RemoveService') return;
-      await awaitTasks(
-        { deps, run, plan },
-        target,
-        { previouslyRunningIds: noTasks, previousTaskIds: noTasks, unchanged },
-        onProgress,
-      );
+      await awaitTasks({ deps, run, plan }, target, { previousTaskIds: noTasks, unchanged }, onProgress);
     },
     { parallel: true },
   );

@@ -17,7 +17,6 @@ import { requiredAllowances } from '../../swarm/clusters/object-rules/host-acces
 import { converge } from '../../swarm/services/converge.ts';
 import { pickHostAccessGrants } from '../../swarm/services/privileged.ts';
 import { createProgressAggregator } from '../../swarm/services/progress-aggregator.ts';
-import { getRolloutStatus } from '../../swarm/services/rollout-status.ts';
 import { indexByName } from './by-name.ts';
 import { checkServiceAccess, createClassifier, type StacksDeps } from './checks.ts';
 import { withDeployedImage } from './compare.ts';
@@ -41,7 +40,7 @@ const withSourceLocation = async (object: DesiredObject, work: () => Promise<voi
     await work();
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    throw new Failure(error.code, withLocation(object.place, error.message), error.hint);
+    throw new Failure(error.code, withLocation(object.place, error.message), error.hint, error.details);
   }
 };
 
@@ -113,11 +112,7 @@ type TaskProgressListener = (id: string, done: number, total: number) => void;
 export const awaitTasks = async (
   { deps, run, plan }: Pick<DeployContext, 'deps' | 'run' | 'plan'>,
   target: Target,
-  {
-    previouslyRunningIds,
-    previousTaskIds,
-    unchanged,
-  }: { previouslyRunningIds: ReadonlySet<string>; previousTaskIds: ReadonlySet<string>; unchanged: boolean },
+  { previousTaskIds, unchanged }: { previousTaskIds: ReadonlySet<string>; unchanged: boolean },
   onProgress: TaskProgressListener,
 ): Promise<void> => {
   const serviceId = target.id ?? '';
@@ -127,7 +122,6 @@ export const awaitTasks = async (
     clusterId: plan.clusterId,
     serviceId,
     deadline,
-    previouslyRunningIds,
     previousTaskIds,
     unchanged,
   };
@@ -174,12 +168,7 @@ const deployService = async (
     for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: id });
     run.changed(id, [{ path: 'name', old: null, new: service.name }]);
     plan.done.push({ kind: 'SERVICE', id, name: service.name, did: 'CREATE' });
-    return awaitTasks(
-      context,
-      target,
-      { previouslyRunningIds: new Set(), previousTaskIds: new Set(), unchanged: false },
-      onProgress,
-    );
+    return awaitTasks(context, target, { previousTaskIds: new Set(), unchanged: false }, onProgress);
   }
   target.id = found.id;
   const before = plan.detach ? null : await deps.services.one(clusterId, found.id);
@@ -194,7 +183,6 @@ const deployService = async (
   }
   if (changes.length === 0 && (!isResent || denied)) {
     run.skip('send', found.id, 'nothing differs');
-    if (before && getRolloutStatus(before).isReached) return run.skip('converge', found.id, 'its tasks run');
   } else {
     const sent = await sendService(
       context,
@@ -212,14 +200,10 @@ const deployService = async (
   if (changes.length > 0)
     plan.done.push({ kind: 'SERVICE', id: found.id, name: service.name, did: 'UPDATE' });
   const tasks = before?.tasks ?? [];
-  const running = tasks.filter(
-    ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
-  );
   await awaitTasks(
     context,
     target,
     {
-      previouslyRunningIds: new Set(running.map(({ id }) => id)),
       previousTaskIds: new Set(tasks.map(({ id }) => id)),
       unchanged: changes.length === 0 && !found.isPaused,
     },

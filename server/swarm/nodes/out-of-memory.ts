@@ -15,13 +15,14 @@ export type ExplainKills = (tasks: Task[]) => Promise<Task[]>;
 export type KillCache = ReturnType<typeof createKillCache>;
 
 export const createKillCache = () => {
-  const entries = new Map<string, { lacked: boolean; health?: string | undefined }>();
+  const entries = new Map<string, { lacked: boolean; health?: string | undefined; wasUnhealthy: boolean }>();
   return {
     wasOutOfMemory: (task: string): boolean | undefined => entries.get(task)?.lacked,
     health: (task: string): string | undefined => entries.get(task)?.health,
+    wasUnhealthy: (task: string): boolean => entries.get(task)?.wasUnhealthy ?? false,
     /** @param health the output of the task's last health check. */
-    record: (task: string, wasOutOfMemory: boolean, health?: string): void => {
-      entries.set(task, { lacked: wasOutOfMemory, health });
+    record: (task: string, wasOutOfMemory: boolean, health?: string, wasUnhealthy = false): void => {
+      entries.set(task, { lacked: wasOutOfMemory, health, wasUnhealthy });
       if (entries.size > maxCachedTasks) entries.delete(entries.keys().next().value ?? '');
     },
   };
@@ -33,6 +34,8 @@ const maxCachedTasks = 5_000;
 
 const isKilled = ({ error }: Task): boolean => /non-zero exit \(137\)$/.test(error ?? '');
 const isUnhealthy = ({ error }: Task): boolean => /unhealthy container$/.test(error ?? '');
+/** Swarm stops an unhealthy container. If its program then exits with code 0, the task completes without an error. */
+const mayBeUnhealthy = ({ state }: Task): boolean => state === 'COMPLETE';
 
 export const createExplainKills = ({
   hosts,
@@ -50,16 +53,16 @@ export const createExplainKills = ({
       .read(host.id, { kind: 'ReadContainers', endedTasks: tasks }, queryTimeoutMs)
       .catch(ignoreFailure);
     if (result === null) return;
-    const { outOfMemory = [], health = [] } = result;
+    const { outOfMemory = [], unhealthy = [], health = [] } = result;
     for (const id of tasks) {
       const output = health.find(({ task }) => task === id)?.output;
       // A program may print a password when it fails.
-      kills.record(id, outOfMemory.includes(id), output && redactText(output));
+      kills.record(id, outOfMemory.includes(id), output && redactText(output), unhealthy.includes(id));
     }
   };
 
   return async (tasks) => {
-    const killed = tasks.filter((task) => isKilled(task) || isUnhealthy(task));
+    const killed = tasks.filter((task) => isKilled(task) || isUnhealthy(task) || mayBeUnhealthy(task));
     if (killed.length === 0) return tasks;
     const unexplained = killed.filter(({ id }) => kills.wasOutOfMemory(id) === undefined);
     const nodes = new Set(unexplained.flatMap(({ nodeId }) => nodeId ?? []));
@@ -78,6 +81,8 @@ export const createExplainKills = ({
           error: `${task.error}: killed for lack of memory`,
         };
       const health = kills.health(task.id);
+      if (mayBeUnhealthy(task) && kills.wasUnhealthy(task.id))
+        return { ...task, error: `task: exit (0): unhealthy container${health ? `: ${health}` : ''}` };
       return health && isUnhealthy(task) ? { ...task, error: `${task.error}: ${health}` } : task;
     });
   };

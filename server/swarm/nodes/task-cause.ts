@@ -18,6 +18,7 @@ export type TaskContext = {
   service: string;
   memoryLimitBytes: number | null;
   endpoints: ServiceEndpoints;
+  now: Date;
 };
 
 /** The service's networks and ports, which the managers allocate before a task is assigned to a node. */
@@ -51,6 +52,9 @@ const endsWithPattern = (text: string): RegExp => new RegExp(`${text}(?:: unknow
 const formatMegabytes = (bytes: number): string => `${Math.round(bytes / 1e5) / 10} MB`;
 export const describeMemoryLimitExceeded = (limitBytes: number): string =>
   `it exceeded its memory limit of ${formatMegabytes(limitBytes)}`;
+
+/** Every task is briefly NEW. Only a longer wait indicates that the allocator lacks something. */
+export const allocationGraceMs = 10_000;
 
 /** Docker's allocator reports no reason while it waits, so this infers one. */
 export const explainAllocationWait = ({
@@ -255,11 +259,16 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
 
 /** Explains why a task that has not ended is not running. */
 const explainWaitingTask = (
-  { state, image }: Task,
-  { node, service, endpoints }: TaskContext,
+  { state, stateAt, image }: Task,
+  { node, service, endpoints, now }: TaskContext,
 ): Cause | null => {
   switch (state) {
     case 'NEW':
+      if (now.getTime() - Date.parse(stateAt) < allocationGraceMs)
+        return toCause([
+          'waits for the managers',
+          nextStep('See its other tasks', sh`skep service ps ${service}`),
+        ]);
       return {
         ...explainAllocationWait(endpoints),
         next: nextStep('See which networks and ports are in use', 'skep network ls; skep service ls'),

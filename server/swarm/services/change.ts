@@ -3,7 +3,7 @@
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { type CommandResult, toCommandFailure } from '../../hosts/agents/command-result.ts';
-import type { Run } from '../../operations/action.ts';
+import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
@@ -18,6 +18,7 @@ import { requireService, type ServicesDeps } from './deps.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
+import { isPaused } from './rollout-status.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';
 
 export type ServiceChange = {
@@ -64,7 +65,7 @@ const withRegistryAuth = (
 
 /**
  * Sends the change and waits until the service has converged.
- * @throws Failure an engine error, OUTCOME_UNKNOWN, ROLLED_BACK, UPDATE_PAUSED, NOT_CONVERGED
+ * @throws Failure an engine error, OUTCOME_UNKNOWN, ROLLED_BACK, UPDATE_PAUSED, JOB_FAILED, NOT_CONVERGED
  */
 export const changeService = async (
   deps: ServicesDeps,
@@ -89,13 +90,10 @@ export const changeService = async (
   // The agent restores a spec without a Placement by an update. If Docker then rolls back, that update has failed.
   const { previous, isFromOlderAgent } = before.stored;
   const isSentAsUpdate = !hasStarted && !isFromOlderAgent && previous !== null && !hasPlacement(previous);
-  const wasRunning = before.tasks.filter(
-    ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
-  );
-  const unchanged = await run.step('update', serviceId, async (updateStep) => {
+  const send = (attempt: number, updateStep: UpdateStep) => {
     const options = body.kind === 'UpdateService' ? listChangedOptions(body.change) : [];
     const change = {
-      step: `${step}:1`,
+      step: `${step}:${attempt}`,
       body,
       expectations: expectObjects(clusterId, body, options),
       needs: [
@@ -105,13 +103,17 @@ export const changeService = async (
         ...(body.kind === 'UpdateService' && body.before ? (['CheckRegistryLogin'] as const) : []),
       ],
     };
-    const result = await changeThroughManager(deps, run, clusterId, change, updateStep);
+    return changeThroughManager(deps, run, clusterId, change, updateStep);
+  };
+  const unchanged = await run.step('update', serviceId, async (updateStep) => {
+    const result = await send(1, updateStep);
     if (result.outcome !== 'DONE')
       return assertWritten(deps, clusterId, target, before.service.version, result);
     const { changed, warnings } = result.result;
     for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: serviceId });
     return !changed;
   });
+  const mayResume = isPaused(before.service) && body.kind === 'UpdateService' && !body.forceUpdate;
   const observed = await run.step('converge', serviceId, (updateStep) =>
     converge(
       deps.services,
@@ -122,11 +124,11 @@ export const changeService = async (
         serviceId,
         deadline: computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds),
         // After a restart, it is unknown which tasks are new.
-        previouslyRunningIds: new Set(run.resumed ? [] : wasRunning.map(({ id }) => id)),
         previousTaskIds: new Set(run.resumed ? [] : before.tasks.map(({ id }) => id)),
         rollingBack: rollingBack && !isSentAsUpdate,
         unchanged,
         detach: request.detach ?? false,
+        resend: mayResume && !unchanged ? () => send(2, updateStep) : undefined,
       },
       updateStep,
       progress,

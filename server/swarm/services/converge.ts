@@ -1,179 +1,221 @@
-// Waits until a service has converged: enough tasks of its current spec are running, and its update has
-// ended. This follows Docker's CLI:
-// https://github.com/docker/cli/blob/master/cli/command/service/progress/progress.go
+// The definition of success for every change of a service: the tasks of its current spec have stayed up for
+// the monitor time, or its job has completed.
 
+import type { Clock } from '../../../shared/clock.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
+import { allocationGraceMs } from '../nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
 import {
+  createJobFailure,
+  createNotConvergedFailure,
+  createUpdateFailure,
+  type RolloutEvidence,
+} from './rollout-failure.ts';
+import {
   getRolloutStatus,
+  getUpdateState,
+  hasOutdatedTasks,
   hasUnschedulableTask,
+  isGlobal,
+  isJob,
+  isPaused,
+  isPausedByFailure,
   keepsFailing,
   lacksImage,
-  summarizeTaskErrors,
 } from './rollout-status.ts';
 import type { Service } from './swarm-service.ts';
+import { createTaskAges } from './task-ages.ts';
+import { findFailedTask, summarizeTaskErrors } from './task-errors.ts';
 
 const pollIntervalMs = 250;
 /** Docker's default for the `Monitor` period of an update (swarmkit api/defaults/service.go). */
 const defaultMonitorMs = 5_000;
-/**
- * How long the tasks must stay ended before that counts as final, because a replacement may appear slightly
- * later.
- */
-const endedGraceMs = 2_000;
-
-const formatTaskErrors = (service: Service, tasks: readonly Task[]): string => {
-  const reasons = summarizeTaskErrors(service, tasks);
-  return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
-};
-
-/** Excludes tasks from before the change that have ended, because they indicate nothing about it. */
-const getRelevantTasks = ({ tasks }: ServiceRead, previousTaskIds: ReadonlySet<string>): Task[] =>
-  tasks.filter((task) => !previousTaskIds.has(task.id) || hasNotEnded(task));
-
-/**
- * Returns the failure if the engine paused or rolled back the update. Returns null otherwise, including while
- * it is in progress.
- */
-const findUpdateFailure = (
-  { service }: ServiceRead,
-  tasks: readonly Task[],
-  rollingBack: boolean,
-  rollbackReason: string | null,
-): Failure | null => {
-  const status = service.updateStatus;
-  const detail = `${rollbackReason ?? status?.message ?? ''}${formatTaskErrors(service, tasks)}`;
-  switch (status?.state) {
-    case 'rollback_completed':
-      return rollingBack
-        ? null
-        : new Failure(
-            'ROLLED_BACK',
-            `${service.name} was rolled back: ${detail}`,
-            `see its tasks: skep service ps ${service.name}`,
-          );
-    case 'paused':
-      return new Failure(
-        'UPDATE_PAUSED',
-        `the update of ${service.name} is paused: ${detail}`,
-        `roll it back: skep service rollback ${service.name}; or update it again`,
-      );
-    case 'rollback_paused':
-      return new Failure(
-        'UPDATE_PAUSED',
-        `the rollback of ${service.name} is paused: ${detail}`,
-        'update it again',
-      );
-    default:
-      return null;
-  }
-};
+/** How long the orchestrator may take to react to a change or to an ended task. */
+const orchestratorGraceMs = 2_000;
 
 /** The service to wait for, and its state before the change. */
 export type ConvergeOptions = {
   clusterId: string;
   serviceId: string;
   deadline: Date;
-  /** The ids of the tasks that were running before the change. Only new tasks are monitored for stability. */
-  previouslyRunningIds: ReadonlySet<string>;
   /** The ids of all tasks that existed before the change. */
   previousTaskIds: ReadonlySet<string>;
-  /** The change is a requested rollback. */
+  /** The change is a rollback by Docker. */
   rollingBack?: boolean;
   /** Nothing was written, so the update status belongs to an earlier change. */
   unchanged?: boolean;
   /** Returns after the first successful read, without waiting for tasks. */
   detach?: boolean;
+  /**
+   * Repeats a write that was meant to resume a paused update. Swarm ignores an identical spec while the paused
+   * updater is still in its `delay` (swarmkit orchestrator/update, `Supervisor.Update`).
+   */
+  resend?: (() => Promise<unknown>) | undefined;
+};
+
+const getMonitorMs = (service: Service, rollingBack: boolean): number =>
+  ((rollingBack ? service.rollbackConfig : service.updateConfig)?.monitorSeconds ?? 0) * 1_000 ||
+  defaultMonitorMs;
+
+/** Whether `converge` would accept an unchanged service on this read alone. */
+export const hasConverged = (clock: Clock, read: ServiceRead): boolean => {
+  const { running, isReached } = getRolloutStatus(read);
+  const ages = createTaskAges(clock, () => true);
+  ages.record(read);
+  const monitorMs = getMonitorMs(read.service, false);
+  return isReached && (isJob(read.service) || running.every((id) => ages.getAgeMs(id) >= monitorMs));
+};
+
+/** Returns a function that tells for how many milliseconds a condition has held without interruption. */
+const createConditionTimer = ({ clock }: Run): ((holds: boolean) => number) => {
+  let sinceMs: number | null = null;
+  return (holds) => {
+    const nowMs = clock.monotonicMs();
+    sinceMs = holds ? (sinceMs ?? nowMs) : null;
+    return nowMs - (sinceMs ?? nowMs);
+  };
+};
+
+/** Returns a function that reports the progress, and since when the service has been stuck. */
+const createProgressReporter = (
+  { clock }: Run,
+  updateStep: UpdateStep,
+  progress: (done: number, total: number) => void,
+): ((evidence: RolloutEvidence, updateState: string | null) => void) => {
+  let unschedulableSince: Date | null = null;
+  /** The highest number of tasks so far, and when it was reached. */
+  let peak = { done: 0, at: clock.now() };
+  return ({ read, tasks, isOverdue }, updateState) => {
+    const { service } = read;
+    const { done, desired, isReached } = getRolloutStatus(read);
+    progress(done, desired);
+    if (done > peak.done) peak = { done, at: clock.now() };
+    unschedulableSince = hasUnschedulableTask(service, tasks) ? (unschedulableSince ?? clock.now()) : null;
+    const waitReason = isReached
+      ? undefined
+      : summarizeTaskErrors(service, tasks, isOverdue).join('; ') || undefined;
+    const verb = isJob(service) ? 'have completed' : 'run';
+    updateStep(
+      `${done} of ${desired} tasks ${verb}${updateState ? `, ${updateState}` : ''}${waitReason ? `: ${waitReason}` : ''}`,
+      {
+        waitReason,
+        stalledSince: isReached
+          ? null
+          : (unschedulableSince ?? (keepsFailing(service, tasks) ? peak.at : null)),
+      },
+    );
+  };
 };
 
 /**
- * Waits until the service has converged, with live progress.
+ * Waits until the service has converged, with live progress. Tasks that have already been up for the monitor
+ * time need no further wait.
  * @param progress called after each read.
  * @returns the final read, or null if the operation was cancelled, in which case the target is marked as
  * skipped.
- * @throws Failure ROLLED_BACK, UPDATE_PAUSED, NOT_CONVERGED, SERVICE_NOT_FOUND
+ * @throws Failure ROLLED_BACK, UPDATE_PAUSED, JOB_FAILED, NOT_CONVERGED, SERVICE_NOT_FOUND
  */
 export const converge = async (
-  read: ReadServices,
+  services: ReadServices,
   run: Run,
   target: Target,
   options: ConvergeOptions,
   updateStep: UpdateStep,
   progress: (done: number, total: number) => void,
 ): Promise<ServiceRead | null> => {
-  const {
-    clusterId,
-    serviceId,
-    deadline,
-    previouslyRunningIds,
-    previousTaskIds,
-    rollingBack = false,
-    unchanged = false,
-  } = options;
-  let last: ServiceRead | null = null;
+  const { clusterId, serviceId, deadline, previousTaskIds, rollingBack = false, unchanged = false } = options;
+  const ages = createTaskAges(run.clock, ({ id }) => run.resumed || previousTaskIds.has(id));
+  const isOverdue = ({ id }: Task): boolean => ages.getAgeMs(id) >= allocationGraceMs;
+  const reportProgress = createProgressReporter(run, updateStep, progress);
+  const timeEnded = createConditionTimer(run);
+  const timeEmpty = createConditionTimer(run);
+  const timeIgnored = createConditionTimer(run);
+  let { resend } = options;
+  let last: RolloutEvidence | null = null;
   let rollbackReason: string | null = null;
-  let stableSince: { tasks: string; at: number } | null = null;
-  let endedSince: number | null = null;
-  let unschedulableSince: Date | null = null;
-  /** The highest number of running tasks so far, and when it was reached. */
-  let peak = { running: 0, at: run.clock.now() };
-  const poll = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
-    if (run.cancel.aborted) return 'cancelled';
-    const observed = await read.one(clusterId, serviceId).catch(catchFailure);
-    if (observed instanceof Failure) return null;
-    if (observed === null) return 'gone';
-    last = observed;
-    run.setUnknown(false);
-    if (options.detach) return observed;
-    const status = unchanged ? null : observed.service.updateStatus;
-    if (status?.state === 'rollback_started' && !rollingBack) rollbackReason = status.message;
-    const tasks = getRelevantTasks(observed, previousTaskIds);
-    const { running, desired, isReached, isOver } = getRolloutStatus(observed);
-    progress(running.length, desired);
-    if (running.length > peak.running) peak = { running: running.length, at: run.clock.now() };
-    unschedulableSince = hasUnschedulableTask(observed.service, tasks)
-      ? (unschedulableSince ?? run.clock.now())
-      : null;
-    const waitReason = isReached
-      ? undefined
-      : summarizeTaskErrors(observed.service, tasks).join('; ') || undefined;
-    updateStep(
-      `${running.length} of ${desired} tasks run${status ? `, ${status.state}` : ''}${waitReason ? `: ${waitReason}` : ''}`,
-      {
-        waitReason,
-        stalledSince: isReached
-          ? null
-          : (unschedulableSince ?? (keepsFailing(observed.service, tasks) ? peak.at : null)),
-      },
+
+  /** Tasks that ended before the change indicate nothing about it. */
+  const getRecentTasks = ({ service, tasks, upToDate }: ServiceRead): Task[] =>
+    tasks.filter((task) =>
+      isJob(service) ? upToDate.has(task.id) : !previousTaskIds.has(task.id) || hasNotEnded(task),
     );
-    const updateFailure = unchanged ? null : findUpdateFailure(observed, tasks, rollingBack, rollbackReason);
-    if (updateFailure) throw updateFailure;
-    const now = run.clock.monotonicMs();
-    endedSince = isOver ? (endedSince ?? now) : null;
-    if (endedSince !== null && now - endedSince >= endedGraceMs)
-      throw createNotConvergedFailure(target, observed, tasks, 'its tasks have ended and are not restarted');
-    if (lacksImage({ ...observed, tasks }))
-      throw createNotConvergedFailure(target, observed, tasks, 'its image could not be pulled');
-    if (!isReached) {
-      stableSince = null;
-      return null;
-    }
-    // The managers have already monitored the new tasks for the service's configured period.
-    if (status?.state === 'completed' || status?.state === 'rollback_completed') return observed;
-    if (observed.service.mode.endsWith('_JOB') || running.every((id) => previouslyRunningIds.has(id)))
-      return observed;
-    const ids = running.toSorted().join();
-    if (stableSince?.tasks !== ids) stableSince = { tasks: ids, at: now };
-    const monitorSeconds = observed.service.updateConfig?.monitorSeconds;
-    return now - stableSince.at >= (monitorSeconds ? monitorSeconds * 1_000 : defaultMonitorMs)
-      ? observed
+
+  /** If nothing was written and nothing has failed since, earlier failures of the same spec are the cause. */
+  const withEarlierFailures = (evidence: RolloutEvidence): RolloutEvidence => {
+    const { service, tasks, upToDate } = evidence.read;
+    return unchanged && !findFailedTask(service, evidence.tasks)
+      ? { ...evidence, tasks: tasks.filter(({ id }) => upToDate.has(id)) }
+      : evidence;
+  };
+
+  const findFailure = (evidence: RolloutEvidence): Failure | null => {
+    const { read, tasks } = evidence;
+    const { service } = read;
+    const isRolledBack = ['rollback_completed', 'rollback_paused'].includes(getUpdateState(service) ?? '');
+    const hasUpdateFailed = unchanged
+      ? isPaused(service) && hasOutdatedTasks(read)
+      : isPausedByFailure(read) || (isRolledBack && !rollingBack);
+    if (hasUpdateFailed)
+      return createUpdateFailure(
+        withEarlierFailures(evidence),
+        rollbackReason ?? service.updateStatus?.message ?? '',
+      );
+    if (timeEnded(getRolloutStatus(read).isOver) >= orchestratorGraceMs)
+      return isJob(service)
+        ? createJobFailure(evidence)
+        : createNotConvergedFailure(
+            withEarlierFailures(evidence),
+            'its tasks have ended and are not restarted',
+          );
+    return lacksImage({ ...read, tasks })
+      ? createNotConvergedFailure(evidence, 'its image could not be pulled')
       : null;
   };
+
+  const hasSucceeded = (read: ServiceRead): boolean => {
+    const { service } = read;
+    const { running, desired, isReached } = getRolloutStatus(read);
+    // A global service has no tasks if no node fits, but also until the orchestrator has created them.
+    const isEmpty = !unchanged && isGlobal(service) && desired === 0;
+    if (timeEmpty(isEmpty) < orchestratorGraceMs && isEmpty) return false;
+    if (isJob(service)) return isReached;
+    const monitorMs = getMonitorMs(service, rollingBack);
+    return isReached && running.every((id) => ages.getAgeMs(id) >= monitorMs);
+  };
+
+  const resumeIfIgnored = async (read: ServiceRead): Promise<void> => {
+    const isIgnored = getUpdateState(read.service) === null && !isJob(read.service) && hasOutdatedTasks(read);
+    const delayMs = (read.service.updateConfig?.delaySeconds ?? 0) * 1_000;
+    if (!resend || timeIgnored(isIgnored) < delayMs + orchestratorGraceMs) return;
+    await resend();
+    resend = undefined;
+  };
+
+  const poll = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
+    if (run.cancel.aborted) return 'cancelled';
+    const read = await services.one(clusterId, serviceId).catch(catchFailure);
+    if (read instanceof Failure) return null;
+    if (read === null) return 'gone';
+    run.setUnknown(false);
+    if (options.detach) return read;
+    ages.record(read);
+    last = { read, tasks: getRecentTasks(read), isOverdue };
+    const updateState = unchanged ? null : getUpdateState(read.service);
+    if (updateState === 'rollback_started' && !rollingBack)
+      rollbackReason = read.service.updateStatus?.message ?? null;
+    reportProgress(last, updateState);
+    const failure = findFailure(last);
+    if (failure) throw failure;
+    if (hasSucceeded(read)) return read;
+    await resumeIfIgnored(read);
+    return null;
+  };
+
   const found = await waitFor(run, poll, { deadline, intervalMs: pollIntervalMs });
   if (found === 'cancelled') {
     skipTarget(target, `${run.cancel.reason}; Docker continues with ${target.name}`);
@@ -195,25 +237,5 @@ export const converge = async (
       `${target.name} could not be read before the deadline`,
       `check it: skep service ps ${target.name}`,
     );
-  throw createNotConvergedFailure(
-    target,
-    last,
-    getRelevantTasks(last, previousTaskIds),
-    'the deadline has passed',
-  );
-};
-
-const createNotConvergedFailure = (
-  { name }: Target,
-  read: ServiceRead,
-  tasks: readonly Task[],
-  reason: string,
-): Failure => {
-  const { running, desired } = getRolloutStatus(read);
-  const state = read.service.updateStatus?.state;
-  return new Failure(
-    'NOT_CONVERGED',
-    `${running.length} of ${desired} tasks of ${name} run, but ${reason}${state ? ` (${state})` : ''}${formatTaskErrors(read.service, tasks)}`,
-    `see its tasks: skep service ps ${name}`,
-  );
+  throw createNotConvergedFailure(withEarlierFailures(last), 'the deadline has passed');
 };

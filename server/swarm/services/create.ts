@@ -274,7 +274,6 @@ export const createServiceAction = (deps: ServicesDeps) => {
               clusterId: plan.clusterId,
               serviceId,
               deadline: computeDeadline(run.clock, run.operation.startedAt, plan.deadlineSeconds),
-              previouslyRunningIds: new Set(),
               previousTaskIds: new Set(),
               detach: plan.detach ?? false,
             },

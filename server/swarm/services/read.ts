@@ -37,6 +37,22 @@ const toStoredSpecs = (
   };
 };
 
+const jobStatusSchema = z.object({ LastExecution: z.string() }).nullish();
+
+/**
+ * Every write runs a job again, also with the same spec, so only the tasks of its last run are current. Agents
+ * do not pass on a task's `JobIteration`, but both times come from the leader's clock.
+ */
+const listUpToDateTasks = (
+  { services, upToDate }: ResultOf<'ReadServices'>,
+  tasks: readonly Task[],
+): readonly string[] => {
+  const jobStatus = jobStatusSchema.parse(services[0]?.JobStatus);
+  if (!jobStatus) return upToDate;
+  const startedAtMs = Date.parse(jobStatus.LastExecution);
+  return tasks.filter(({ createdAt }) => Date.parse(createdAt) >= startedAtMs).map(({ id }) => id);
+};
+
 /** Removes the fields that the agent adds. */
 const toInspectOutput = (
   { Privileged: _, MissingToRollBack: __, ServiceStatus: ___, ...service }: AnnotatedService,
@@ -44,7 +60,8 @@ const toInspectOutput = (
 ): Json => (withValues ? service : redactFields(service, ''));
 
 /**
- * `upToDate` holds the ids of the tasks that match the current spec. `startedAt` is when the read started.
+ * `upToDate` holds the ids of the tasks that match the current spec, or that belong to a job's last run.
+ * `startedAt` is when the read started.
  */
 export type ServiceRead = {
   service: Service;
@@ -95,7 +112,7 @@ export const createReadServices = ({
       service,
       stored: toStoredSpecs(response, service),
       tasks: explained,
-      upToDate: new Set(response.upToDate),
+      upToDate: new Set(listUpToDateTasks(response, tasks)),
       startedAt: began,
     };
   };

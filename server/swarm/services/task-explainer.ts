@@ -1,5 +1,6 @@
 // Explains from in-memory state why a task is not running: what it is waiting for, what ended it, or why no
 // node accepts it.
+import type { Clock } from '../../../shared/clock.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -78,7 +79,9 @@ export const createTaskExplainer = ({
   clusters,
   state,
   findLabelLoss,
+  clock,
 }: {
+  clock: Clock;
   clusters: Clusters;
   state: SwarmState;
   findLabelLoss: FindLabelLoss;
@@ -233,6 +236,7 @@ export const createTaskExplainer = ({
         service: service?.name ?? task.serviceId ?? '',
         memoryLimitBytes: service?.resources.memoryLimitBytes ?? null,
         endpoints: service ?? { networks: [], ports: [] },
+        now: clock.now(),
       });
       return cause && { ...cause, excluded: [], nodes: 0 };
     },

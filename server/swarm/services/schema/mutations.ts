@@ -26,7 +26,7 @@ const imageNote =
 const engineVersionNote =
   'Skep writes through a manager with the leader’s engine version. NO_SUITABLE_MANAGER: none is connected. Warning MIXED_ENGINES: another manager’s engine is newer.';
 const deadlineNote =
-  'At the deadline: NOT_CONVERGED with the tasks’ errors. Docker keeps trying, also if you cancel.';
+  'For a job it waits for completion, or fails with JOB_FAILED. At the deadline: NOT_CONVERGED with the tasks’ errors. Docker keeps trying, also if you cancel.';
 const hostAccessNote =
   'Bind mounts, added capabilities and the host network require the permission service:privileged (else FORBIDDEN) and a manager whose agent allows services:privileged (else NOT_ALLOWED). Mounts of the engine’s socket and data, /proc or / require service:engine and services:engine instead.';
 

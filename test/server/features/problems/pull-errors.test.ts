@@ -12,6 +12,7 @@ const about = {
   service: 'web',
   memoryLimitBytes: null,
   endpoints: { networks: [], ports: [] },
+  now: new Date(),
 };
 const rejectedTask = (error: string, id = 'a'): Task =>
   ({ id, slot: 1, image, state: 'REJECTED', desiredState: 'SHUTDOWN', error, createdAt: id }) as Task;

@@ -8,9 +8,16 @@ const oci28 =
 const oci20 =
   'starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: ';
 const endpoints = { networks: [], ports: [] };
-const about = { cluster: 'c', node: 'w-1', service: 'web', memoryLimitBytes: null, endpoints };
+const about = {
+  cluster: 'c',
+  node: 'w-1',
+  service: 'web',
+  memoryLimitBytes: null,
+  endpoints,
+  now: new Date(60_000),
+};
 const ended = (error: string | null, state = 'FAILED') =>
-  ({ state, error, desiredState: 'SHUTDOWN' }) as Task;
+  ({ state, error, desiredState: 'SHUTDOWN', stateAt: new Date(0).toISOString() }) as Task;
 
 it.each([
   ['No such image: nosuch:1', 'its image nosuch:1 could not be pulled on w-1', 'docker pull nosuch:1'],
@@ -93,6 +100,8 @@ it('reports where an assigned task waits, and nothing for one that runs or exite
   expect(waiting({ networks: [{}], ports: [{}] })).toContain('an IP address');
   expect(waiting({ ports: [{}] })).toBe('waits for a free published port');
   expect(waiting({})).toBe('waits for the managers');
+  const justCreated = { ...about, endpoints: { networks: [{}], ports: [] }, now: new Date(500) };
+  expect(getTaskCause(ended(null, 'NEW'), justCreated)?.text).toBe('waits for the managers');
   expect(getTaskCause(ended(null, 'RUNNING'), about)).toBeNull();
   expect(getTaskCause(ended(null, 'SHUTDOWN'), about)).toBeNull();
   const limited = { ...about, memoryLimitBytes: 50_000_000 };

@@ -152,7 +152,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
       const { steps } = await readOperation(system.graphql, id);
       return steps.some(({ name, detail }: any) => name === 'converge' && detail?.startsWith('1 of 1'));
     }, 'its new task is being watched');
-    const typing = createAdminCli(system).start('service update --label-add a=b watched');
+    const typing = createAdminCli(system).start('service update --update-monitor 1s watched');
     let told = '';
     typing.stderr?.on('data', (text) => {
       told += text;
@@ -160,7 +160,6 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     const end = once(typing, 'close');
     await until(() => told.includes(`runs first. Cancel that one: skep op cancel ${id}`), 'it says so');
     await perform('cancelOperation', { id });
-    await perform('updateService', { cluster, service: 'watched', updateConfig: { monitorSeconds: 1 } });
     expect(await end).toEqual([0, null]);
   });
 

@@ -2,7 +2,7 @@
 // no longer converge.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findPortDeadlock } from '../../../../server/swarm/services/replacement.ts';
-import { summarizeTaskErrors } from '../../../../server/swarm/services/rollout-status.ts';
+import { summarizeTaskErrors } from '../../../../server/swarm/services/task-errors.ts';
 import { readOperation, runIntoDeadline, startOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { gracefulCommand } from '../../../support/services.ts';
@@ -18,8 +18,11 @@ it('a briefly new task does not hide why the previous ones failed', () => {
   });
   const tasks = [of('NEW', null, '2026-01-02'), of('REJECTED', 'No such image: a:1', '2026-01-01')] as any[];
   const service = { mode: 'REPLICATED', networks: [], ports: [{}], resources: {} } as any;
-  expect(summarizeTaskErrors(service, tasks)).toEqual(['No such image: a:1']);
-  expect(summarizeTaskErrors(service, tasks.slice(0, 1))).toEqual(['waits for a free published port']);
+  expect(summarizeTaskErrors(service, tasks, () => true)).toEqual(['No such image: a:1']);
+  expect(summarizeTaskErrors(service, tasks.slice(0, 1), () => false)).toEqual([]);
+  expect(summarizeTaskErrors(service, tasks.slice(0, 1), () => true)).toEqual([
+    'waits for a free published port',
+  ]);
 });
 
 it('an update that waits for the port of its old task is freed with new tasks only', () => {
