@@ -1,6 +1,8 @@
 // Formats a node in the two forms of `docker node inspect`: the engine's JSON and the --pretty output.
-import type { NodeFieldsFragment } from './generated/documents.ts';
+import { describeNodeChange } from '../shared/node-change-verbs.ts';
+import type { NodeChangeFieldsFragment, NodeFieldsFragment } from './generated/documents.ts';
 import { capitalize, formatBytes } from './print.ts';
+import { toSingleLine } from './printable.ts';
 
 const toLabelMap = (labels: readonly { key: string; value: string }[]): Record<string, string> =>
   Object.fromEntries(labels.map(({ key, value }) => [key, value]));
@@ -74,8 +76,14 @@ const formatPluginLines = (plugins: NodeFieldsFragment['plugins']): string[] => 
   return types.length === 0 ? [] : ['Plugins:', ...types.map((type) => ` ${type}:\t\t${formatNames(type)}`)];
 };
 
-/** Uses the layout of `docker node inspect --pretty`. */
-export const formatPrettyNode = (node: NodeFieldsFragment): string =>
+const formatChangeLine = (change: NodeChangeFieldsFragment): string =>
+  ` - ${toSingleLine(`${describeNodeChange(change)} at ${formatDockerTime(change.at)}${change.reason === null ? '' : `: ${change.reason}`}`)}`;
+
+/** Uses the layout of `docker node inspect --pretty`, and adds who changed the node. */
+export const formatPrettyNode = (
+  node: NodeFieldsFragment,
+  lastChanges: readonly NodeChangeFieldsFragment[] = [],
+): string =>
   [
     `ID:\t\t\t${node.id}`,
     ...formatLabelLines('Labels', node.labels),
@@ -94,6 +102,7 @@ export const formatPrettyNode = (node: NodeFieldsFragment): string =>
           ` Leader:\t\t${node.managerStatus.leader ? 'Yes' : 'No'}`,
         ]
       : []),
+    ...(lastChanges.length === 0 ? [] : ['Last Changes:', ...lastChanges.map(formatChangeLine)]),
     'Platform:',
     ` Operating System:\t${node.platform.os}`,
     ` Architecture:\t\t${node.platform.architecture}`,

@@ -5,12 +5,17 @@ import { CloseCode, type Client as Socket } from 'graphql-ws/client';
 import type { Addresses } from './addresses.ts';
 import { getRetryDelayMs, sleep } from './backoff.ts';
 import { type ApiError, SkepError, SkepUnreachable } from './errors.ts';
-import { createReconnectingSocket } from './reconnecting-socket.ts';
+import { createReconnectingSocket, isCloseEvent, isTransientClose } from './reconnecting-socket.ts';
 
 /** A WebSocket constructor: that of the browser, of Node, or of the ws package. */
 export type WebSocketClass = new (url: string, protocols: string) => object;
 
-export type SubscriptionResult = { data?: object | null; errors?: readonly ApiError[] };
+export type SubscriptionResult = {
+  data?: object | null;
+  errors?: readonly ApiError[];
+  /** Set instead of `data` when the server has skipped events that did not match. */
+  extensions?: { cursor?: string };
+};
 
 /** Receives the events of a subscription until `end` or `fail` is called. */
 export type SubscriptionListener = {
@@ -30,22 +35,12 @@ export type Connection = {
 };
 
 const ackTimeoutMs = 10_000;
-type CloseDetails = { code: number; reason: string };
-const isCloseEvent = (cause: unknown): cause is CloseDetails =>
-  typeof cause === 'object' && cause !== null && 'code' in cause && 'reason' in cause;
-
-/** Close codes for temporary conditions: a server error, a failing gateway, or too many clients at once. */
-const transientCloseCodes: readonly number[] = [
-  1011,
-  CloseCode.InternalServerError,
-  CloseCode.TooManyInitialisationRequests,
-];
 
 /** Returns the error that ends a subscription, or null if it should be retried. */
 const toFatalError = (cause: unknown): unknown => {
   if (Array.isArray(cause)) return new SkepError(cause);
   if (!isCloseEvent(cause)) return cause;
-  if (transientCloseCodes.includes(cause.code)) return null;
+  if (isTransientClose(cause)) return null;
   if (cause.code === CloseCode.Forbidden)
     return new SkepError([
       {
@@ -150,7 +145,7 @@ export const createConnection = ({
       };
       const start = (): void => {
         stop = socket.subscribe(
-          { query, variables: variables as Record<string, unknown> },
+          { query, variables: variables as Record<string, unknown>, extensions: { cursorUpdates: true } },
           {
             next: (result) => {
               attempt = 0;

@@ -1,5 +1,5 @@
 // A graphql-ws client that keeps reconnecting and detects frozen connections. The console uses it too.
-import { type Client, type ClientOptions, createClient } from 'graphql-ws/client';
+import { type Client, type ClientOptions, CloseCode, createClient } from 'graphql-ws/client';
 
 type ReconnectingSocketOptions = Omit<ClientOptions, 'lazy' | 'keepAlive' | 'retryAttempts' | 'on'> & {
   /** The interval between pings. A pong may take half as long. */
@@ -8,6 +8,21 @@ type ReconnectingSocketOptions = Omit<ClientOptions, 'lazy' | 'keepAlive' | 'ret
   onPongTimeout: () => void;
   on: Omit<NonNullable<ClientOptions['on']>, 'ping' | 'pong'>;
 };
+
+type CloseDetails = { code: number; reason: string };
+export const isCloseEvent = (cause: unknown): cause is CloseDetails =>
+  typeof cause === 'object' && cause !== null && 'code' in cause && 'reason' in cause;
+
+/** Close codes for temporary conditions: a server error, a failing gateway, or too many clients at once. */
+const transientCloseCodes: readonly number[] = [
+  1011,
+  CloseCode.InternalServerError,
+  CloseCode.TooManyInitialisationRequests,
+];
+
+/** graphql-ws ends all subscriptions on these close codes instead of reconnecting, so callers must subscribe again. */
+export const isTransientClose = (cause: unknown): boolean =>
+  isCloseEvent(cause) && transientCloseCodes.includes(cause.code);
 
 /** Connects at the first subscription and disconnects after the last one. */
 export const createReconnectingSocket = ({

@@ -82,8 +82,13 @@ export const createSubscribe = ({
       finish(null);
     };
 
-    const onResult = ({ data, errors }: SubscriptionResult): void => {
+    const onResult = ({ data, errors, extensions }: SubscriptionResult): void => {
       if (isPaused || isFinished) return;
+      // Without these updates, the cursor of a quiet subscription would expire before the next reconnect.
+      if (!data && !errors && extensions?.cursor !== undefined) {
+        variables.after = extensions.cursor;
+        return;
+      }
       // A rejected cursor arrives as a result without data, whereas an invalid document arrives as an error.
       if (errors || !data) {
         finish({ error: new SkepError(errors ?? [], data ?? null) });

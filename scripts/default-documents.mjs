@@ -16,11 +16,13 @@ import {
  * @typedef {ReturnType<typeof createDefaultDocuments>} DefaultDocuments
  */
 
-/** These fields call the engine or return a long history. A caller who needs one writes a document. */
+/** These fields call the engine or read a history. A caller who needs one writes a document. */
 const excludedFields = new Set([
   'Cluster.cleanup',
   'Host.disk',
   'Host.usageHistory',
+  'Node.lastAvailabilityChange',
+  'Node.lastRoleChange',
   'Node.tasks',
   'Node.tlsInfo',
   'Node.usageHistory',

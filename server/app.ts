@@ -99,6 +99,7 @@ export const createApp = async ({
     versionSeal: createSeal(identity.derive('versions')),
     openOperations: () => operations.listOpen(),
     isTakeover: storage.isTakeover,
+    backfill: auditLog.backfill,
     clock,
     log,
   });
@@ -234,6 +235,7 @@ export const createApp = async ({
       await stopped;
       await closeListener();
       await retention.stop();
+      await auditLog.backfill.stop();
       await auditLog.denials.stop();
       await auditLog.heads.stop();
       await telemetry.stop();

@@ -1,6 +1,5 @@
 // `skep audit`: lists, follows and verifies the audit log.
 import type { Command } from 'commander';
-import { notFoundError } from '../cli-error.ts';
 import { formatTargets } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
 import {
@@ -39,27 +38,19 @@ const formatRecordLine = (record: AuditRecordFieldsFragment): string =>
     .filter((text) => text !== '')
     .join('  ');
 
-/** Resolves a node reference. A full id is accepted even if the node no longer exists. */
-const resolveNodeId = async (session: Session, ref: string, cluster: string | undefined): Promise<string> => {
-  const { node } = await session.request(NodeDetailsDocument, { ref, cluster });
-  if (node) return node.id;
-  if (/^[a-z\d]{25}$/.test(ref)) return ref;
-  throw notFoundError(
-    `There is no node ${ref}.`,
-    'List nodes: skep node ls. For a removed node, use the full id',
-  );
-};
+/** The server looks up the name of a node that no longer exists in the audit log. */
+const resolveNodeId = async (session: Session, ref: string, cluster: string | undefined): Promise<string> =>
+  (await session.request(NodeDetailsDocument, { ref, cluster })).node?.id ?? ref;
 
-/** Resolves a key name if the caller may list keys. Otherwise the name is used as an actor id. */
+/** Older servers take only ids, so the name of a key is resolved here if the caller may list keys. */
 const resolveActorId = async (session: Session, name: string): Promise<string> => {
   if (/^[\da-f-]{36}$/i.test(name)) return name;
   const { apiKeys } = await session.request(ApiKeysDocument, {}).catch((error: { code?: string }) => {
     if (error.code !== 'FORBIDDEN') throw error;
     return { apiKeys: [] };
   });
-  const found = apiKeys.find((key) => key.name === name || key.id === name);
-  if (!found) session.err(`Warning: You can see no key named ${name}; searching for this actor id instead`);
-  return found?.id ?? name;
+  const [found, other] = apiKeys.filter((key) => key.name === name);
+  return found && !other ? found.id : name;
 };
 
 type AuditOptions = {
@@ -91,9 +82,9 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
     },
     (command) =>
       command
-        .option('--node <node>', 'records about this node')
+        .option('--node <node>', 'records about this node, also a removed one')
         .option('--host <host>', 'records about this host')
-        .option('--actor <actor>', 'changes made by this key (name or id)')
+        .option('--actor <actor>', 'changes made by this key or user (name or id)')
         .option('--action <action>', 'records of this action, such as promoteNodes')
         .option('--operation <operation>', 'records of this operation')
         .option('--outcome <state>', 'records with this outcome, such as REFUSED')

@@ -34,6 +34,7 @@ import {
   type ListOptions,
   startsWith,
 } from '../list-filters.ts';
+import { fetchLastChanges } from '../node-changes.ts';
 import { fetchAllPages } from '../pagination.ts';
 import { type Column, capitalize, printList } from '../print.ts';
 import {
@@ -124,19 +125,21 @@ export const addNode = (runtime: CliRuntime, program: Command): void => {
     async (session, names, { pretty, format }) => {
       const cluster = await getSelectedClusterId(session);
       const refs = await resolveNodeRefs(session, names);
+      const isPretty = pretty || format === 'pretty';
       const results = await Promise.all(
         refs.map(async (ref, index) => {
           const { node: row } = await session.request(NodeDetailsDocument, { ref, cluster });
-          return row ?? nodeNotFoundError(names[index] ?? ref, cluster);
+          if (!row) return nodeNotFoundError(names[index] ?? ref, cluster);
+          return { ...row, lastChanges: isPretty ? await fetchLastChanges(session, row) : [] };
         }),
       );
       await showFound(results, (found) =>
         printInspected(
           session,
           found,
-          { pretty: pretty || format === 'pretty' },
+          { pretty: isPretty },
           toDockerNode,
-          formatPrettyNode,
+          (row) => formatPrettyNode(row, row.lastChanges),
           toDockerNode,
         ),
       );

@@ -22,5 +22,6 @@ import '../features/undo/schema.ts';
 import '../features/webhooks/schema.ts';
 import type { GraphQLSchema } from 'graphql';
 import { builder } from '../graphql/builder.ts';
+import { acceptNames } from './references.ts';
 
-export const schema: GraphQLSchema = builder.toSchema({ sortSchema: false });
+export const schema: GraphQLSchema = acceptNames(builder.toSchema({ sortSchema: false }));

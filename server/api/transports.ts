@@ -152,6 +152,7 @@ export const createTransports = ({
           auditLogLock,
           clock,
           admit: requirePermission('audit:export', 'exportAudit'),
+          resolveAuditFilter: deps.resolveAuditFilter,
           server,
           log,
         }),

@@ -13,6 +13,7 @@ import type { AuditLogLock } from './audit-log-lock.ts';
 import type { AuditDeps } from './deps.ts';
 import { type ExportSelection, exportLines, readRecordPages } from './export.ts';
 import { redactRecord } from './redact-record.ts';
+import type { ResolveAuditFilter } from './resolve-filter.ts';
 
 /**
  * Authorizes an export and returns its scope.
@@ -73,12 +74,14 @@ export const createExportEndpoint = ({
   events,
   audit,
   admit,
+  resolveAuditFilter,
   server,
   auditLogLock,
   clock,
   log,
 }: AuditDeps & {
   admit: AuthorizeExport;
+  resolveAuditFilter: ResolveAuditFilter;
   server: { server: string; generation: string; publicKey: string };
   auditLogLock: AuditLogLock;
 }): Endpoint => {
@@ -127,7 +130,8 @@ export const createExportEndpoint = ({
     running += 1;
     const unsubscribe = onEnd(() => response.destroy());
     try {
-      const { format, ...filter } = query;
+      const { format, ...named } = query;
+      const filter = await resolveAuditFilter(named, scope);
       const selection = { filter, scope, toSeq: await recordExport(requester, query) };
       response.writeHead(200, {
         'content-type': format === 'csv' ? 'text/csv; charset=utf-8' : 'application/x-ndjson',

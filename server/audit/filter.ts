@@ -6,10 +6,11 @@ export type RecordFilter = {
   cluster?: string | null;
   actor?: string | null;
   action?: string | null;
+  actions?: readonly string[] | null;
   outcome?: string | null;
   phase?: readonly string[] | null;
-  /** The id of one of the record's targets. */
-  target?: string | null;
+  /** The id of one of the record's targets, or several ids of which it must have one. */
+  target?: string | readonly string[] | null | undefined;
   operation?: string | null;
   /** Inclusive. */
   from?: Date | null;
@@ -45,6 +46,7 @@ export const buildConditions = (
   equal('action', filter?.action);
   equal('outcome', filter?.outcome);
   equal('operationId', filter?.operation);
+  if (filter?.actions != null) conditions.push(oneOf('action', filter.actions));
   if (filter?.phase != null) conditions.push(oneOf('phase', filter.phase));
   if (filter?.from != null) conditions.push(['record."at" >= ?', filter.from]);
   if (filter?.to != null) conditions.push(['record."at" < ?', filter.to]);

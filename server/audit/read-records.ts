@@ -1,6 +1,7 @@
 // Reads audit records in sequence order, using the best index for the filter.
 import type { AuditRecord } from '../../prisma/generated/client.ts';
 import type { ColumnValue, PreparedRead } from '../platform/database/prepared-sql.ts';
+import { mapInSlices } from '../platform/time-slices.ts';
 import { buildConditions, type RecordFilter, type SqlCondition } from './filter.ts';
 
 export type RecordQuery = {
@@ -22,7 +23,7 @@ export type RecordQuery = {
 const chooseSource = (
   filter: RecordFilter | null | undefined,
 ): { from: string; seq: string; joinConditions: SqlCondition[] } => {
-  const target = filter?.target;
+  const [target] = [filter?.target].flat();
   const records = { from: '"AuditRecord" record', seq: 'record."seq"' };
   if (target == null) return { ...records, joinConditions: [] };
   if (filter?.actor != null || filter?.action != null || filter?.operation != null)
@@ -49,6 +50,7 @@ const chooseSource = (
   };
 };
 
+/** Supports one target. `readRecords` splits a filter with several. */
 export const buildRecordQuery = ({
   filter,
   scope,
@@ -68,8 +70,23 @@ export const buildRecordQuery = ({
   };
 };
 
+/** An index returns records in order for one value only. With several, the database would sort all matches. */
+const splitFilter = (filter: RecordFilter): RecordFilter[] => {
+  const { target, action, actions } = filter;
+  if (target != null) return [target].flat().map((id) => ({ ...filter, target: id }));
+  if (actions == null || action != null) return [filter];
+  return [...new Set(actions)].map((name) => ({ ...filter, action: name, actions: null }));
+};
+
 export const readRecords = async (sql: PreparedRead, query: RecordQuery): Promise<AuditRecord[]> => {
-  const { text, values } = buildRecordQuery(query);
-  const rows = await sql.all<Omit<AuditRecord, 'at'> & { at: string }>(text, values);
-  return rows.map((row) => ({ ...row, at: new Date(row.at) }));
+  const bySeq = new Map<number, Omit<AuditRecord, 'at'> & { at: string }>();
+  await mapInSlices(splitFilter(query.filter ?? {}), async (filter) => {
+    const { text, values } = buildRecordQuery({ ...query, filter });
+    for (const row of await sql.all<Omit<AuditRecord, 'at'> & { at: string }>(text, values))
+      bySeq.set(row.seq, row);
+  });
+  return [...bySeq.values()]
+    .sort((a, b) => (query.order === 'asc' ? a.seq - b.seq : b.seq - a.seq))
+    .slice(0, query.take)
+    .map((row) => ({ ...row, at: new Date(row.at) }));
 };

@@ -6,6 +6,7 @@ import type { Change, Emit } from '../platform/events/event.ts';
 import type { FailureInfo } from '../platform/failure.ts';
 import type { Actor } from './actor.ts';
 import { type ChainLink, chainStart, hashRecord } from './chain.ts';
+import { indexNames } from './names.ts';
 
 /**
  * INTENT: before an operation. OUTCOME: once it is final. SECRET_READ: a secret was read. AUDIT_EXPORT: the
@@ -100,6 +101,7 @@ export const createAudit = ({
     );
     for (const { kind, id } of ids.values())
       tx.$sql.insert('AuditTarget', { seq: row.seq, kind, targetId: id ?? '' });
+    indexNames(tx.$sql, row);
     await emit({
       topic: 'AUDIT',
       kind: 'ADDED',

@@ -7,6 +7,7 @@ import type { Requester } from '../audit/actor.ts';
 import type { AuditLogLock } from '../audit/audit-log-lock.ts';
 import type { Denials } from '../audit/denials.ts';
 import type { HeadSigner } from '../audit/heads.ts';
+import type { ResolveAuditFilter } from '../audit/resolve-filter.ts';
 import type { FullVerification } from '../audit/verify.ts';
 import type { Features } from '../features/open.ts';
 import type { Witnesses } from '../hosts/agents/audit-witnesses.ts';
@@ -29,6 +30,7 @@ export type Deps = Access &
     | 'managers'
     | 'findNodes'
     | 'sortedNodes'
+    | 'nodeChanges'
     | 'workload'
     | 'registries'
     | 'versions'
@@ -46,6 +48,7 @@ export type Deps = Access &
     counts: RequestCounts;
     requests: RequestTrace;
     heads: HeadSigner;
+    resolveAuditFilter: ResolveAuditFilter;
     witnesses: Witnesses;
     /**
      * Verifies the entire audit log, and queries the connected agents for the heads that they have stored.
@@ -78,4 +81,9 @@ export type Context = Deps &
      * @returns false if the connection is busy.
      */
     sendNow?: (event: StoredEvent) => boolean;
+    /**
+     * Sends a cursor without an event. It is set only if the subscriber asked for that.
+     * @returns false if the connection is busy.
+     */
+    sendCursor?: (cursor: string) => boolean;
   };

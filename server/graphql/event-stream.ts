@@ -7,6 +7,9 @@ import { Failure } from '../platform/failure.ts';
 import { onAccessEnd } from './access-end.ts';
 import type { Context } from './context.ts';
 
+/** A subscriber that asked for cursors gets one after this many events that did not match. */
+const maxSkippedEvents = 100;
+
 /** An event, or the reason why the subscription ends. */
 export type EventOrFailure = StoredEvent | Failure;
 
@@ -27,12 +30,14 @@ export const createChangeStream = <Scalars>(
     topic: Topic;
     permission: Permission;
     after: string | null | undefined;
-    matches: (scalars: Scalars) => boolean;
+    matches: (scalars: Scalars, event: StoredEvent) => boolean;
   },
 ): AsyncIterableIterator<EventOrFailure> => {
-  const { events, principals, requester, counts, sendNow } = context;
+  const { events, principals, requester, counts, sendNow, sendCursor } = context;
   events.assertValidCursor(after);
+  let lastSentSeq = 0;
   const countEvent = (event: StoredEvent): StoredEvent => {
+    lastSentSeq = event.seq;
     counts.sentEvent(topic);
     return event;
   };
@@ -46,8 +51,14 @@ export const createChangeStream = <Scalars>(
     matches: (event) =>
       isVisible(event) &&
       principals.authorize(requester.actor, permission, event.clusterId) &&
-      (matches(event.after as Scalars) || (event.before !== null && matches(event.before as Scalars))),
+      (matches(event.after as Scalars, event) ||
+        (event.before !== null && matches(event.before as Scalars, event))),
     offer: sendNow && ((event) => sendNow(event) && countEvent(event) !== null),
+    onCaughtUp:
+      sendCursor &&
+      ((seq) => {
+        if (seq - lastSentSeq >= maxSkippedEvents && sendCursor(events.toCursor(seq))) lastSentSeq = seq;
+      }),
   });
   let finalFailure: Failure | null = null;
   let state: 'new' | 'open' | 'closed' = 'new';

@@ -99,7 +99,8 @@ export const createOperations = ({
     requester: Requester,
     action: AnyAction,
     common: CommonInput,
-    redactedInput: unknown,
+    redactedInput: Record<string, unknown>,
+    references: Record<string, unknown>,
   ): Operation => ({
     id: uuidv7(),
     action: action.name,
@@ -112,7 +113,7 @@ export const createOperations = ({
     requestId: requester.requestId,
     sourceAddress: requester.sourceAddress,
     idempotencyKey: common.idempotencyKey,
-    inputHash: hashInput(redactedInput, inputHashKey),
+    inputHash: hashInput({ ...redactedInput, ...references }, inputHashKey),
     input: redact(JSON.parse(JSON.stringify(redactedInput))),
     plan: null,
     locks: [],
@@ -223,6 +224,7 @@ export const createOperations = ({
     requester: Requester,
     name: string,
     input: Record<string, unknown>,
+    references: Record<string, unknown>,
   ): Promise<OperationResponse> => {
     const action = getAction(name);
     if (!authorize(requester.actor, action.permission)) {
@@ -232,7 +234,7 @@ export const createOperations = ({
     }
     const { common, actionInput, rawInput } = parseInput(input, action.input);
     const { redactedInput, secrets } = extractSecrets(rawInput, actionInput, action.secrets ?? []);
-    const operation = createOperation(requester, action, common, redactedInput);
+    const operation = createOperation(requester, action, common, redactedInput, references);
     const waitMs = common.waitSeconds * 1_000;
     const existing = await findByIdempotencyKey(operation, redactedInput);
     if (existing) return { operation: await runner.waitUntilSettled(existing, waitMs), secret: null };
@@ -293,6 +295,7 @@ export const createOperations = ({
   return {
     /**
      * Runs the named action.
+     * @param references input fields as the caller wrote them. A retry must match, even if a name is gone by then.
      * @throws Failure BAD_USER_INPUT, FORBIDDEN, IDEMPOTENCY_CONFLICT, AUDIT_UNAVAILABLE or
      * DATABASE_UNAVAILABLE. Every other refusal is returned as a REFUSED operation.
      */
@@ -300,8 +303,9 @@ export const createOperations = ({
       requester: Requester,
       name: string,
       input: Record<string, unknown>,
+      references: Record<string, unknown> = {},
     ): Promise<OperationResponse> =>
-      failIfDatabaseStalls(auditDeps.db, () => perform(requester, name, input)),
+      failIfDatabaseStalls(auditDeps.db, () => perform(requester, name, input, references)),
     /**
      * Ends an open operation early.
      * @throws Failure NOT_CANCELLABLE

@@ -6,3 +6,7 @@ import { v7 } from 'uuid';
  * Within one process, the ids sort as text in creation order.
  */
 export const uuidv7 = (): string => v7();
+
+/** Whether the text has the form of a UUID, of a Swarm id or of a container id. */
+export const looksLikeId = (text: string): boolean =>
+  /^(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|[\da-z]{25}|[\da-f]{64})$/.test(text);

@@ -1,5 +1,6 @@
 // Wires up the swarm subsystem: the cached state of all clusters, and the services that read and change them.
 
+import type { AuditBackfill } from '../audit/backfill.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { createReconnects } from '../hosts/agents/reconnects.ts';
 import type { Host } from '../hosts/host.ts';
@@ -21,6 +22,7 @@ import { createListCluster } from './clusters/observe/read-from-host.ts';
 import { type ClusterWatcher, createClusterWatcher } from './clusters/observe/watch.ts';
 import { createClusters } from './clusters/registry.ts';
 import { createNodeUpdater } from './nodes/change.ts';
+import { createNodeChangeHistory } from './nodes/change-history.ts';
 import { createDrainGuards } from './nodes/drain-guards.ts';
 import { createReadJoinAddresses } from './nodes/join-addresses.ts';
 import { createFindLabelLoss } from './nodes/label-history.ts';
@@ -59,6 +61,7 @@ export const openSwarm = async ({
   versionSeal,
   openOperations,
   isTakeover,
+  backfill,
   db,
   events,
   audit,
@@ -72,6 +75,7 @@ export const openSwarm = async ({
     versionSeal: Seal;
     openOperations: () => readonly Operation[];
     isTakeover: boolean;
+    backfill: AuditBackfill;
   }) => {
   const clusters = await createClusters({ db, events, audit, clock });
   const reconnects = createReconnects({ hosts, agentConnections, isTakeover, clock });
@@ -135,6 +139,7 @@ export const openSwarm = async ({
     discover,
     findNodes: createFindNodes({ clusters, hosts, scopeOf }),
     sortedNodes: createSortedNodes(),
+    nodeChanges: createNodeChangeHistory({ db, backfill }),
     change: createNodeUpdater({ clusters, managers, commands, read, readConfirmed, unlessLeaderless, clock }),
     settle: createRoleSettler({ db, clock, hosts, agentConnections }),
     joinAddresses: createReadJoinAddresses({ db }),

@@ -4,6 +4,8 @@ import type { Access } from '../access/open.ts';
 import { createSourceAddressReader } from '../api/listen.ts';
 import type { SlowReaderLimits } from '../api/live/slow-readers.ts';
 import { createTransports } from '../api/transports.ts';
+import { createResolveAuditFilter } from '../audit/resolve-filter.ts';
+import { listActionNames } from '../audit/schema/actions.ts';
 import type { Config } from '../config/config.ts';
 import type { Features } from '../features/open.ts';
 import { createOpenShell } from '../features/shell/open-shell.ts';
@@ -11,6 +13,8 @@ import type { Deps } from '../graphql/context.ts';
 import type { AgentInstall } from '../hosts/agents/install.ts';
 import type { Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
+import { listClustersInScope } from '../swarm/clusters/find.ts';
+import { listNodeIdsByHostname } from '../swarm/nodes/reference.ts';
 import type { Swarm } from '../swarm/open.ts';
 import type { Agents } from './agents.ts';
 import type { AuditArchive, AuditLog } from './audit.ts';
@@ -21,7 +25,7 @@ import type { Telemetry } from './telemetry.ts';
 export const wireApi = ({
   config,
   storage: { db, events, installation },
-  auditLog: { audit, heads, denials },
+  auditLog: { audit, heads, denials, backfill },
   archive,
   access,
   inventory: { hosts, witnesses },
@@ -71,6 +75,13 @@ export const wireApi = ({
     requests: telemetry.requestTrace,
 
     heads,
+    resolveAuditFilter: createResolveAuditFilter({
+      db,
+      backfill,
+      actionNames: listActionNames(),
+      findNodes: (name, scope) => listNodeIdsByHostname(listClustersInScope(clusters, scope), name),
+      isCurrentNode: (id) => clusters.list().some(({ nodes }) => nodes.has(id)),
+    }),
     denials,
     witnesses,
     auditLogLock: archive.auditLogLock,
@@ -99,6 +110,7 @@ export const wireApi = ({
     managers: swarm.managers,
     findNodes: swarm.findNodes,
     sortedNodes: swarm.sortedNodes,
+    nodeChanges: swarm.nodeChanges,
     workload: swarm.workload,
     registries: swarm.registries,
     versions: swarm.versions,

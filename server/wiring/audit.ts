@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import type { Clock } from '../../shared/clock.ts';
 import { toSourceKey } from '../access/rate-limits.ts';
 import { createAuditLogLock } from '../audit/audit-log-lock.ts';
+import { startAuditBackfill } from '../audit/backfill.ts';
 import { createDenials } from '../audit/denials.ts';
 import { createHeadSigner, type HeadSigner } from '../audit/heads.ts';
+import { createNameIndexer } from '../audit/names.ts';
 import { type Audit, createAudit } from '../audit/record.ts';
 import { createAuditSealer } from '../audit/sealer.ts';
 import { fetchSharedFiles } from '../audit/shared-files.ts';
@@ -12,6 +14,7 @@ import { createVerifyAudit } from '../audit/verify.ts';
 import type { Config } from '../config/config.ts';
 import type { Witnesses } from '../hosts/agents/audit-witnesses.ts';
 import type { Log } from '../platform/log.ts';
+import { nodeChangeIndexer } from '../swarm/clusters/changes/node-changes.ts';
 import type { Storage } from './storage.ts';
 import type { Telemetry } from './telemetry.ts';
 
@@ -28,6 +31,13 @@ export const wireAuditLog = async ({
   clock: Clock;
   log: Log;
 }) => {
+  // This comes first, so that everything that this version writes is newer than what the backfill covers.
+  const backfill = await startAuditBackfill({
+    db,
+    createIndexers: () => [createNameIndexer(), nodeChangeIndexer],
+    clock,
+    log,
+  });
   // Circular dependency: the signer observes audit records and also appends its own.
   let heads: HeadSigner | null = null;
   const audit = createAudit({ clock, onAppend: (phase) => heads?.appended(phase) });
@@ -43,7 +53,7 @@ export const wireAuditLog = async ({
     log,
   });
   const denials = createDenials({ events, audit, sourceKey: toSourceKey, clock, log });
-  return { audit, heads, denials };
+  return { audit, heads, denials, backfill };
 };
 
 export type AuditArchive = Awaited<ReturnType<typeof wireAuditArchive>>;

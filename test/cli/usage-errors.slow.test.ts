@@ -123,7 +123,7 @@ describe('mistakes, on SIMULATED engines', () => {
       'audit --node nosuch',
     ])
       expect({ line, ...(await one(line)) }).toMatchObject({ line, code: 1 });
-    expect((await one('audit --actor nosuch')).err).toContain('Warning: You can see no key named nosuch');
+    expect((await one('audit --actor nosuch')).err).toContain('has no actor named nosuch');
   });
 
   it.each([

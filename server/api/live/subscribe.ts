@@ -14,8 +14,12 @@ import type { Principals } from '../../access/principals.ts';
 import type { Context } from '../../graphql/context.ts';
 import { createPermissionsKey } from '../permissions-key.ts';
 
-/** `send` sends the JSON of a result immediately, and returns false if the connection is busy. */
-export type SubscribeArgs = ExecutionArgs & { send?: (payload: string) => boolean };
+export type SubscribeArgs = ExecutionArgs & {
+  /** Sends the JSON of a result immediately, and returns false if the connection is busy. */
+  send?: (payload: string) => boolean;
+  /** Whether the client understands results that have only a cursor. Standard clients expect data in each. */
+  wantsCursors?: boolean;
+};
 export type Subscribe = (args: SubscribeArgs) => Promise<AsyncIterable<ExecutionResult> | ExecutionResult>;
 
 /**
@@ -77,7 +81,7 @@ export const createSubscribe = (
     return shared;
   };
 
-  return async ({ send, ...args }) => {
+  return async ({ send, wantsCursors, ...args }) => {
     const context = args.contextValue as Context;
     const key = getSubscriptionKey(args, getPermissionsKey(context.viewer));
     if (send)
@@ -85,6 +89,8 @@ export const createSubscribe = (
         const { text } = getSharedResult(event, key, args);
         return text !== null && send(text);
       };
+    if (send && wantsCursors)
+      context.sendCursor = (cursor) => send(JSON.stringify({ extensions: { cursor } }));
     const events = await createSourceEventStream(args);
     if (!(Symbol.asyncIterator in events)) return mask(events);
     const source = events[Symbol.asyncIterator]();

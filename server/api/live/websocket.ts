@@ -147,6 +147,7 @@ export const createSocketEndpoint = ({
           operationName,
           variableValues: variables,
           contextValue: { ...deps, ...caller },
+          wantsCursors: payload.extensions?.cursorUpdates === true,
           send: (payload) => {
             if (stream.writableNeedDrain || socket.readyState !== socket.OPEN) return false;
             stream.write(encodeTextFrame(`${messagePrefix}${payload}}`));

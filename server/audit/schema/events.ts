@@ -18,13 +18,18 @@ builder.subscriptionField('auditRecorded', (t) =>
     type: AuditEvent,
     ...withPermission('audit:read', 'Sends every new audit record.'),
     args: { filter: t.arg({ type: AuditFilter }), after: t.arg.string() },
-    subscribe: (_, { filter, after }, context: Context) =>
-      createChangeStream(context, {
+    subscribe: async (_, args, context: Context) => {
+      // The position is taken first, so that no record is missed while the names are resolved.
+      const after = args.after ?? context.events.head();
+      const scope = context.scopeOf(context.requester);
+      const filter = args.filter && (await context.resolveAuditFilter(args.filter, scope));
+      return createChangeStream(context, {
         topic: 'AUDIT',
         permission: 'audit:read',
         after,
         matches: (row: Row) => matchesAuditFilter(filter, row),
-      }),
+      });
+    },
     resolve: (item: EventOrFailure, _, { events }) => {
       const event = unwrapEvent(item);
       return { cursor: events.toCursor(event.seq), record: event.after as Row };

@@ -1,18 +1,25 @@
 // The audit record filter: its GraphQL input type and its predicate.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder } from '../../graphql/builder.ts';
+import type { RecordFilter } from '../filter.ts';
 import type { AuditTarget } from '../record.ts';
+import { getActionEnum } from './actions.ts';
 import { AuditPhase } from './enums.ts';
 
 export const AuditFilter = builder.inputType('AuditFilter', {
-  description: 'All conditions must match.',
+  description:
+    'All conditions must match. Names ignore case. NOT_FOUND: an unknown name. AMBIGUOUS_REFERENCE: a name fits several objects.',
   fields: (t) => ({
-    cluster: t.id(),
-    actor: t.id({ description: 'Id of the actor.' }),
-    action: t.string(),
+    cluster: t.id({ description: 'Id or name.' }),
+    actor: t.id({ description: 'Id or name of a key, user or host.' }),
+    action: t.string({ description: 'A value of `AuditAction`.' }),
+    actions: t.field({ type: [getActionEnum()], description: 'Any of these actions.' }),
     outcome: t.string(),
     phase: t.field({ type: [AuditPhase] }),
-    target: t.id({ description: 'Id of a node, host, cluster or other target.' }),
+    target: t.id({
+      description:
+        'Id or name of a node, host, cluster or other target, also if it was removed or renamed. The name of a machine means its node and its host.',
+    }),
     operation: t.id(),
     from: t.field({ type: 'DateTime', description: 'At or after this time.' }),
     to: t.field({ type: 'DateTime', description: 'Before this time.' }),
@@ -20,18 +27,20 @@ export const AuditFilter = builder.inputType('AuditFilter', {
     toSeq: t.int({ description: 'Below this sequence number.' }),
   }),
 });
-type Filter = typeof AuditFilter.$inferInput;
 
-export const matchesAuditFilter = (filter: Filter | null | undefined, row: Row): boolean =>
+export const matchesAuditFilter = (filter: RecordFilter | null | undefined, row: Row): boolean =>
   !filter ||
   ((filter.cluster == null || row.clusterId === filter.cluster) &&
     (filter.actor == null || row.actorId === filter.actor) &&
     (filter.action == null || row.action === filter.action) &&
+    (filter.actions == null || filter.actions.includes(row.action)) &&
     (filter.outcome == null || row.outcome === filter.outcome) &&
     (filter.phase == null || filter.phase.some((phase) => phase === row.phase)) &&
     (filter.operation == null || row.operationId === filter.operation) &&
     (filter.target == null ||
-      (JSON.parse(row.targetsJson) as AuditTarget[]).some(({ id }) => id === filter.target)) &&
+      (JSON.parse(row.targetsJson) as AuditTarget[]).some(
+        ({ id }) => id !== null && [filter.target].flat().includes(id),
+      )) &&
     (filter.from == null || new Date(row.at) >= filter.from) &&
     (filter.to == null || new Date(row.at) < filter.to) &&
     (filter.fromSeq == null || row.seq >= filter.fromSeq) &&

@@ -26,8 +26,9 @@ builder.queryFields((t) => ({
       filter: t.arg({ type: AuditFilter }),
       ...keysetArgs(t.arg),
     },
-    resolve: (_, { filter, ...page }, { db, scopeOf, requester }) => {
+    resolve: async (_, { filter: named, ...page }, { db, scopeOf, requester, resolveAuditFilter }) => {
       const scope = scopeOf(requester);
+      const filter = named && (await resolveAuditFilter(named, scope));
       return paginateByKeyset(
         page,
         100,

@@ -99,8 +99,7 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
     at: t.field({ type: 'DateTime', resolve: ({ at }) => new Date(at) }),
     phase: t.field({ type: AuditPhase, resolve: ({ phase }) => phase as 'INTENT' }),
     action: t.exposeString('action', {
-      description:
-        'The mutation, or the observed change: nodeChanged, nodeAdded, nodeRemoved, swarmChanged, clusterDiscovered, enrolHost.',
+      description: 'A value of `AuditAction`. In phase DENIED it can also be the name of a query.',
     }),
     outcome: t.exposeString('outcome', {
       nullable: true,

@@ -6,10 +6,10 @@ import { ChangeRef } from '../../audit/schema/record.ts';
 import { builder, withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { createChangeStream, type EventOrFailure, unwrapEvent } from '../../graphql/event-stream.ts';
-import type { Change, EventKind, Topic } from '../../platform/events/event.ts';
+import type { Change, EventKind, StoredEvent, Topic } from '../../platform/events/event.ts';
 import type { Operation } from '../operation.ts';
 import { EventKindEnum } from './enums.ts';
-import { OperationFilter, operationMatches } from './filter.ts';
+import { OperationFilter, operationMatches, resolveOperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';
 
 /** The fields that all events have in common. */
@@ -74,6 +74,7 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
     description,
     args,
     matches,
+    resolveNames,
     resolve = (item, context) => toChangeEvent<Scalars>(item, context),
   }: {
     type: ObjectRef<Types, ChangeEvent & { of: Scalars }>;
@@ -81,7 +82,12 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
     permission: Parameters<typeof withPermission>[0];
     description: string;
     args: (arg: ArgBuilder<Types>) => Args;
-    matches: (scalars: Scalars, args: InputShapeFromFields<Args>) => boolean;
+    matches: (scalars: Scalars, args: InputShapeFromFields<Args>, event: StoredEvent) => boolean;
+    /** Replaces names in the arguments by ids, once, when the subscription starts. */
+    resolveNames?: (
+      args: InputShapeFromFields<Args>,
+      context: Context,
+    ) => Promise<InputShapeFromFields<Args>>;
     /** Overrides the resolver, for events that expose more or less than the default. */
     resolve?: (item: EventOrFailure, context: Context) => object;
   },
@@ -91,13 +97,19 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
       type,
       ...withPermission(permission, description),
       args: { ...args(t.arg), after: t.arg.string() },
-      subscribe: (_: unknown, { after, ...filterArgs }: { after?: string | null }, context: Context) =>
-        createChangeStream(context, {
-          topic,
-          permission,
-          after,
-          matches: (scalars: Scalars) => matches(scalars, filterArgs as InputShapeFromFields<Args>),
-        }),
+      subscribe: (_: unknown, { after, ...rest }: { after?: string | null }, context: Context) => {
+        const named = rest as InputShapeFromFields<Args>;
+        // The position is taken first, so that no event is missed while the names are resolved.
+        const start = after ?? context.events.head();
+        const open = (resolved: InputShapeFromFields<Args>) =>
+          createChangeStream(context, {
+            topic,
+            permission,
+            after: start,
+            matches: (scalars: Scalars, event) => matches(scalars, resolved, event),
+          });
+        return resolveNames ? resolveNames(named, context).then(open) : open(named);
+      },
       resolve: (item: EventOrFailure, _: unknown, context: Context) => resolve(item, context),
     } as never),
   );
@@ -116,5 +128,6 @@ addChangeSubscription('operationChanged', {
   permission: 'operation:read',
   description: 'Sends every step of every operation.',
   args: (arg) => ({ filter: arg({ type: OperationFilter }) }),
+  resolveNames: async ({ filter }, context) => ({ filter: await resolveOperationFilter(context, filter) }),
   matches: (operation, { filter }) => operationMatches(filter, operation),
 });

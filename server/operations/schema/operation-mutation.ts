@@ -1,6 +1,7 @@
 // Helpers that expose an action as a GraphQL mutation.
 
 import type { FieldMap } from '@pothos/core';
+import { addMutationAction } from '../../audit/schema/actions.ts';
 import { builder, type withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import type { Operation } from '../operation.ts';
@@ -20,6 +21,7 @@ export type MutationResult<Secret> = { operation: Operation; secret: Secret | nu
 /** Defines an input type with the action's fields plus those that all mutations share. */
 const defineActionInput = <Fields extends object>(name: string, fields: (t: InputFields) => Fields) =>
   builder.inputType(name, {
+    description: `The input of \`${name.charAt(0).toLowerCase()}${name.slice(1, -'Input'.length)}\`.`,
     fields: (t: InputFields) =>
       ({
         ...fields(t),
@@ -37,6 +39,9 @@ const defineActionInput = <Fields extends object>(name: string, fields: (t: Inpu
       }) as never,
   });
 
+/** `references` has the original values of the input fields in which names were replaced by ids. */
+type MutationArgs = { input: object; references?: Record<string, unknown> };
+
 type MutationOptions = { permission: Permission; description: string; fields: (t: InputFields) => object };
 
 const addMutation = (
@@ -45,14 +50,20 @@ const addMutation = (
   type: object,
   toResponse: (result: MutationResult<never>) => object,
 ): void => {
+  addMutationAction(name);
   const input = defineActionInput(`${name.charAt(0).toUpperCase()}${name.slice(1)}Input`, fields);
   builder.mutationField(name, (t) =>
     t.field({
       type,
       description: `${description} Permission: ${permission}.`,
       args: { input: t.arg({ type: input, required: true }) },
-      resolve: async (_: unknown, args: { input: object }, { operations, requester }: Context) => {
-        const { operation, secret } = await operations.perform(requester, name, { ...args.input });
+      resolve: async (_: unknown, args: MutationArgs, { operations, requester }: Context) => {
+        const { operation, secret } = await operations.perform(
+          requester,
+          name,
+          { ...args.input },
+          args.references,
+        );
         return toResponse({ operation: asOwnResponse(operation), secret } as MutationResult<never>);
       },
     } as never),
@@ -79,6 +90,7 @@ export const payloadMutation = <Secret>(
   const type = builder
     .objectRef<MutationResult<Secret>>(`${name.charAt(0).toUpperCase()}${name.slice(1)}Payload`)
     .implement({
+      description: `The operation and the result of \`${name}\`.`,
       fields: (t) => ({ operation: t.expose('operation', { type: OperationRef }), ...payload(t) }),
     });
   addMutation(name, mutation, type, (result) => result);

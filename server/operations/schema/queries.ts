@@ -4,7 +4,7 @@ import { finalStates, openStates } from '../../../shared/operation-states.ts';
 import { builder, keysetArgs, withPermission } from '../../graphql/builder.ts';
 import { paginateByKeyset } from '../../graphql/pagination.ts';
 import { fromOperationRow, type Operation } from '../operation.ts';
-import { OperationFilter } from './filter.ts';
+import { OperationFilter, resolveOperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';
 
 const OperationConnection = builder.connectionObject({ type: OperationRef, name: 'OperationConnection' });
@@ -21,7 +21,9 @@ builder.queryFields((t) => ({
       filter: t.arg({ type: OperationFilter }),
       ...keysetArgs(t.arg),
     },
-    resolve: (_, { filter, ...page }, { db, scopeOf, requester, principals }) => {
+    resolve: async (_, { filter: named, ...page }, context) => {
+      const { db, scopeOf, requester, principals } = context;
+      const filter = await resolveOperationFilter(context, named);
       const scope = scopeOf(requester);
       const states = filter?.open == null ? null : filter.open ? [...openStates] : [...finalStates];
       return paginateByKeyset(
@@ -45,6 +47,7 @@ builder.queryFields((t) => ({
                   filter?.cluster == null ? {} : { clusterId: filter.cluster },
                   filter?.actor == null ? {} : { actorId: filter.actor },
                   filter?.action == null ? {} : { action: filter.action },
+                  filter?.actions == null ? {} : { action: { in: filter.actions } },
                   filter?.state == null ? {} : { state: { in: filter.state } },
                   states === null ? {} : { state: { in: states } },
                 ],

@@ -46,6 +46,8 @@ export type FollowOptions = {
    * Called with new events while `next` is waiting. If it returns false, `next` returns the event instead.
    */
   offer?: ((event: StoredEvent) => boolean) | undefined;
+  /** Called while `next` is waiting, once every match up to this sequence number was delivered. */
+  onCaughtUp?: ((seq: number) => void) | undefined;
 };
 
 export type EventSubscription = {

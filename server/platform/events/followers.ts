@@ -24,7 +24,7 @@ export const createFollowers = ({
   const idlePollers = new Set<() => void>();
   let isScheduled = false;
 
-  const follow: Followers['follow'] = ({ topic, matches, offer = () => false }, after) => {
+  const follow: Followers['follow'] = ({ topic, matches, offer = () => false, onCaughtUp }, after) => {
     let seq = after;
     let events: readonly StoredEvent[] = [];
     let index = 0;
@@ -59,6 +59,7 @@ export const createFollowers = ({
               index += 1;
             }
             if (index < events.length || seq < head()) wake();
+            else onCaughtUp?.(seq);
           } catch (error) {
             idlePollers.delete(poll);
             reject(error);

@@ -14,6 +14,14 @@ export type NodeMatch = { cluster: Cluster; node: ObservedNode };
 /** Docker's ids have 25 characters. */
 const idLength = 25;
 
+/** Ignores case and domain. */
+export const listNodeIdsByHostname = (clusters: readonly Cluster[], name: string): string[] => {
+  const nodes = clusters.flatMap((cluster) => [...cluster.nodes.values()]);
+  const exact = nodes.filter(({ hostname }) => hostname === name);
+  const found = exact.length > 0 ? exact : nodes.filter(({ hostname }) => isSameMachine(hostname, name));
+  return found.map(({ id }) => id);
+};
+
 export type FindNodes = ReturnType<typeof createFindNodes>;
 
 export const createFindNodes = ({

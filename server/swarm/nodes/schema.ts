@@ -7,5 +7,6 @@ import './schema/filter.ts';
 import './schema/queries.ts';
 import './schema/backlinks.ts';
 import './schema/events.ts';
+import './schema/changes.ts';
 import './schema/inputs.ts';
 import './schema/mutations.ts';

@@ -114,6 +114,42 @@ export const testReleaseData = (
     expect(await readAudit(graphql, { action: 'restored' })).toEqual([]);
   });
 
+  it('tells who changed the nodes, from its audit log and its open maintenance', async () => {
+    const { nodes } = await graphql(`{ nodes { edges { node {
+      id hostname availability
+      lastAvailabilityChange { new action actor { name } operation { id } }
+      changes(first: 100) { edges { node { path new actor { name } } } }
+    } } } }`);
+    const { auditLog } =
+      await graphql(`{ auditLog(first: 100, filter: { phase: [OUTCOME, OBSERVED] }) { edges { node {
+      action actor { kind id name } targets { id } changes { path new }
+    } } } }`);
+    const records: Record<string, any>[] = auditLog.edges.map(({ node }: any) => node).toReversed();
+    let compared = 0;
+    for (const { node } of nodes.edges) {
+      const recorded = records.flatMap(({ action, actor, targets, changes }) =>
+        changes.flatMap(({ path, new: value }: any) => {
+          const isExternal = action === 'nodeChanged' && targets[0]?.id === node.id;
+          if (!isExternal && !path.startsWith(`${node.id}.`)) return [];
+          return [{ path: path.replace(`${node.id}.`, ''), new: value, actor: { name: actor.name } }];
+        }),
+      );
+      compared += recorded.length;
+      const listed = node.changes.edges.map((edge: any) => edge.node).toReversed();
+      expect(listed.slice(0, recorded.length)).toEqual(recorded);
+      if (node.availability !== 'ACTIVE') expect(node.lastAvailabilityChange?.new).toBe(node.availability);
+      await readAudit(graphql, { target: node.hostname, cluster: release.cluster });
+    }
+    expect(compared).toBeGreaterThan(0);
+    expect(nodes.edges.map(({ node }: any) => node.lastAvailabilityChange?.operation?.id)).toContain(
+      release.openMaintenance,
+    );
+    const { actor } = records.find((record) => record.actor.kind === 'API_KEY') ?? {};
+    expect(await readAudit(graphql, { actor: actor?.name })).toEqual(
+      await readAudit(graphql, { actor: actor?.id }),
+    );
+  });
+
   it('verifies an audit log export that the release created', async () => {
     const data = join(dir, 'data');
     const sealed = readdirSync(join(data, 'sealed')).map((file) => join(data, 'sealed', file));

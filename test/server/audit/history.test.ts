@@ -109,7 +109,9 @@ describe(`the audit log (${enginesLabel})`, () => {
       { actor, outcome: 'REFUSED', phase: ['OUTCOME'] },
       (record) => record.actor.id === actor && record.outcome === 'REFUSED',
     );
-    expect(await readAuditRecords(system.graphql, { actor: 'nosuch' })).toEqual([]);
+    expect(await readAuditRecords(system.graphql, { actor: '00000000-0000-7000-8000-000000000000' })).toEqual(
+      [],
+    );
     const { node: found } = await system.graphql(
       'query($ref: NodeRef!) { node(ref: $ref) { history(first: 1) { action outcome failure { code } } } }',
       {

@@ -1,6 +1,8 @@
 // A subscription that survives disconnects by resuming after the last event it received.
 import type { Client as Socket } from 'graphql-ws';
 import type { TypedDocument } from '../../../client/document.ts';
+import { isTransientClose } from '../../../client/reconnecting-socket.ts';
+import { getRetryDelayMs } from './transport.ts';
 
 export type SubscriptionDocument<Data, ExtraVariables = object> = TypedDocument<
   Data,
@@ -46,19 +48,36 @@ export const subscribeWithCursor = <
     else if (onEnd) onEnd(Array.isArray(errors) ? (errors[0]?.message ?? null) : null);
     else if (!codes.includes('FORBIDDEN')) console.error('a subscription ended', errors);
   };
-  return socket.subscribe<Data>(
-    { query: document.toString(), variables },
-    {
-      // A rejected cursor arrives as a result without data.
-      next: ({ data, errors }) => {
-        if (errors) handleErrors(errors);
-        const [event] = Object.values(data ?? {}) as (Event | undefined)[];
-        if (!event) return;
-        variables.after = event.cursor;
-        onEvent(event);
+  let retries = 0;
+  let retryTimer: ReturnType<typeof setTimeout> | undefined;
+  let isStopped = false;
+  const start = (): (() => void) =>
+    socket.subscribe<Data>(
+      { query: document.toString(), variables },
+      {
+        // A rejected cursor arrives as a result without data.
+        next: ({ data, errors }) => {
+          retries = 0;
+          if (errors) handleErrors(errors);
+          const [event] = Object.values(data ?? {}) as (Event | undefined)[];
+          if (!event) return;
+          variables.after = event.cursor;
+          onEvent(event);
+        },
+        error: (cause) => {
+          if (!isTransientClose(cause)) handleErrors(cause);
+          else if (!isStopped)
+            retryTimer = setTimeout(() => {
+              unsubscribe = start();
+            }, getRetryDelayMs(retries++));
+        },
+        complete: () => onEnd?.(null),
       },
-      error: handleErrors,
-      complete: () => onEnd?.(null),
-    },
-  );
+    );
+  let unsubscribe = start();
+  return () => {
+    isStopped = true;
+    clearTimeout(retryTimer);
+    unsubscribe();
+  };
 };

@@ -88,6 +88,8 @@ export const getSocketUrl = (path: string): string =>
   `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${path}`;
 
 const maxRetryDelayMs = 5_000;
+export const getRetryDelayMs = (retries: number): number =>
+  Math.min(maxRetryDelayMs, 250 * 2 ** retries) * (0.75 + Math.random() / 2);
 
 /** The close code that the server sends when the session or its key has ended. */
 export const forbiddenCloseCode = 4403;
@@ -108,10 +110,7 @@ export const createSocket = ({
     pingMs: 10_000,
     onPongTimeout: () => currentSocket?.close(4408, 'No answer to a ping'),
     shouldRetry: () => true,
-    retryWait: (retries) =>
-      new Promise((resolve) =>
-        setTimeout(resolve, Math.min(maxRetryDelayMs, 250 * 2 ** retries) * (0.75 + Math.random() / 2)),
-      ),
+    retryWait: (retries) => new Promise((resolve) => setTimeout(resolve, getRetryDelayMs(retries))),
     on: {
       connected: (socket) => {
         currentSocket = socket as WebSocket;

@@ -20,6 +20,7 @@ import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
 import { NodeRecoveryGuide } from './node-down.tsx';
 import { NodeHistory } from './node-history.tsx';
+import { NodeLastChanges } from './node-last-changes.tsx';
 import { useNodeMenu } from './node-menu.ts';
 import { NodeTasks } from './node-tasks.tsx';
 import { NodeUsage } from './node-usage.tsx';
@@ -110,6 +111,7 @@ export default ({ id }: { id: string }) => {
       <div className="split">
         <div>
           {isDown && <NodeRecoveryGuide address={status.address} hasAgent={host?.status === 'CONNECTED'} />}
+          <NodeLastChanges id={node.id} />
           <NodeTasks id={node.id} cluster={node.cluster.id} isDown={isDown} />
           <NodeHistory id={node.id} />
         </div>

@@ -18,6 +18,7 @@ import {
   isUserChange,
   type NodeDifference,
 } from './compare.ts';
+import { type AttributedChange, recordNodeChanges } from './node-changes.ts';
 import { updateSecretTimes } from './secret-times.ts';
 
 /**
@@ -48,7 +49,12 @@ export type ClusterPublisher = {
 };
 
 /** Who caused a node's difference. `undecided` means that an open join may have caused it. */
-type NodeAttribution = { operationId: string | null; undecided: boolean; external: readonly Change[] };
+type NodeAttribution = {
+  operationId: string | null;
+  undecided: boolean;
+  external: readonly Change[];
+  userChanges?: readonly AttributedChange[];
+};
 
 const epoch = new Date(0);
 /** How long a node without a hostname is hidden. */
@@ -174,7 +180,7 @@ export const createClusterPublisher = ({
     emit: Emit,
     cluster: Cluster,
     difference: NodeDifference,
-    { operationId, external: externalChanges }: NodeAttribution,
+    { operationId, external: externalChanges, userChanges = [] }: NodeAttribution,
     seenAt: Date,
   ): Promise<void> {
     const { kind, before, after } = difference;
@@ -188,6 +194,7 @@ export const createClusterPublisher = ({
       changes: difference.changes,
       operationId,
     });
+    await recordNodeChanges(tx.$sql, { clusterId: cluster.id, node: after, at: clock.now() }, userChanges);
     if (externalChanges.length === 0 || cluster.swarm === null) return;
     await auditExternalChange(
       tx,
@@ -299,16 +306,15 @@ export const createClusterPublisher = ({
       const operationId = attribution.findOperation({ subjectId, path: 'removed', old: null, new: true });
       return { operationId, undecided: false, external: operationId === null ? [removed] : [] };
     }
-    let operationId: string | null = null;
-    const externalChanges = difference.changes.filter(isUserChange).filter((change) => {
-      const found = attribution.findOperation({ ...change, subjectId });
-      operationId = found ?? operationId;
-      return found === null;
-    });
+    const userChanges = difference.changes
+      .filter(isUserChange)
+      .map((change) => ({ change, operationId: attribution.findOperation({ ...change, subjectId }) }));
+    const external = userChanges.flatMap(({ change, operationId }) => (operationId === null ? [change] : []));
     return {
-      operationId: operationId as string | null,
+      operationId: userChanges.findLast(({ operationId }) => operationId !== null)?.operationId ?? null,
       undecided: false,
-      external: cluster.swarm ? externalChanges : [],
+      external: cluster.swarm ? external : [],
+      userChanges,
     };
   }
 

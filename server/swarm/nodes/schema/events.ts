@@ -1,6 +1,6 @@
 // The nodeChanged subscription and the Node.events field.
 
-import { builder, withPermission } from '../../../graphql/builder.ts';
+import { builder, toEnumValues, withPermission } from '../../../graphql/builder.ts';
 import { validatePageSize } from '../../../graphql/pagination.ts';
 import {
   addChangeSubscription,
@@ -8,6 +8,7 @@ import {
   ChangeEventRef,
   toChangeEvent,
 } from '../../../operations/schema/events.ts';
+import type { StoredEvent } from '../../../platform/events/event.ts';
 import { readPastEvents } from '../../../platform/events/past-events.ts';
 import type { ObservedNode } from '../../clusters/cluster.ts';
 import { type FilterableNode, matchesNodeFilter } from '../list.ts';
@@ -19,6 +20,7 @@ const NodeEvent = builder
   .objectRef<ChangeEvent & { clusterId: string | null; of: ObservedNode & FilterableNode }>('NodeEvent')
   .implement({
     interfaces: [ChangeEventRef],
+    description: 'A node was added, changed or removed.',
     fields: (t) => ({
       node: t.field({
         type: NodeRef,
@@ -50,11 +52,48 @@ builder.objectField(NodeRef, 'events', (t) =>
   }),
 );
 
+const NodeFieldEnum = builder.enumType('NodeField', {
+  description: 'What an event changes about a node. More values may be added.',
+  values: toEnumValues({
+    STATUS: '`status`: the node went down or came back, or its address changed.',
+    AVAILABILITY: '`availability`.',
+    ROLE: '`role` or `observedRole`.',
+    LABELS: '`labels`.',
+    MANAGER_STATUS: '`managerStatus`: leadership and reachability.',
+    DESCRIPTION: 'What the engine reports about itself, such as hostname, version and resources.',
+    MEMBERSHIP: 'The node was added to the swarm or removed from it.',
+  }),
+});
+type NodeField = typeof NodeFieldEnum.$inferType;
+
+const fieldsByProperty: Readonly<Record<string, NodeField>> = {
+  status: 'STATUS',
+  availability: 'AVAILABILITY',
+  role: 'ROLE',
+  observedRole: 'ROLE',
+  labels: 'LABELS',
+  managerStatus: 'MANAGER_STATUS',
+};
+
+const listChangedFields = ({ kind, changes }: StoredEvent): NodeField[] =>
+  kind === 'UPDATED'
+    ? changes.map(({ path }) => fieldsByProperty[path.split('.', 1)[0] ?? ''] ?? 'DESCRIPTION')
+    : ['MEMBERSHIP'];
+
 addChangeSubscription('nodeChanged', {
   type: NodeEvent,
   topic: 'NODE',
   permission: 'cluster:read',
   description: 'Sends every change of a node. A filter matches if the node fits before or after the change.',
-  args: (arg) => ({ filter: arg({ type: NodeFilterInput }) }),
-  matches: (node, { filter }) => matchesNodeFilter(filter, node),
+  args: (arg) => ({
+    filter: arg({ type: NodeFilterInput }),
+    fields: arg({
+      type: [NodeFieldEnum],
+      description: 'Only events that change one of these. Default: all.',
+    }),
+  }),
+  matches: (node, { filter, fields }, event) =>
+    (fields == null || listChangedFields(event).some((field) => fields.includes(field))) &&
+    // The cluster is a property of the event, not of the node in it.
+    (!filter || matchesNodeFilter(filter, { ...node, clusterId: event.clusterId ?? '' })),
 });

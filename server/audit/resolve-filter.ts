@@ -1,0 +1,121 @@
+// Resolves the names in a filter for audit records or operations to ids.
+import { redactText } from '../../shared/redact.ts';
+import type { Database } from '../platform/database/database.ts';
+import { Failure } from '../platform/failure.ts';
+import { looksLikeId } from '../platform/ids.ts';
+import { suggestName } from '../platform/similar-names.ts';
+import type { AuditBackfill } from './backfill.ts';
+import { actorKind, findByName, type NamedObject } from './names.ts';
+
+type Scope = readonly string[] | null;
+type Reference = string | null | undefined;
+type NamedFilter = { cluster?: Reference; actor?: Reference; action?: Reference; target?: Reference };
+type Resolved<Filter> = Omit<Filter, 'target'> & { target: string | readonly string[] | undefined };
+
+/**
+ * @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT for an unknown action, or BUSY. An unknown id is
+ * no error: it matches nothing.
+ */
+export type ResolveAuditFilter = <Filter extends NamedFilter>(
+  filter: Filter,
+  scope: Scope,
+) => Promise<Resolved<Filter>>;
+
+const columns = { cluster: 'clusterId', actor: 'actorId', action: 'action' } as const;
+const maxListed = 10;
+
+/** A key or account that has not acted yet is known as the target of the record that created it. */
+const actorKinds: readonly string[] = [actorKind, 'API_KEY', 'PERSON'];
+/** An enrolment has the name of its host, and a session that of its user. */
+const borrowedNameKinds: readonly string[] = ['ENROLMENT', 'SESSION'];
+
+const distinctById = (objects: readonly NamedObject[]): NamedObject[] => [
+  ...new Map(objects.toReversed().map((object) => [object.id, object])).values(),
+];
+
+/** A node and a host of the same name are one machine. */
+const isOneMachine = (objects: readonly NamedObject[]): boolean =>
+  objects.length === 2 && ['NODE', 'HOST'].every((kind) => objects.some((object) => object.kind === kind));
+
+/** @param findNodes returns the ids of the current nodes with this name, which may have no record yet. */
+export const createResolveAuditFilter = ({
+  db,
+  backfill,
+  findNodes,
+  isCurrentNode,
+  actionNames,
+}: {
+  actionNames: readonly string[];
+  db: Database;
+  backfill: AuditBackfill;
+  findNodes: (name: string, scope: Scope) => string[];
+  isCurrentNode: (id: string) => boolean;
+}): ResolveAuditFilter => {
+  const isRecorded = async (field: keyof typeof columns | 'target', value: string): Promise<boolean> => {
+    const source =
+      field === 'target' ? '"AuditTarget" WHERE "targetId"' : `"AuditRecord" WHERE "${columns[field]}"`;
+    return (
+      !value.includes('\0') &&
+      (await db.sql.all(`SELECT "seq" FROM ${source} = ? LIMIT 1`, [value])).length > 0
+    );
+  };
+
+  const describe = ({ kind, id }: NamedObject): string =>
+    kind === actorKind
+      ? id
+      : `${id} (${kind === 'NODE' && !isCurrentNode(id) ? 'removed node' : kind.toLowerCase().replaceAll('_', ' ')})`;
+
+  const findCandidates = async (field: 'cluster' | 'actor' | 'target', name: string, scope: Scope) => {
+    await backfill.waitUntilComplete();
+    const named = await findByName(db.sql, name, scope);
+    if (field === 'cluster') return named.filter(({ kind }) => kind === 'CLUSTER');
+    if (field === 'actor') return named.filter(({ kind }) => actorKinds.includes(kind));
+    const nodes = findNodes(name, scope).map((id) => ({ kind: 'NODE', id }));
+    const targets = [...nodes, ...named.filter(({ kind }) => kind !== actorKind)];
+    const owners = targets.filter(({ kind }) => !borrowedNameKinds.includes(kind));
+    return owners.length > 0 ? owners : targets;
+  };
+
+  const resolveIds = async (field: 'cluster' | 'actor' | 'target', value: string, scope: Scope) => {
+    const isId = looksLikeId(value);
+    if ((await isRecorded(field, value)) || (isId && !backfill.isComplete())) return [value];
+    const candidates = distinctById(await findCandidates(field, value, scope));
+    if (candidates.length === 1 || isOneMachine(candidates)) return candidates.map(({ id }) => id);
+    if (isId && candidates.length === 0) return [value];
+    const name = redactText(value.slice(0, 255));
+    if (candidates.length === 0)
+      throw new Failure(
+        'NOT_FOUND',
+        `the audit log has no ${field} named ${name}`,
+        'check the name, or use the id',
+      );
+    throw new Failure(
+      'AMBIGUOUS_REFERENCE',
+      `${name} fits ${candidates.length} ${field}s: ${candidates.slice(0, maxListed).map(describe).join('; ')}`,
+      'use the full id',
+    );
+  };
+
+  /** Records can also have the actions of other versions, and the names of queries that were denied. */
+  const checkAction = async (action: string): Promise<void> => {
+    if (actionNames.includes(action) || (await isRecorded('action', action))) return;
+    const part = action.toLowerCase();
+    const similar =
+      suggestName(action, actionNames) ?? actionNames.find((name) => name.toLowerCase().includes(part));
+    throw new Failure(
+      'BAD_USER_INPUT',
+      `there is no action ${redactText(action.slice(0, 255))}`,
+      similar ? `did you mean ${similar}?` : 'the enum AuditAction lists all actions',
+    );
+  };
+
+  return async (filter, scope) => {
+    if (filter.action != null) await checkAction(filter.action);
+    const [cluster] = filter.cluster == null ? [] : await resolveIds('cluster', filter.cluster, scope);
+    // The cluster narrows the other names, because each cluster can have a node or service of the same name.
+    const narrowed = cluster === undefined ? scope : [cluster].filter((id) => scope?.includes(id) ?? true);
+    const [actor] = filter.actor == null ? [] : await resolveIds('actor', filter.actor, scope);
+    const targets = filter.target == null ? [] : await resolveIds('target', filter.target, narrowed);
+    return { ...filter, cluster, actor, target: targets.length > 1 ? targets : targets[0] };
+  };
+};
