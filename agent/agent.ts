@@ -91,7 +91,13 @@ export async function startAgent({
   });
   const commands = createCommands({
     journal,
-    execute: createExecute({ engine, lastRead, serviceRules, update: createUpdateAgent(config) }),
+    execute: createExecute({
+      engine,
+      hostRoot: config.hostRoot,
+      lastRead,
+      serviceRules,
+      update: createUpdateAgent(config),
+    }),
     allow: config.allow,
     traced: engineTrace.trace,
     clock,

@@ -1,6 +1,8 @@
 // Formats the result of an operation for the terminal.
+
 import { isOpen } from '../shared/operation-states.ts';
 import { formatTargetName, toCliWording } from './cli-wording.ts';
+import { formatServiceImpacts } from './format-impact.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
 import { capitalize } from './print.ts';
 import type { Session } from './session.ts';
@@ -38,6 +40,7 @@ const formatImpactLines = ({ impact }: OperationFieldsFragment): string[] => {
     lines.push(`Tasks that no other node can run: ${impact.unplaceable.join(', ')}`);
   if (impact.standaloneContainers)
     lines.push(`Standalone containers (not moved): ${impact.standaloneContainers}`);
+  if (impact.services?.length) lines.push('', formatServiceImpacts(impact.services));
   return lines;
 };
 

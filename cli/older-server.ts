@@ -1,16 +1,21 @@
 // Keeps commands working with older servers. This is the only file that parses the text of their messages.
 
 /** Fields that `skep` can do without. No other field that it selects may have one of these names. */
-const newerFields = ['waitReason', 'childOperationId', 'groupKey', 'summary'];
+const newerFields = ['waitReason', 'childOperationId', 'groupKey', 'summary', 'unchecked'];
+
+/** `Impact.services`, whose name other types use too. */
+const impactServices = /^ *services \{\n *serviceId\n *name\n *fate\n[^}]*\}\n/gm;
 
 /** Whether a server rejected a document for one of these fields. It validates first, so nothing was executed. */
 export const isNewerFieldError = (error: unknown): boolean =>
   error instanceof Error &&
-  newerFields.some((field) => error.message.startsWith(`Cannot query field "${field}" `));
+  (error.message.startsWith('Cannot query field "services" on type "Impact"') ||
+    newerFields.some((field) => error.message.startsWith(`Cannot query field "${field}" `)));
 
 /** The code generator prints each field on its own line. */
 export const withoutNewerFields = (document: string): string =>
   document
+    .replace(impactServices, '')
     .split('\n')
     .filter((line) => !newerFields.includes(line.trim()))
     .join('\n');

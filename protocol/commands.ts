@@ -34,6 +34,10 @@ const createSecretOrConfigFields = {
 /** `value` must equal the current value, because only labels can change. */
 const existingSecretOrConfigFields = { id: stringSchema, value: stringSchema, spec: dockerObjectSchema };
 
+/** The limit for each list of ReadLocalResources. */
+export const maxLocalResources = 10_000;
+const resourceListSchema = stringListSchema.check(z.maxLength(maxLocalResources));
+
 /** The command groups that SKEP_AGENT_ALLOW accepts. */
 export const groupNames = [
   'reads',
@@ -171,6 +175,12 @@ export const commands = {
     'registryAuth',
   ]),
   ReadJoinToken: defineCommand('read', 'secrets', { role: roleSchema }),
+  /** Reports which of these volumes, bind sources and images the host has. */
+  ReadLocalResources: defineCommand('read', 'disk', {
+    volumes: resourceListSchema,
+    paths: resourceListSchema,
+    images: resourceListSchema,
+  }),
   ReadNetworks: defineCommand('read', 'networks', { withoutServices }),
   ReadSecrets: defineCommand('read', 'swarm-secrets', { withoutServices }),
   /**

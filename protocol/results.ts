@@ -30,6 +30,7 @@ export const resultSchemas = {
   ReadDisk: disk.readDiskResult,
   ReadImage: services.readImageResult,
   ReadJoinToken: cluster.readJoinTokenResult,
+  ReadLocalResources: disk.readLocalResourcesResult,
   ReadNetworks: networks.readNetworksResult,
   ReadRemovable: disk.readRemovableResult,
   ReadSecrets: secrets.readSecretsOrConfigsResult,

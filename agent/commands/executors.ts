@@ -11,6 +11,7 @@ import { readCluster, readJoinToken, readUnlockKey, rotateJoinToken } from './cl
 import type { ExecutionResult } from './completion.ts';
 import { createDiskReader, freeDisk, readRemovable } from './disk.ts';
 import { CommandFailure } from './failure.ts';
+import { readLocalResources } from './local-resources.ts';
 import { initSwarm, joinSwarm, leaveSwarm, recoverSwarm, unlockSwarm } from './membership.ts';
 import { createNetwork, readNetworks, removeNetwork } from './networks.ts';
 import { readTasks, removeNode, updateNode } from './nodes.ts';
@@ -52,11 +53,13 @@ export type Execute = (body: CommandBody) => Promise<ExecutionResult>;
 /**
  * Creates the executors for one engine.
  *
+ * @param hostRoot - the folder at which the agent sees the host's files
  * @param serviceRules - the host access that services may have; none by default
  * @param update - replaces this agent's program
  */
 export function createExecute({
   engine,
+  hostRoot = '/',
   lastRead = createNodeCache(),
   serviceRules = createServiceRules({ allowsPrivileged: false, agentPaths: [] }),
   update = async () => {
@@ -64,6 +67,7 @@ export function createExecute({
   },
 }: {
   engine: Engine;
+  hostRoot?: string;
   lastRead?: NodeCache;
   serviceRules?: ServiceRules;
   update?: UpdateAgent;
@@ -98,6 +102,7 @@ export function createExecute({
     ReadDisk: readDiskOnce,
     ReadImage: (body) => readImage(engine, body),
     ReadJoinToken: (body) => readJoinToken(engine, body),
+    ReadLocalResources: (body) => readLocalResources(engine, body, hostRoot),
     ReadNetworks: (body) => readNetworks(engine, body),
     ReadRemovable: () => readRemovable(engine),
     ReadSecrets: (body) => readSecretsOrConfigs(engine, 'secrets', body),

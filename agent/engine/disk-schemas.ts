@@ -30,6 +30,9 @@ const containerSchema = z.object({
 });
 const volumeSchema = z.object({
   Name: z.string(),
+  Driver: nullableStringSchema,
+  /** These can contain passwords, so they never leave the agent. */
+  Options: labelsSchema,
   Labels: labelsSchema,
   UsageData: z.nullish(z.object({ Size: z.number(), RefCount: z.number() })),
 });

@@ -336,6 +336,9 @@ export function createEngine({
     },
     allContainers: () =>
       json((docker) => docker.listContainers({ all: true }), disk.allContainersSchema, diskList),
+    /** Unlike `images`, it does not compute shared sizes. */
+    imageNames: () => json((docker) => docker.listImages(), disk.imagesSchema, diskList),
+    volumes: () => json((docker) => docker.listVolumes(), disk.volumesSchema, diskList),
     unusedVolumes: () =>
       json((docker) => docker.listVolumes({ filters: { dangling: ['true'] } }), disk.volumesSchema, diskList),
     /** Does not force, so the engine refuses to remove anything that is running or in use. */

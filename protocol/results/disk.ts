@@ -49,3 +49,13 @@ export const freeDiskResult = z.object({
   /** What the engine refused to remove. */
   kept: z.array(z.object({ name: z.string(), reason: z.string() })),
 });
+
+/** Volumes and images that the host lacks are omitted, and so are paths that the agent cannot see. */
+export const readLocalResourcesResult = z.object({
+  /** `isShared`: it is network storage. */
+  volumes: z.array(z.object({ name: z.string(), isShared: z.boolean() })),
+  /** SHARED: on a network file system. SPECIAL: a socket, device or pipe. */
+  paths: z.array(z.object({ path: z.string(), state: z.enum(['MISSING', 'LOCAL', 'SHARED', 'SPECIAL']) })),
+  /** `isFromRegistry`: it was pulled or pushed. Null if the engine does not tell. */
+  images: z.array(z.object({ name: z.string(), isFromRegistry: z.nullable(z.boolean()) })),
+});

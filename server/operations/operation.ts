@@ -5,6 +5,7 @@ import type { OperationState } from '../../shared/operation-states.ts';
 import type { Actor } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
 import type { FailureInfo } from '../platform/failure.ts';
+import type { ServiceImpact } from './service-impact.ts';
 
 export const targetStates = ['PENDING', 'RUNNING', 'SUCCEEDED', 'FAILED', 'SKIPPED', 'UNKNOWN'] as const;
 export type TargetState = (typeof targetStates)[number];
@@ -68,6 +69,9 @@ export type Impact = {
   servicesWithGap: string[] | null;
   unplaceable: string[] | null;
   standaloneContainers: number | null;
+  /** These two are missing if tasks were not analyzed, and in operations of earlier versions. */
+  services?: ServiceImpact[];
+  unchecked?: string[];
 };
 
 export type Progress = { done: number; total: number; unit: string };

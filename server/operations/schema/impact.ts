@@ -1,6 +1,51 @@
 // The `Impact` type: the expected effect of an operation in numbers.
-import { builder } from '../../graphql/builder.ts';
+import { builder, toEnumValues } from '../../graphql/builder.ts';
 import type { Impact } from '../operation.ts';
+import { type LocalData, type ServiceImpact, serviceFates } from '../service-impact.ts';
+
+const ServiceFateEnum = builder.enumType('ServiceFate', {
+  description: 'From harmless to worst.',
+  values: toEnumValues(serviceFates),
+});
+
+const LocalDataRef = builder.objectRef<LocalData>('LocalData').implement({
+  description: 'A volume or bind mount whose data is on one node.',
+  fields: (t) => ({
+    kind: t.exposeString('kind', { description: 'VOLUME or BIND.' }),
+    source: t.exposeString('source', { description: 'The volume’s name, or the path on the host.' }),
+    nodeId: t.exposeID('nodeId'),
+    hostname: t.exposeString('hostname'),
+  }),
+});
+
+export const ServiceImpactRef = builder.objectRef<ServiceImpact>('ServiceImpact').implement({
+  description: 'What a change means for one service.',
+  fields: (t) => ({
+    serviceId: t.exposeID('serviceId'),
+    name: t.exposeString('name'),
+    fate: t.expose('fate', { type: ServiceFateEnum, description: 'The worst that can happen.' }),
+    isCertain: t.exposeBoolean('isCertain', {
+      description: 'False if the fate depends on the nodes that Docker chooses.',
+    }),
+    summary: t.exposeString('summary', { description: 'The fate and its cause in one sentence.' }),
+    runningBefore: t.exposeInt('runningBefore'),
+    minRunning: t.exposeInt('minRunning', { description: 'The fewest tasks that run during the change.' }),
+    tasksStopping: t.exposeInt('tasksStopping'),
+    tasksMoving: t.exposeInt('tasksMoving', { description: 'The stopping tasks that need another node.' }),
+    tasksUnplaced: t.exposeInt('tasksUnplaced', {
+      description: 'The moving tasks whose replacements cannot run, at worst.',
+    }),
+    reason: t.exposeString('reason', { nullable: true, description: 'Why replacements cannot run.' }),
+    likelyNodes: t.exposeStringList('likelyNodes', {
+      description: 'Hostnames of up to three nodes that are likely to get its tasks.',
+    }),
+    localData: t.expose('localData', {
+      type: [LocalDataRef],
+      description: 'The data of the stopping tasks, also if they do not move.',
+    }),
+    unchecked: t.exposeStringList('unchecked', { description: 'What Skep could not check for it.' }),
+  }),
+});
 
 const nullableInt = { nullable: true } as const;
 export const ImpactRef = builder.objectRef<Impact>('Impact').implement({
@@ -30,7 +75,18 @@ export const ImpactRef = builder.objectRef<Impact>('Impact').implement({
     unplaceable: t.exposeStringList('unplaceable', {
       nullable: true,
       description:
-        'Names of services that do not fit on the remaining Ready and ACTIVE nodes. Checked for each service alone: constraints (`==`, `!=`) on node.id, node.hostname, node.role, node.labels, engine.labels, node.platform.os and node.platform.arch; platforms; replicas per node; CPU and memory reservations. Not checked: node.ip, plugins, generic resources, host-mode ports.',
+        'Names of services of which a task cannot start elsewhere, or may not. All moving tasks are placed together. `services` has the reasons.',
+    }),
+    services: t.field({
+      type: [ServiceImpactRef],
+      nullable: true,
+      description: 'The services of which a task stops, the worst fate first.',
+      resolve: ({ services }) => services,
+    }),
+    unchecked: t.stringList({
+      nullable: true,
+      description: 'What Skep could not check, such as the volumes of a node whose agent is too old.',
+      resolve: ({ unchecked }) => unchecked,
     }),
     standaloneContainers: t.exposeInt('standaloneContainers', {
       nullable: true,

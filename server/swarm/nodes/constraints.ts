@@ -59,14 +59,20 @@ export const parseConstraint = (text: string): Constraint | null => {
 };
 
 /** Values are compared case-insensitively. An unknown key matches no node, with either operator. */
-export const matchesConstraint = (text: string, node: NodeObservation): boolean => {
+export const createConstraintMatcher = (text: string): ((node: NodeObservation) => boolean) => {
   const constraint = parseConstraint(text);
-  if (!constraint) return true;
+  if (!constraint) return () => true;
   const { key, isEqual, value } = constraint;
-  if (key.toLowerCase() === 'node.ip') return isAddressIn(node.status.address, value) === isEqual;
-  const actual = getAttribute(node, key);
-  return actual !== undefined && (actual.toLowerCase() === value.toLowerCase()) === isEqual;
+  if (key.toLowerCase() === 'node.ip') return (node) => isAddressIn(node.status.address, value) === isEqual;
+  const expected = value.toLowerCase();
+  return (node) => {
+    const actual = getAttribute(node, key);
+    return actual !== undefined && (actual.toLowerCase() === expected) === isEqual;
+  };
 };
+
+export const matchesConstraint = (text: string, node: NodeObservation): boolean =>
+  createConstraintMatcher(text)(node);
 
 /** Whether all constraints let a task run on the node. */
 export const matchesAllConstraints = (constraints: readonly string[], node: NodeObservation): boolean =>

@@ -1,10 +1,14 @@
-// Finds the tasks that a label change moves: those of services whose constraints the node no longer matches.
+// Previews the tasks that a label change moves: those of services whose constraints the node no longer matches.
 
-import type { Warning } from '../../operations/operation.ts';
+import type { Impact, Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { formatNames } from './impact/format-names.ts';
+import { computeImpact } from './impact/impact.ts';
+import type { ImpactState } from './impact/state.ts';
+import { toImpact, warnAboutLocalData, warnAboutUnchecked, warnAboutUnplaceable } from './impact/warnings.ts';
 import { isEligibleNode } from './placement.ts';
-import type { Workload, WorkloadReader } from './workload.ts';
+import type { WorkloadReader } from './workload.ts';
 
 type LabelChange = { set: readonly { key: string; value: string }[]; remove: readonly string[] };
 
@@ -15,32 +19,11 @@ export type CachedServices = {
   hasFailed(clusterId: string): boolean;
 };
 
-const maxNamedServices = 10;
-
-const applyLabelChange = (node: NodeObservation, { set, remove }: LabelChange): NodeObservation => {
+const applyLabelChange = (node: NodeObservation, { set, remove }: LabelChange): Record<string, string> => {
   const labels = new Map(Object.entries(node.labels));
   for (const key of remove) labels.delete(key);
   for (const { key, value } of set) labels.set(key, value);
-  return { ...node, labels: Object.fromEntries(labels) };
-};
-
-/**
- * Returns the services whose running tasks no longer fit on the node after the change, with their task
- * counts.
- */
-export const findDisplacedServices = (
-  { services, tasks }: Workload,
-  node: NodeObservation,
-  change: LabelChange,
-): { name: string; tasks: number }[] => {
-  const after = applyLabelChange(node, change);
-  return services.flatMap((service) => {
-    if (!isEligibleNode(service, node) || isEligibleNode(service, after)) return [];
-    const count = tasks.filter(
-      ({ serviceId, nodeId }) => serviceId === service.id && nodeId === node.id,
-    ).length;
-    return count > 0 ? [{ name: service.name, tasks: count }] : [];
-  });
+  return Object.fromEntries(labels);
 };
 
 /** Whether no cached service has a constraint on any of the labels, so that no task moves. */
@@ -57,47 +40,60 @@ export const isUnusedByConstraints = (
       constraints.some((constraint) => labels.some((label) => constraint.toLowerCase().includes(label))),
     );
 };
-export const emptyWorkload: Workload = { services: [], tasks: [] };
 
-/**
- * Returns the workload, or the failure to read it. It runs in parallel with the read of the nodes, so that it
- * adds no delay.
- */
-export const tryReadWorkload = (workload: WorkloadReader, clusterId: string): Promise<Workload | Failure> =>
-  workload.ofCluster(clusterId).catch(catchFailure);
-
-/**
- * Returns TASKS_MOVE for each node whose tasks move. If the workload cannot be read, it returns the warning
- * WORKLOAD_UNKNOWN, because a label can still be set.
- */
-export const warnAboutTaskMoves = (
-  workload: Workload | Failure,
-  nodes: readonly NodeObservation[],
-  change: LabelChange,
+/** @param services the services of which a task stops on any node. */
+const warnAboutNode = (
+  { services, tasks }: Pick<ImpactState, 'services' | 'tasks'>,
+  after: NodeObservation,
 ): Warning[] => {
-  const changed = nodes.filter(
-    ({ labels }) =>
-      change.set.some(({ key, value }) => labels[key] !== value) ||
-      change.remove.some((key) => Object.hasOwn(labels, key)),
-  );
-  if (changed.length === 0) return [];
-  if (workload instanceof Failure)
-    return [
-      {
-        code: 'WORKLOAD_UNKNOWN',
-        message: `Skep could not find out which tasks move: ${workload.message}`,
-        target: null,
-      },
-    ];
-  return changed.flatMap((node) => {
-    const moved = findDisplacedServices(workload, node, change);
-    if (moved.length === 0) return [];
-    const named = moved
-      .slice(0, maxNamedServices)
-      .map(({ name, tasks }) => `${name} (${tasks} ${tasks === 1 ? 'task' : 'tasks'})`);
-    const more =
-      moved.length > maxNamedServices ? ` and ${moved.length - maxNamedServices} more services` : '';
-    const message = `${node.hostname} no longer matches the constraints of ${named.join(', ')}${more}; their tasks move, or wait if no node matches`;
-    return [{ code: 'TASKS_MOVE', message, target: node.id }];
+  const tasksOnNode = tasks.filter(({ nodeId }) => nodeId === after.id);
+  const named = services.flatMap((service) => {
+    const count = tasksOnNode.filter(({ serviceId }) => serviceId === service.id).length;
+    if (count === 0 || isEligibleNode(service, after)) return [];
+    return [`${service.name} (${count} ${count === 1 ? 'task' : 'tasks'})`];
   });
+  if (named.length === 0) return [];
+  const message = `${after.hostname} no longer matches the constraints of ${formatNames(named)}; their tasks move, or wait if no node matches`;
+  return [{ code: 'TASKS_MOVE', message, target: after.id }];
+};
+
+/**
+ * Warns with TASKS_MOVE for each node whose tasks move. If the workload cannot be read, it warns with
+ * WORKLOAD_UNKNOWN, because a label can still be set.
+ * @param nodes all nodes of the cluster.
+ */
+export const previewLabelChange = async (
+  workload: WorkloadReader,
+  clusterId: string,
+  nodes: readonly NodeObservation[],
+  targets: readonly NodeObservation[],
+  change: LabelChange,
+): Promise<{ impact?: Impact; warnings: Warning[] }> => {
+  const changed = targets
+    .filter(
+      ({ labels }) =>
+        change.set.some(({ key, value }) => labels[key] !== value) ||
+        change.remove.some((key) => Object.hasOwn(labels, key)),
+    )
+    .map((node) => ({ ...node, labels: applyLabelChange(node, change) }));
+  if (changed.length === 0) return { warnings: [] };
+  const labels = new Map(changed.map((node) => [node.id, node.labels]));
+  const state = await workload.readImpactState(clusterId, nodes, [...labels.keys()]).catch(catchFailure);
+  if (state instanceof Failure) {
+    const message = `Skep could not find out which tasks move: ${state.message}`;
+    return { warnings: [{ code: 'WORKLOAD_UNKNOWN', message, target: null }] };
+  }
+  const analysis = await computeImpact(state, { kind: 'RELABEL', labels });
+  if (analysis.services.length === 0) return { warnings: [] };
+  const affectedIds = new Set(analysis.services.map(({ serviceId }) => serviceId));
+  const services = state.services.filter(({ id }) => affectedIds.has(id));
+  return {
+    impact: toImpact(analysis),
+    warnings: [
+      ...changed.flatMap((node) => warnAboutNode({ services, tasks: state.tasks }, node)),
+      ...warnAboutLocalData(analysis, 'Move the data first'),
+      ...warnAboutUnplaceable(analysis),
+      ...warnAboutUnchecked(analysis),
+    ],
+  };
 };

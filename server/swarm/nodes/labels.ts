@@ -5,13 +5,7 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { NodeUpdater } from './change.ts';
-import {
-  type CachedServices,
-  emptyWorkload,
-  isUnusedByConstraints,
-  tryReadWorkload,
-  warnAboutTaskMoves,
-} from './label-moves.ts';
+import { type CachedServices, isUnusedByConstraints, previewLabelChange } from './label-moves.ts';
 import { type NodesPlan, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
 import type { WorkloadReader } from './workload.ts';
@@ -90,12 +84,7 @@ export const updateNodeLabelsAction = ({
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds, set, remove }, { dryRun }) => {
       // No check here refuses the change, so only a dry run always reads the cluster again.
-      const [state, running] = await Promise.all([
-        dryRun ? change.readForChange(clusterId) : change.readRecentForChange(clusterId),
-        !dryRun && isUnusedByConstraints(cache, clusterId, { set, remove })
-          ? emptyWorkload
-          : tryReadWorkload(workload, clusterId),
-      ]);
+      const state = await (dryRun ? change.readForChange(clusterId) : change.readRecentForChange(clusterId));
       const nodes = requireNodes(state, nodeIds);
       const warnings = nodes.flatMap((node) =>
         remove
@@ -106,7 +95,9 @@ export const updateNodeLabelsAction = ({
             target: node.id,
           })),
       );
-      return { warnings: [...warnings, ...warnAboutTaskMoves(running, nodes, { set, remove })] };
+      if (!dryRun && isUnusedByConstraints(cache, clusterId, { set, remove })) return { warnings };
+      const preview = await previewLabelChange(workload, clusterId, state.nodes, nodes, { set, remove });
+      return { ...preview, warnings: [...warnings, ...preview.warnings] };
     },
     onlyCommands: true,
     execute: (run, { clusterId, set, remove }) =>

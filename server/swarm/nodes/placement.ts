@@ -12,7 +12,6 @@ import {
 import { type Predicate, predicate } from './predicate.ts';
 import type { TaskRequirements } from './task-requirements.ts';
 import { hasNotEnded } from './tasks.ts';
-import type { Service } from './workload.ts';
 
 export const placementRules = [
   'AVAILABILITY',
@@ -112,7 +111,7 @@ const architectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch
 const normalizeArchitecture = (name: string): string =>
   architectures[name.toLowerCase()] ?? name.toLowerCase();
 
-const fitsPlatform = ({ platforms }: TaskRequirements, { platform }: NodeObservation): boolean =>
+export const fitsPlatform = ({ platforms }: TaskRequirements, { platform }: NodeObservation): boolean =>
   platforms.length === 0 ||
   platforms.some(
     ({ os, architecture }) =>
@@ -122,7 +121,7 @@ const fitsPlatform = ({ platforms }: TaskRequirements, { platform }: NodeObserva
   );
 
 /** `x` also matches `x:latest`. A node that lists no log drivers is assumed to have all of them. */
-const hasPlugin = ({ plugins }: NodeObservation, required: string): boolean => {
+export const hasPlugin = ({ plugins }: NodeObservation, required: string): boolean => {
   const [type = '', name = ''] = required.split(/\/(.*)/s);
   const installed = plugins.filter((plugin) => plugin.type === type).map((plugin) => plugin.name);
   return (
@@ -243,10 +242,6 @@ export const findRefusals = (
 /** Whether the service's constraints and platforms allow its tasks on the node. */
 export const isEligibleNode = (service: TaskRequirements, node: NodeObservation): boolean =>
   matchesAllConstraints(service.constraints, node) && fitsPlatform(service, node);
-
-/** A global service runs one task per node, so its tasks stop and start but never move. */
-export const isGlobal = ({ modes }: Pick<Service, 'modes'>): boolean =>
-  modes.some((mode) => mode.startsWith('Global'));
 
 /** Returns how many more tasks of the service fit on the node. */
 export const countFreeSlots = (

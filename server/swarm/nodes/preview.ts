@@ -1,95 +1,23 @@
 // Previews the effect of a drain on running tasks, based on a new read, before anything is changed.
 
 import type { Impact, Warning } from '../../operations/operation.ts';
+import { compareServiceImpacts, type ServiceImpact } from '../../operations/service-impact.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { computeCapacities, countFreeSlots, isGlobal } from './placement.ts';
+import { buildClusterModel } from './impact/cluster-model.ts';
+import type { DrainOptions } from './impact/displace.ts';
+import { formatNames } from './impact/format-names.ts';
+import { analyzeChange, type ImpactAnalysis } from './impact/impact.ts';
+import type { ImpactState } from './impact/state.ts';
+import { toPreview } from './impact/warnings.ts';
 import { noImpact } from './role-rules.ts';
-import { hasNotEnded } from './tasks.ts';
-import type { Service, StandaloneContainers, Workload, WorkloadReader } from './workload.ts';
+import type { StandaloneContainers, WorkloadReader } from './workload.ts';
 
-/** A warning lists at most this many names. The impact lists all of them. */
-const maxNamesInWarning = 10;
+/** `analysis` is null if the workload could not be read. */
+export type DrainPreview = { impact: Impact; warnings: Warning[]; analysis: ImpactAnalysis | null };
 
-const formatNames = (names: readonly string[], count = names.length): string => {
-  const named = names.slice(0, maxNamesInWarning);
-  return `${named.join(', ')}${count > named.length ? ` and ${count - named.length} more` : ''}`;
-};
-
-export type TaskMoves = {
-  tasksMoving: number;
-  /** Sorted service names. */
-  servicesWithGap: string[];
-  unplaceable: string[];
-  /** Global services that will run nowhere. */
-  stopping: string[];
-};
-
-/**
- * @param nodes all nodes of the cluster.
- * @param leaving ids of the nodes to drain. A service is `unplaceable` if the remaining nodes fit fewer of
- * its tasks than have to move. Each service is evaluated on its own, so two services that fit individually
- * may not fit together.
- */
-export const computeTaskMoves = (
-  { services, tasks }: Workload,
-  nodes: readonly NodeObservation[],
-  leaving: ReadonlySet<string>,
-): TaskMoves => {
-  const running = tasks.filter((task) => task.nodeId !== null && hasNotEnded(task));
-  const capacities = computeCapacities(
-    nodes.filter(({ id }) => !leaving.has(id)),
-    services,
-    running,
-  );
-  const countRemainingSlots = (service: Service): number =>
-    capacities.reduce((sum, capacity) => sum + countFreeSlots(service, service.id, capacity), 0);
-  const moves: TaskMoves = { tasksMoving: 0, servicesWithGap: [], unplaceable: [], stopping: [] };
-  for (const service of [...services].sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    const serviceTasks = running.filter(({ serviceId }) => serviceId === service.id);
-    const moving = serviceTasks.filter(({ nodeId }) => nodeId !== null && leaving.has(nodeId));
-    if (moving.length === 0) continue;
-    const areAllMoving = moving.length === serviceTasks.length;
-    if (isGlobal(service)) {
-      if (areAllMoving) moves.stopping.push(service.name);
-      continue;
-    }
-    moves.tasksMoving += moving.length;
-    if (areAllMoving) moves.servicesWithGap.push(service.name);
-    if (countRemainingSlots(service) < moving.length) moves.unplaceable.push(service.name);
-  }
-  return moves;
-};
-
-const toMoveWarnings = ({ servicesWithGap, unplaceable, stopping }: TaskMoves): Warning[] => [
-  ...(servicesWithGap.length > 0
-    ? [
-        {
-          code: 'SERVICE_GAP',
-          message: `all running tasks of ${formatNames(servicesWithGap)} are on these nodes; the services pause, because a new task starts only after the old one has stopped`,
-          target: null,
-        },
-      ]
-    : []),
-  ...(unplaceable.length > 0
-    ? [
-        {
-          code: 'UNPLACEABLE',
-          message: `no other active node has room for all tasks of ${formatNames(unplaceable)}, so they will wait`,
-          target: null,
-        },
-      ]
-    : []),
-  ...(stopping.length > 0
-    ? [
-        {
-          code: 'GLOBAL_STOPS',
-          message: `${formatNames(stopping)} runs one task per node and will not run elsewhere`,
-          target: null,
-        },
-      ]
-    : []),
-];
+type Batches = readonly (readonly NodeObservation[])[];
 
 const warnAboutStandaloneContainers = (
   { id, hostname }: NodeObservation,
@@ -108,23 +36,62 @@ const warnAboutStandaloneContainers = (
       : [
           {
             code: 'CONTAINERS_STAY',
-            message: `${found.standalone} running containers without a service stay on ${hostname}: ${formatNames(found.names, found.standalone)}`,
+            message: `${found.standalone} running containers without a service stay on ${hostname}: ${formatNames(found.names, 10, found.standalone)}`,
             target: id,
           },
         ];
 
+/** Keeps the worse fate, and adds up the tasks and the data. */
+const mergeServiceImpacts = (a: ServiceImpact, b: ServiceImpact): ServiceImpact => {
+  const worse = compareServiceImpacts(a, b) < 0 ? a : b;
+  return {
+    ...worse,
+    minRunning: Math.min(a.minRunning, b.minRunning),
+    tasksStopping: a.tasksStopping + b.tasksStopping,
+    tasksMoving: a.tasksMoving + b.tasksMoving,
+    tasksUnplaced: Math.max(a.tasksUnplaced, b.tasksUnplaced),
+    localData: [...a.localData, ...b.localData],
+    reason: worse.reason ?? a.reason ?? b.reason,
+    unchecked: [...new Set([...a.unchecked, ...b.unchecked])],
+  };
+};
+
+/** Analyzes each batch against the current state. Tasks that earlier batches have moved are not followed. */
+export const analyzeBatches = async (
+  state: ImpactState,
+  batches: Batches,
+  options: DrainOptions,
+): Promise<ImpactAnalysis> => {
+  const model = await buildClusterModel(state);
+  const isBrief = batches.length > 20;
+  const services = new Map<string, ServiceImpact>();
+  await mapInSlices(batches, async (batch) => {
+    const change = { kind: 'DRAIN', nodeIds: batch.map(({ id }) => id), ...options } as const;
+    for (const service of (await analyzeChange(model, change, isBrief)).services) {
+      const earlier = services.get(service.serviceId);
+      services.set(service.serviceId, earlier ? mergeServiceImpacts(earlier, service) : service);
+    }
+  });
+  const unchanged = await analyzeChange(model, { kind: 'DRAIN', nodeIds: [] });
+  return { ...unchanged, services: [...services.values()].sort(compareServiceImpacts) };
+};
+
 /**
- * Returns the impact and warnings of draining these nodes. A failed read never blocks the drain; it yields a
- * null value and a warning.
+ * Returns the impact and warnings of draining one batch of nodes after the other, each of which returns before
+ * the next. A failed read never blocks the drain; it yields null values and a warning.
+ * @param nodes all nodes of the cluster.
  */
-export const previewDrain = async (
+export const previewRoll = async (
   workload: WorkloadReader,
   clusterId: string,
   nodes: readonly NodeObservation[],
-  targets: readonly NodeObservation[],
-): Promise<{ impact: Impact; warnings: Warning[] }> => {
-  const [read, standaloneByNode] = await Promise.all([
-    workload.ofCluster(clusterId).catch(catchFailure),
+  batches: Batches,
+  options: DrainOptions = {},
+): Promise<DrainPreview> => {
+  const targets = batches.flat();
+  const targetIds = targets.map(({ id }) => id);
+  const [state, standaloneByNode] = await Promise.all([
+    workload.readImpactState(clusterId, nodes, targetIds).catch(catchFailure),
     Promise.all(targets.map(async (node) => ({ node, found: await workload.standalone(node.id) }))),
   ]);
   const counts = standaloneByNode.flatMap(({ found }) => (found === null ? [] : [found.standalone]));
@@ -133,22 +100,28 @@ export const previewDrain = async (
   const containerWarnings = standaloneByNode.flatMap(({ node, found }) =>
     warnAboutStandaloneContainers(node, found),
   );
-  if (read instanceof Failure)
+  if (state instanceof Failure) {
+    const message = `Skep could not read what runs there: ${state.message}`;
     return {
       impact: { ...noImpact, standaloneContainers },
-      warnings: [
-        {
-          code: 'PREVIEW_INCOMPLETE',
-          message: `Skep could not read what runs there: ${read.message}`,
-          target: null,
-        },
-        ...containerWarnings,
-      ],
+      warnings: [{ code: 'PREVIEW_INCOMPLETE', message, target: null }, ...containerWarnings],
+      analysis: null,
     };
-  const moves = computeTaskMoves(read, nodes, new Set(targets.map(({ id }) => id)));
-  const { tasksMoving, servicesWithGap, unplaceable } = moves;
+  }
+  const analysis = await analyzeBatches(state, batches, options);
+  const { impact, warnings } = toPreview(analysis, options);
   return {
-    impact: { ...noImpact, tasksMoving, servicesWithGap, unplaceable, standaloneContainers },
-    warnings: [...toMoveWarnings(moves), ...containerWarnings],
+    impact: { ...impact, standaloneContainers },
+    warnings: [...warnings, ...containerWarnings],
+    analysis,
   };
 };
+
+/** Like `previewRoll`, for nodes that are all drained in the end. */
+export const previewDrain = (
+  workload: WorkloadReader,
+  clusterId: string,
+  nodes: readonly NodeObservation[],
+  targets: readonly NodeObservation[],
+  options: DrainOptions = {},
+): Promise<DrainPreview> => previewRoll(workload, clusterId, nodes, [targets], options);

@@ -2,9 +2,14 @@
 // host.
 import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
+import type { Json } from '../../../shared/json.ts';
 import type { HostDeps } from '../../hosts/deps.ts';
-import { ignoreFailure } from '../../platform/failure.ts';
+import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { readHostResources } from './impact/read-resources.ts';
+import { type ImpactState, toImpactService, toPartialImpactService } from './impact/state.ts';
 import type { ExplainKills } from './out-of-memory.ts';
 import { parseTasks, type Task } from './tasks.ts';
 
@@ -29,19 +34,63 @@ export const createWorkloadReader = ({
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
     explainKills: ExplainKills;
   }) => {
+  const ofCluster = async (clusterId: string): Promise<Workload> => {
+    const { services, tasks } = await queryManager(
+      deps,
+      clusterId,
+      { kind: 'ReadWorkload' },
+      previewTimeoutMs,
+    );
+    return { services, tasks: tasks.map((task) => ({ ...task, state: task.state.toUpperCase() })) };
+  };
+  const readSpecs = async (clusterId: string) => {
+    const body = { kind: 'ReadServices', ofService: null } as const;
+    const { services } = await queryManager(deps, clusterId, body, previewTimeoutMs);
+    const parsed = await mapInSlices(services, ({ ID, Spec }) => toImpactService(String(ID), Spec as Json));
+    return new Map(parsed.map((service) => [service.id, service]));
+  };
+  const readResources = readHostResources.bind(null, { hosts, agentConnections, commands: deps.commands });
+
   return {
     /**
      * Reads the cluster's services and tasks.
      * @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's error.
      */
-    ofCluster: async (clusterId: string): Promise<Workload> => {
-      const { services, tasks } = await queryManager(
-        deps,
-        clusterId,
-        { kind: 'ReadWorkload' },
-        previewTimeoutMs,
+    ofCluster,
+    readResources,
+    /**
+     * Reads what `computeImpact` needs for a change of the nodes in `targetIds`.
+     * @throws Failure like `ofCluster`.
+     */
+    readImpactState: async (
+      clusterId: string,
+      nodes: readonly NodeObservation[],
+      targetIds: readonly string[],
+    ): Promise<ImpactState> => {
+      const [{ services: listed, tasks }, specs] = await Promise.all([
+        ofCluster(clusterId),
+        readSpecs(clusterId).catch(catchFailure),
+      ]);
+      const services = listed.map(
+        (service) =>
+          (specs instanceof Failure ? null : specs.get(service.id)) ?? toPartialImpactService(service),
       );
-      return { services, tasks: tasks.map((task) => ({ ...task, state: task.state.toUpperCase() })) };
+      const targets = new Set(targetIds);
+      const affectedIds = new Set(
+        tasks.filter(({ nodeId }) => targets.has(nodeId ?? '')).map(({ serviceId }) => serviceId),
+      );
+      const affected = services.filter(({ id }) => affectedIds.has(id));
+      const unchecked =
+        specs instanceof Failure && affected.length > 0
+          ? [`volumes, bind mounts, images and host ports (${specs.message})`]
+          : [];
+      return {
+        nodes,
+        services,
+        tasks,
+        resources: await readResources({ nodes, tasks }, affected),
+        unchecked,
+      };
     },
     /**
      * Reads all tasks of the node, including ended ones.

@@ -1,9 +1,10 @@
 // Shows the result of an action's dry run: impact figures, affected services, warnings, and guards that can
 // be overridden.
 import type { Guard } from '../../generated/documents.ts';
+import { ImpactTable } from '../impact/impact-table.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { Checkbox } from '../ui/field.tsx';
-import { formatNames, plural } from '../ui/format.ts';
+import { plural } from '../ui/format.ts';
 
 type Impact = NonNullable<LiveOperation['impact']>;
 type Figure = { value: string | number; text: string; isBad?: boolean };
@@ -40,19 +41,18 @@ const getFigures = (impact: Impact): Figure[] => {
 };
 
 const ImpactDetails = ({ impact }: { impact: Impact }) => {
-  const { servicesWithGap, unplaceable, standaloneContainers } = impact;
-  const lines = [
-    servicesWithGap?.length &&
-      `Interrupted until their tasks have started elsewhere: ${formatNames(servicesWithGap, 'service', 8)}.`,
-    unplaceable?.length && `No other node can run ${formatNames(unplaceable, 'service', 8)}.`,
-    standaloneContainers &&
-      `${plural(standaloneContainers, 'container')} outside the swarm ${standaloneContainers === 1 ? 'stays' : 'stay'}.`,
-  ].filter((line) => typeof line === 'string');
-  return lines.map((line) => (
-    <p key={line} className="small quiet">
-      {line}
-    </p>
-  ));
+  const { standaloneContainers } = impact;
+  return (
+    <>
+      <ImpactTable impact={impact} />
+      {standaloneContainers ? (
+        <p className="small quiet">
+          {plural(standaloneContainers, 'container')} outside the swarm{' '}
+          {standaloneContainers === 1 ? 'stays' : 'stay'}.
+        </p>
+      ) : null}
+    </>
+  );
 };
 
 export const DryRunResult = ({
@@ -84,7 +84,7 @@ export const DryRunResult = ({
       )}
       {impact && <ImpactDetails impact={impact} />}
       {warnings.map(({ code, message, target }) => (
-        <div key={`${code} ${target}`} className="warning" data-code={code}>
+        <div key={`${code} ${target} ${message}`} className="warning" data-code={code}>
           {message}
         </div>
       ))}

@@ -1,0 +1,52 @@
+// Describes what a change means for one service. An operation stores these with its impact.
+
+/** From harmless to worst. */
+export const serviceFates = {
+  UNAFFECTED: 'As many tasks run as before, at all times.',
+  DEGRADED: 'Fewer tasks run for a while, but at least one.',
+  INTERRUPTED: 'No task runs for a while.',
+  UNPLACEABLE: 'Tasks stop, and their replacements cannot run.',
+  LEAVES_DATA: 'Tasks start on another node, without the data that they have now.',
+} as const;
+export type ServiceFate = keyof typeof serviceFates;
+
+/** A volume or a bind-mounted folder that exists only on one node. */
+export type LocalData = { kind: 'VOLUME' | 'BIND'; source: string; nodeId: string; hostname: string };
+
+export type ServiceImpact = {
+  serviceId: string;
+  name: string;
+  mode: 'REPLICATED' | 'GLOBAL' | 'REPLICATED_JOB' | 'GLOBAL_JOB';
+  /** The worst that can happen. */
+  fate: ServiceFate;
+  /** False if the fate depends on the scheduler's choice. */
+  isCertain: boolean;
+  runningBefore: number;
+  /** The fewest tasks that run at any time during the change. */
+  minRunning: number;
+  tasksStopping: number;
+  /** The stopping tasks that need another node. */
+  tasksMoving: number;
+  /** The moving tasks whose replacements cannot run, at worst. */
+  tasksUnplaced: number;
+  /** The hostnames of the first few nodes that are likely to get the tasks. */
+  likelyNodes: string[];
+  /** The data of the stopping tasks, also if they do not move. */
+  localData: LocalData[];
+  /** Whether its constraints allow no node other than the affected ones. */
+  isTied: boolean;
+  /** Why replacements cannot run. */
+  reason: string | null;
+  summary: string;
+  /** What could not be checked for this service. */
+  unchecked: string[];
+};
+
+const fates = Object.keys(serviceFates);
+
+/** Returns a higher number for a worse fate. */
+export const getFateRank = (fate: ServiceFate): number => fates.indexOf(fate);
+
+/** Sorts the worst first, then by name. */
+export const compareServiceImpacts = (a: ServiceImpact, b: ServiceImpact): number =>
+  getFateRank(b.fate) - getFateRank(a.fate) || (a.name < b.name ? -1 : 1);

@@ -1,0 +1,131 @@
+// Decides which mounts of a service hold data that stays on a node when a task moves. All functions are pure.
+
+import type { ResultOf } from '../../../../protocol/results.ts';
+import { getAtPath, type Json } from '../../../../shared/json.ts';
+import { isNetworkVolume } from '../../../../shared/network-storage.ts';
+import { canonicalizePath, isEnginePath } from '../../../../shared/spec-policy/host-paths.ts';
+import type { LocalData } from '../../../operations/service-impact.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+
+/** A service label: `true`, or a comma-separated list of the sources or targets of mounts. */
+export const disposableLabel = 'skep.disposable-volumes';
+
+/** A named volume or a bind mount, as the spec declares it. */
+export type StorageMount = {
+  kind: LocalData['kind'];
+  /** A volume's name or a host path. It may contain templates such as `{{.Task.Slot}}`. */
+  source: string;
+  /** False for disposable mounts, read-only bind mounts and the host's system files. */
+  holdsData: boolean;
+  /** Whether the spec asks for network storage. An existing volume of that name takes precedence. */
+  isDeclaredShared: boolean;
+  /** Whether Docker rejects the task on a node that lacks the source. */
+  mustExist: boolean;
+};
+
+/** Which of the services' volumes, bind sources and images a host has. */
+export type HostResources = {
+  volumes: ReadonlyMap<string, { isShared: boolean }>;
+  /** A path that the agent cannot see is missing here. */
+  paths: ReadonlyMap<string, ResultOf<'ReadLocalResources'>['paths'][number]['state']>;
+  images: ReadonlyMap<string, { isFromRegistry: boolean | null }>;
+};
+
+type WithMounts = { mounts: readonly StorageMount[] };
+
+/** Every host has its own version of these, and that is why a task mounts them. */
+const systemPaths =
+  /^\/(?:(?:dev|sys|run|boot|lib\/modules|usr\/lib\/modules)(?:\/|$)|var\/log$|etc\/(?:localtime|timezone|hostname|hosts|machine-id|os-release|resolv\.conf)$)/;
+const isSystemPath = (path: string): boolean => systemPaths.test(canonicalizePath(path));
+/** Docker's own folder also contains volumes, which some services bind directly. */
+const isEngineFile = (path: string): boolean =>
+  isEnginePath(path) && !/^\/var\/lib\/docker\/volumes\/./.test(canonicalizePath(path));
+
+/** Each task gets a new volume, as with an anonymous one. */
+const perTaskTemplate = /\{\{[^}]*\.Task\.(?:ID|Name)\b/;
+
+const isDisposable = (label: string | undefined, { Source, Target }: Json): boolean => {
+  if (label === undefined) return false;
+  if (/^\s*(?:true|yes|1|all|)\s*$/i.test(label)) return true;
+  return label.split(/[\s,]+/).some((name) => name === Source || name === Target);
+};
+
+/**
+ * Leaves out tmpfs, anonymous volumes and cluster volumes, which tie no task to a node.
+ * @param mounts the `Mounts` of a ContainerSpec.
+ * @param disposable the value of the service's `disposableLabel`.
+ */
+export const classifyMounts = (mounts: readonly Json[], disposable: string | undefined): StorageMount[] =>
+  mounts.flatMap((mount): StorageMount[] => {
+    const source = typeof mount.Source === 'string' ? mount.Source : '';
+    // The engine's default type is bind.
+    const type = String(mount.Type || 'bind').toLowerCase();
+    if (source === '' || perTaskTemplate.test(source)) return [];
+    const isKept = !isDisposable(disposable, mount);
+    if (type === 'bind') {
+      const isEngine = isEngineFile(source);
+      return [
+        {
+          kind: 'BIND',
+          source,
+          holdsData: isKept && mount.ReadOnly !== true && !isEngine && !isSystemPath(source),
+          isDeclaredShared: false,
+          mustExist: !isEngine && getAtPath(mount, 'BindOptions.CreateMountpoint') !== true,
+        },
+      ];
+    }
+    const driver = String(getAtPath(mount, 'VolumeOptions.DriverConfig.Name') ?? '');
+    const options = (getAtPath(mount, 'VolumeOptions.DriverConfig.Options') ?? {}) as Record<string, string>;
+    if (type !== 'volume' || options.type === 'tmpfs') return [];
+    const isDeclaredShared = isNetworkVolume(driver, options);
+    return [{ kind: 'VOLUME', source, holdsData: isKept, isDeclaredShared, mustExist: false }];
+  });
+
+/** Whether the spec alone says that the service has local data. `findLocalData` also asks the hosts. */
+export const hasLocalData = ({ mounts }: WithMounts): boolean =>
+  mounts.some(({ holdsData, isDeclaredShared }) => holdsData && !isDeclaredShared);
+
+type TemplateContext = {
+  service: { id: string; name: string };
+  node: Pick<NodeObservation, 'id' | 'hostname'>;
+  slot: number | null;
+};
+
+/** Expands the plain placeholders of swarmkit's templates. Any other stays as it is. */
+export const expandSource = (source: string, { service, node, slot }: TemplateContext): string => {
+  if (!source.includes('{{')) return source;
+  const values = new Map([
+    ['Service.ID', service.id],
+    ['Service.Name', service.name],
+    ['Node.ID', node.id],
+    ['Node.Hostname', node.hostname],
+    ['Task.Slot', slot === null ? node.id : String(slot)],
+  ]);
+  return source.replace(/\{\{\s*\.([\w.]+)\s*\}\}/g, (text, name: string) => values.get(name) ?? text);
+};
+
+/** Whether the mount is network storage on a host. Without a report, the spec decides. */
+export const isSharedOn = (
+  { kind, isDeclaredShared }: StorageMount,
+  source: string,
+  resources: HostResources | undefined,
+): boolean =>
+  kind === 'VOLUME'
+    ? (resources?.volumes.get(source)?.isShared ?? isDeclaredShared)
+    : resources?.paths.get(source) === 'SHARED';
+
+/** Returns the data that a task has only on its node. */
+export const findLocalData = (
+  context: TemplateContext & { service: WithMounts },
+  resources: HostResources | undefined,
+): LocalData[] =>
+  context.service.mounts.flatMap((mount) => {
+    const source = expandSource(mount.source, context);
+    const isSpecial = mount.kind === 'BIND' && resources?.paths.get(source) === 'SPECIAL';
+    if (!mount.holdsData || isSpecial || isSharedOn(mount, source, resources)) return [];
+    return [{ kind: mount.kind, source, nodeId: context.node.id, hostname: context.node.hostname }];
+  });
+
+/** Returns a text such as `volume dbdata on w1`. */
+export const formatLocalData = ({ kind, source, hostname }: LocalData): string =>
+  `${kind === 'VOLUME' ? 'volume' : 'bind mount'} ${source} on ${hostname}`;

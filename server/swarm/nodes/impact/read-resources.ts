@@ -1,0 +1,62 @@
+// Asks the agents which of the services' volumes, bind sources and images their hosts have.
+import { maxLocalResources } from '../../../../protocol/commands.ts';
+import type { HostDeps } from '../../../hosts/deps.ts';
+import { ignoreFailure } from '../../../platform/failure.ts';
+import { mapInSlices, startInSlices } from '../../../platform/time-slices.ts';
+import type { ManagerDeps } from '../../clusters/managers/query-manager.ts';
+import { expandSource, type HostResources, type StorageMount } from './local-data.ts';
+import { needsImageCheck } from './obstacles.ts';
+import type { ImpactService, ImpactState } from './state.ts';
+
+export type ResourceDeps = Pick<HostDeps, 'hosts' | 'agentConnections'> & Pick<ManagerDeps, 'commands'>;
+
+/** A host that is slower counts as unchecked. */
+const resourcesTimeoutMs = 3_000;
+
+type Wanted = { service: ImpactService; mount: StorageMount; slots: readonly (number | null)[] };
+
+/**
+ * A node is missing from the result if its agent is not connected, is too old or may not read the disk.
+ * @param services the services whose tasks may move.
+ */
+export const readHostResources = async (
+  { hosts, agentConnections, commands }: ResourceDeps,
+  { nodes, tasks }: Pick<ImpactState, 'nodes' | 'tasks'>,
+  services: readonly ImpactService[],
+): Promise<Map<string, HostResources>> => {
+  const images = [...new Set(services.map(({ image }) => image).filter(needsImageCheck))];
+  const wanted = (
+    await mapInSlices(services, (service): Wanted[] =>
+      service.mounts
+        .filter(({ holdsData, mustExist }) => holdsData || mustExist)
+        .map((mount) => ({
+          service,
+          mount,
+          slots: mount.source.includes('{{')
+            ? tasks.filter(({ serviceId }) => serviceId === service.id).map(({ slot }) => slot)
+            : [null],
+        })),
+    )
+  ).flat();
+  const resources = new Map<string, HostResources>();
+  if (images.length + wanted.length === 0) return resources;
+  await startInSlices(nodes, async (node) => {
+    const host = hosts.findByNode(node.id);
+    if (!host?.report?.allow.includes('ReadLocalResources') || !agentConnections.get(host.id)) return;
+    const sources = { VOLUME: new Set<string>(), BIND: new Set<string>() };
+    for (const { service, mount, slots } of wanted)
+      for (const slot of slots) sources[mount.kind].add(expandSource(mount.source, { service, node, slot }));
+    const body = { volumes: [...sources.VOLUME], paths: [...sources.BIND], images };
+    if (Object.values(body).some(({ length }) => length > maxLocalResources)) return;
+    const found = await commands
+      .read(host.id, { kind: 'ReadLocalResources', ...body }, resourcesTimeoutMs)
+      .catch(ignoreFailure);
+    if (found)
+      resources.set(node.id, {
+        volumes: new Map(found.volumes.map((volume) => [volume.name, volume])),
+        paths: new Map(found.paths.map(({ path, state }) => [path, state])),
+        images: new Map(found.images.map((image) => [image.name, image])),
+      });
+  });
+  return resources;
+};

@@ -1,0 +1,88 @@
+// The state that an impact is computed from, and its conversion from Docker's specs. All functions are pure.
+
+import type { WorkloadService } from '../../../../protocol/results/workload.ts';
+import { getAtPath, type Json } from '../../../../shared/json.ts';
+import type { ServiceImpact } from '../../../operations/service-impact.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import type { PlacedTask } from '../placement.ts';
+import { getTaskRequirements, type TaskRequirements } from '../task-requirements.ts';
+import { classifyMounts, disposableLabel, type HostResources, type StorageMount } from './local-data.ts';
+
+export type ImpactService = TaskRequirements & {
+  id: string;
+  name: string;
+  mode: ServiceImpact['mode'];
+  /** Null if the spec could not be read. */
+  image: string | null;
+  mounts: readonly StorageMount[];
+  hasPreferences: boolean;
+  /** LIMITED: Docker stops replacing a task after a number of attempts, which it does not reveal. */
+  restarts: 'ALWAYS' | 'LIMITED' | 'NEVER';
+  isStartFirst: boolean;
+  /** How many tasks an update replaces at a time. 0 means all. */
+  parallelism: number;
+};
+
+/** A task whose desired state is running. */
+export type ImpactTask = PlacedTask & { slot: number | null };
+
+export type ImpactState = {
+  nodes: readonly NodeObservation[];
+  services: readonly ImpactService[];
+  tasks: readonly ImpactTask[];
+  /** By node id. A node is missing if its agent did not report. */
+  resources: ReadonlyMap<string, HostResources>;
+  /** What could not be read for the whole cluster. */
+  unchecked: readonly string[];
+};
+
+const toMode = (keys: readonly string[]): ImpactService['mode'] => {
+  if (keys.includes('GlobalJob')) return 'GLOBAL_JOB';
+  if (keys.includes('ReplicatedJob')) return 'REPLICATED_JOB';
+  return keys.includes('Global') ? 'GLOBAL' : 'REPLICATED';
+};
+
+const asList = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
+
+const getRestarts = (policy: unknown): ImpactService['restarts'] => {
+  if (getAtPath(policy, 'Condition') === 'none') return 'NEVER';
+  return getAtPath(policy, 'MaxAttempts') && !getAtPath(policy, 'Window') ? 'LIMITED' : 'ALWAYS';
+};
+
+/** @param spec a ServiceSpec of Docker's API. */
+export const toImpactService = (id: string, spec: Json): ImpactService => {
+  const template = (spec.TaskTemplate ?? {}) as Json;
+  const ports = asList(getAtPath(spec, 'EndpointSpec.Ports')).map((port) => ({
+    published: Number(port.PublishedPort ?? 0),
+    protocol: String(port.Protocol ?? 'tcp'),
+    mode: String(port.PublishMode ?? 'ingress'),
+  }));
+  const disposable = (spec.Labels as Record<string, string> | null | undefined)?.[disposableLabel];
+  return {
+    ...getTaskRequirements(template, ports),
+    id,
+    name: String(spec.Name),
+    mode: toMode(Object.entries(spec.Mode ?? {}).flatMap(([key, value]) => (value == null ? [] : [key]))),
+    image: (getAtPath(template, 'ContainerSpec.Image') as string | undefined) ?? null,
+    mounts: classifyMounts(asList(getAtPath(template, 'ContainerSpec.Mounts')), disposable),
+    hasPreferences: asList(getAtPath(template, 'Placement.Preferences')).length > 0,
+    restarts: getRestarts(template.RestartPolicy),
+    isStartFirst: getAtPath(spec, 'UpdateConfig.Order') === 'start-first',
+    parallelism: spec.UpdateConfig == null ? 1 : Number(getAtPath(spec, 'UpdateConfig.Parallelism') ?? 0),
+  };
+};
+
+/** For a service of which only the placement is known, because no agent may read its spec. */
+export const toPartialImpactService = ({ modes, ...service }: WorkloadService): ImpactService => ({
+  ...service,
+  mode: toMode(modes),
+  image: null,
+  mounts: [],
+  hasPreferences: false,
+  restarts: 'ALWAYS',
+  isStartFirst: false,
+  parallelism: 1,
+});
+
+/** A global service runs one task per node, so its tasks stop and start but never move. */
+export const isGlobal = ({ mode }: Pick<ImpactService, 'mode'>): boolean => mode.startsWith('GLOBAL');
