@@ -27,6 +27,8 @@ const allowedTypes: ReadonlySet<string> = new Set([
   'Warning',
   'GuardResult',
   'Impact',
+  'ServiceImpact',
+  'LocalData',
   'Progress',
   'NextStep',
   'MutationCall',
