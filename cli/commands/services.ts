@@ -4,7 +4,6 @@ import { type CliError, notFoundError, showFound, usageError } from '../cli-erro
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
   RemoveServiceDocument,
-  RollbackServiceDocument,
   ScaleServiceDocument,
   ServiceDetailsDocument,
   type ServiceRowFragment,
@@ -33,8 +32,10 @@ import { withDockerDefaults } from '../service/with-defaults.ts';
 import type { Session } from '../session.ts';
 import { formatTaskCauses, printTasks } from '../tasks.ts';
 import { parseCount } from '../values.ts';
+import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceChanges, addWaitingFlags } from './service-changes.ts';
+import { addServiceRollback } from './service-rollback.ts';
 import { addServiceTop } from './top.ts';
 
 /** For a job, also shows the completed tasks, as the Docker CLI does. */
@@ -206,22 +207,8 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand<{ deadline?: number; detach?: boolean }>(
-    runtime,
-    service,
-    'rollback <service>',
-    {
-      summary: 'Revert the last change of a service',
-      isAction: true,
-      examples: ['service rollback web'],
-    },
-    addWaitingFlags,
-    async (session, [name = ''], options) => {
-      const { id: cluster } = await resolveCluster(session);
-      const input = { cluster, service: name, deadlineSeconds: options.deadline, detach: options.detach };
-      return runAction(session, RollbackServiceDocument, input, options, () => [name]);
-    },
-  );
+  addServiceRollback(runtime, service);
+  addHistory(runtime, service, 'service');
 
   addSubcommand(
     runtime,

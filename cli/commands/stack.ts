@@ -21,6 +21,7 @@ import { performAction, reportResult, runAction, runForEach } from '../run-actio
 import type { Session } from '../session.ts';
 import { printTasks } from '../tasks.ts';
 import { parseDuration, parseEnum } from '../values.ts';
+import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
 import { addFileOption, addStackConfig, type FileOptions } from './stack-files.ts';
@@ -175,6 +176,7 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
   addDeploy(runtime, stack);
   addRollback(runtime, stack);
   addRemove(runtime, stack);
+  addHistory(runtime, stack, 'stack');
 
   addSubcommand(
     runtime,

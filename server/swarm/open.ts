@@ -35,6 +35,7 @@ import { createPublishObjects } from './objects/publish.ts';
 import { createDigest, createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
+import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
 import { createSwarmState, type SwarmState } from './services/state.ts';
@@ -108,6 +109,7 @@ export const openSwarm = async ({
   const registries = await createRegistries({ db, clusters, seal, log });
   const { maxVersions } = config;
   const versions = await createVersionStore({ db, clusters, seal: versionSeal, maxVersions, clock, log });
+  const stopVersionPruning = startVersionPruning({ db, state, clock, log });
   const readServices = createReadServices({ clusters, managers, commands, explainKills, state, clock });
   const readChanges = createReadChanges({ clusters, managers, commands, state, explainKills, clock });
   const watchObjects = createObjectWatcher({
@@ -175,6 +177,7 @@ export const openSwarm = async ({
     },
     stop: (): void => {
       reconnects.stop();
+      stopVersionPruning();
       watch.stop();
       watchObjects.stop();
       watchSplit.stop();

@@ -48,7 +48,7 @@ const stackSchema = z.object({
     .array(z.string().min(1).max(4_096))
     .min(1, 'must name a stack file')
     .max(50)
-    .describe('Stack files, beginning at this document. `skep` sends them; Skep does not store them.'),
+    .describe('Stack files, beginning at this document. `skep` sends them each time.'),
   prune: optional(z.boolean(), false).describe('Remove services that the files no longer have.'),
 });
 

@@ -7,23 +7,22 @@ import type { StoredEvent, Topic } from '../../platform/events/event.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
 import type { NodeUpdater } from '../../swarm/nodes/change.ts';
 import { isUserChange } from '../../swarm/objects/compare.ts';
-import type { ReadServices } from '../../swarm/services/read.ts';
 import { type ChangedObject, collectChangedObjects } from './changed-objects.ts';
 import { planNetworkUndo } from './networks.ts';
 import { planNodeUndo } from './nodes.ts';
+import type { ServiceUndoDeps } from './service-versions.ts';
 import { planServiceUndo } from './services.ts';
 import { planStackUndo } from './stacks.ts';
 import { type DescribeLaterChange, groupNodeSteps, mergeUndoSteps, type UndoSteps } from './undo-steps.ts';
 
-export type UndoDeps = {
+export type UndoDeps = ServiceUndoDeps & {
   db: Database;
   change: Pick<NodeUpdater, 'readForChange' | 'isReachable'>;
-  services: Pick<ReadServices, 'one'>;
 };
 
 const maxEvents = 200;
 
-export const createUndoPlanner = ({ db, change, services }: UndoDeps) => {
+export const createUndoPlanner = ({ db, change, services, versions }: UndoDeps) => {
   const findAuthor = async (id: string): Promise<{ actor: Actor; reason: string | null } | null> => {
     const row = await db.read.operation.findUnique({
       where: { id },
@@ -52,7 +51,7 @@ export const createUndoPlanner = ({ db, change, services }: UndoDeps) => {
       case 'NODE':
         return planNodeUndo(object, (await change.readForChange(object.clusterId)).nodes, describe);
       case 'SERVICE':
-        return planServiceUndo(object, services, describe, async (id, after) =>
+        return planServiceUndo(object, { services, versions }, describe, async (id, after) =>
           (await readEventsAfter('SERVICE', id, after)).some(
             ({ operationId, changes }) =>
               !(operationId !== null && operationIds.has(operationId)) &&

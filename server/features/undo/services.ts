@@ -1,15 +1,16 @@
-// Plans the undo of a service change. It uses Docker's previous spec, which includes the environment values.
-// If that spec has been replaced since, it restores the recorded fields one by one.
+// Plans the undo of a service change. It restores the stored version, or else Docker's previous spec. If the
+// service was changed since, it restores the recorded fields one by one.
 import { findSensitiveValues } from '../../../shared/redact.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
-import type { ReadServices } from '../../swarm/services/read.ts';
 import { getUserSetFields, type Service } from '../../swarm/services/swarm-service.ts';
 import type { ChangedObject } from './changed-objects.ts';
+import { compareWithVersions, type ServiceUndoDeps } from './service-versions.ts';
 import {
   compareWithChange,
   type DescribeLaterChange,
+  emptyUndo,
   formatUndoValue,
   type UndoSteps,
 } from './undo-steps.ts';
@@ -53,18 +54,38 @@ const isPreviousSpec = (service: Service, changes: readonly Change[]): boolean =
   );
 
 export const planServiceUndo = async (
-  { id, name, clusterId, changes, operations }: ChangedObject,
-  services: Pick<ReadServices, 'one'>,
+  object: ChangedObject,
+  deps: ServiceUndoDeps,
   describe: DescribeLaterChange,
   changedSince: (id: string, after: Date) => Promise<boolean>,
 ): Promise<UndoSteps> => {
+  const { id, name, clusterId, changes, operations } = object;
   const cannotUndo = (reason: string): UndoSteps => ({ restores: [], left: [reason], since: [] });
   const firstAction = operations[0]?.action;
+  const comparison = await compareWithVersions(deps, object);
+  if (firstAction === 'createService' || comparison.status === 'CREATED')
+    return cannotUndo(`${name} was created: to remove it, run skep service rm ${name}`);
+  if (comparison.status === 'NO_CHANGE') return cannotUndo(`${name} was not changed`);
+  const stored = 'before' in comparison ? comparison : null;
+  const restoreCommand = stored && `skep service rollback ${name} --to ${stored.before}`;
+  const service = (await deps.services.one(clusterId, id))?.service;
+  if (stored?.isJob || service?.mode.endsWith('_JOB'))
+    return cannotUndo(
+      `${name} is a job, and restoring it would run it again${restoreCommand ? `; to do that: ${restoreCommand}` : ''}`,
+    );
+  const restoreVersion = (to: number, text: string): UndoSteps => {
+    const input = { cluster: clusterId, service: service?.id ?? name, to };
+    return {
+      ...emptyUndo,
+      restores: [{ kind: 'SERVICE', things: [{ id, name }], mutation: 'rollbackService', input, text }],
+    };
+  };
+  if (stored?.wasRemoved)
+    return stored.status === 'AS_MADE'
+      ? restoreVersion(stored.before, `${name} is created again from version ${stored.before}, with a new id`)
+      : cannotUndo(`there is a service ${name} again`);
   if (firstAction === 'removeService')
     return cannotUndo(`${name} was removed, and its specification is not stored: create it again`);
-  if (firstAction === 'createService')
-    return cannotUndo(`${name} was created: to remove it, run skep service rm ${name}`);
-  const service = (await services.one(clusterId, id))?.service;
   if (!service) return cannotUndo(`${name} is no longer a service of the cluster`);
   const after = operations.at(-1)?.endedAt ?? new Date(0);
   const common = { kind: 'SERVICE' as const, things: [{ id, name }] };
@@ -76,7 +97,16 @@ export const planServiceUndo = async (
   const isScale =
     firstChange?.path === 'replicas' && operations.every(({ action }) => action === 'scaleService');
   const hadEnv = operations.some(hasEnvInput);
-  if (!isScale && isPreviousSpec(service, changes) && !(await changedSince(id, after)))
+  if (stored?.status === 'AS_MADE' && !isScale)
+    return restoreVersion(
+      stored.before,
+      changes.length > 0
+        ? describeResult(changes, hadEnv ? ['the earlier values of its environment'] : [])
+        : `${name} has the spec of version ${stored.before} again`,
+    );
+  if (stored?.status === 'BACK' && (hadEnv || changes.length === 0))
+    return cannotUndo(`${name} has its earlier spec already`);
+  if (!stored && !isScale && isPreviousSpec(service, changes) && !(await changedSince(id, after)))
     return {
       restores: [
         {
@@ -93,16 +123,25 @@ export const planServiceUndo = async (
   const notRestored: string[] = [];
   const conflicts: string[] = [];
   const toRestore: Change[] = [];
-  if (hadEnv)
-    notRestored.push(
-      `values of environment variables of ${name} are not stored: enter them again with skep service update ${name} --env`,
-    );
-  else if (changes.length === 0) notRestored.push(`what was changed of ${name} is not stored: set it again`);
+  const explain = (subject: string, notStored: string): string =>
+    restoreCommand
+      ? `${name} was changed again since, so ${subject} cannot be restored alone; to restore its whole earlier spec: ${restoreCommand}`
+      : notStored;
+  const envNotRestored = explain(
+    'the values of its environment',
+    `values of environment variables of ${name} are not stored: enter them again with skep service update ${name} --env`,
+  );
+  if (hadEnv) notRestored.push(envNotRestored);
+  else if (changes.length === 0)
+    notRestored.push(explain('this change', `what was changed of ${name} is not stored: set it again`));
   for (const change of changes) {
     if (change.path === 'env' && hadEnv) continue;
     if (findSensitiveValues(change).length > 0) {
       notRestored.push(
-        `values of driver options of ${name} are not stored: set ${change.path} again with skep service update ${name}`,
+        explain(
+          change.path,
+          `values of driver options of ${name} are not stored: set ${change.path} again with skep service update ${name}`,
+        ),
       );
       continue;
     }
@@ -113,7 +152,7 @@ export const planServiceUndo = async (
     else if (!restorableFields.has(change.path) || change.old === null)
       notRestored.push(
         change.path === 'env'
-          ? `values of environment variables of ${name} are not stored: enter them again with skep service update ${name} --env`
+          ? envNotRestored
           : `${change.path} of ${name} was ${formatUndoValue(change.old)}: set it again with skep service update ${name}`,
       );
     else toRestore.push(change);

@@ -18,6 +18,7 @@ import { requireService, type ServicesDeps } from './deps.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
+import type { ServiceRead } from './read.ts';
 import { isPaused } from './rollout-status.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';
 
@@ -26,7 +27,7 @@ export type ServiceChange = {
   deadlineSeconds: number;
   /** The name of the command's step. It must be the same when the operation resumes. */
   step: string;
-  body: CommandBodyOf<'UpdateService'> | CommandBodyOf<'RollBackService'>;
+  body: CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'> | CommandBodyOf<'RollBackService'>;
   /**
    * What the agent must allow for an update, as determined by validation. Undefined in plans of earlier
    * versions.
@@ -39,6 +40,9 @@ export type ServiceChange = {
   credentials?: string | null;
   /** Sends the credentials even if nothing else changes. */
   renewAuth?: boolean;
+  /** Not called if an earlier server process may have written already. */
+  beforeWrite?: (read: ServiceRead) => Promise<unknown>;
+  onWritten?: () => void;
 };
 
 /**
@@ -83,6 +87,7 @@ export const changeService = async (
   // restart, the rollback may already have been executed.
   const hasStarted =
     run.resumed && run.operation.steps.some(({ name, target: id }) => name === 'update' && id === serviceId);
+  if (!hasStarted) await request.beforeWrite?.(before);
   const allowances =
     body.kind === 'RollBackService' && !hasStarted
       ? authorizeRollback(before, body)
@@ -114,6 +119,7 @@ export const changeService = async (
     return !changed;
   });
   const mayResume = isPaused(before.service) && body.kind === 'UpdateService' && !body.forceUpdate;
+  request.onWritten?.();
   const observed = await run.step('converge', serviceId, (updateStep) =>
     converge(
       deps.services,

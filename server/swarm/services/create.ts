@@ -5,7 +5,7 @@ import * as z from 'zod';
 import type { Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
-import { defineAction, type Run } from '../../operations/action.ts';
+import { defineAction, type Run, type UpdateStep } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
@@ -36,6 +36,7 @@ import {
   pickHostAccessGrants,
 } from './privileged.ts';
 import { assertSpecOnly, specInputSchema, specToOptions } from './raw-spec.ts';
+import { recordCreation } from './record-version.ts';
 import { checkSwapSupport, setsSwap, swapDroppedFailure } from './swap.ts';
 import { getUserSetFields } from './swarm-service.ts';
 import { findServiceValidationFailure } from './validate-service.ts';
@@ -265,7 +266,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
           const created = await services.docker(plan.clusterId, serviceId, false);
           if (created && setsSwap(plan.spec, Object(created.Spec))) throw swapDroppedFailure(plan.name);
         }
-        const observed = await run.step('converge', serviceId, (updateStep) =>
+        const waitForTasks = (updateStep: UpdateStep) =>
           converge(
             services,
             run,
@@ -279,7 +280,10 @@ export const createServiceAction = (deps: ServicesDeps) => {
             },
             updateStep,
             (done, total) => run.progress({ done, total, unit: 'tasks' }),
-          ),
+          );
+        const version = { clusterId: plan.clusterId, cause: 'CREATE', detach: plan.detach } as const;
+        const observed = await recordCreation(deps, run, target, version, () =>
+          run.step('converge', serviceId, waitForTasks),
         );
         if (observed) run.changed(serviceId, diffValues(null, getUserSetFields(observed.service)));
       }),

@@ -88,7 +88,11 @@ export const formatChangedValue = (value: unknown): string =>
   value === null || value === '' ? 'none' : typeof value === 'string' ? value : JSON.stringify(value);
 
 /** Describes what a rollback changes. Environment variables are listed by name only. */
-export const warnOfRollbackChanges = (service: Service, networks: readonly Network[]): Warning[] => {
+export const warnOfRollbackChanges = (
+  service: Service,
+  networks: readonly Network[],
+  destination = 'its previous spec',
+): Warning[] => {
   const { previous } = service;
   if (previous === null) return [];
   const [currentLists, previousLists] = [getListFields(service, networks), getListFields(previous, networks)];
@@ -116,6 +120,6 @@ export const warnOfRollbackChanges = (service: Service, networks: readonly Netwo
       ? []
       : ['other driver options']),
   ];
-  const message = `${service.name} goes back to its previous spec: ${changes.join('; ') || 'no difference that Skep knows'}`;
+  const message = `${service.name} goes back to ${destination}: ${changes.join('; ') || 'no difference that Skep knows'}`;
   return [{ code: 'ROLLBACK_CHANGES', message, target: service.id }];
 };

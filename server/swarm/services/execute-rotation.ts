@@ -15,12 +15,12 @@ import {
   readSecretsOrConfigs,
   type SecretOrConfigKind,
 } from '../secrets/secret-or-config.ts';
-import { changeService } from './change.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
 import { replaceFileReference, usesSecretOrConfig } from './new-version.ts';
 import { toSpecChange } from './options.ts';
 import { type HostAccessGrants, pickHostAccessGrants } from './privileged.ts';
 import { createProgressAggregator } from './progress-aggregator.ts';
+import { changeServiceWithVersion } from './record-version.ts';
 
 /**
  * The plan never contains the value. The operation's targets are the new version, the services, and the old
@@ -91,13 +91,14 @@ export const executeRotation = async (
       computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds) <= deps.clock.now()
     )
       throw new Failure('NOT_BEGUN', 'the deadline has passed', 'use a longer deadlineSeconds');
-    await changeService(
+    await changeServiceWithVersion(
       deps,
       run,
       target,
       {
         clusterId,
         deadlineSeconds,
+        cause: 'UPDATE',
         step: `rotate:${serviceId}`,
         body: {
           kind: 'UpdateService',

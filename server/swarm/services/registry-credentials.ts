@@ -14,6 +14,7 @@ import { usesSavedCredentials } from '../registries/credentials.ts';
 import { explainRegistryError } from '../registries/read-image.ts';
 import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { getPullContext } from './pin-image.ts';
+import { saveBeforeWrite } from './record-version.ts';
 import type { Service } from './swarm-service.ts';
 
 type RegistryDeps = ServicesDeps & ManagerDeps;
@@ -118,7 +119,8 @@ const updateServiceCredentials = async (
   const serviceId = target.id ?? '';
   const release = await run.acquireLocks([getServiceLock(serviceId)], lockTimeoutMs);
   try {
-    const { service } = await requireService(deps, clusterId, serviceId, [target]);
+    const read = await requireService(deps, clusterId, serviceId, [target]);
+    const { service } = read;
     if (service.updateStatus?.state === 'updating')
       throw new Failure('BUSY', `${service.name} is being updated`, 'save the credentials again afterwards');
     const registryAuth = deps.registries.authFor(clusterId, service.image ?? '');
@@ -132,6 +134,7 @@ const updateServiceCredentials = async (
       registryAuth,
       renewAuth: true,
     };
+    await saveBeforeWrite(deps, run, clusterId, read);
     await changeThroughManager(deps, run, clusterId, { step: `renew:${serviceId}`, body });
   } finally {
     release();

@@ -11,8 +11,11 @@ import { getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { toServiceSubject } from '../versions/service-state.ts';
+import { emptyContent } from '../versions/version.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
+import { saveBeforeWrite } from './record-version.ts';
 import { isStuck } from './stuck.ts';
 import { getUserSetFields } from './swarm-service.ts';
 import { warnOfMixedEngines } from './warnings.ts';
@@ -51,12 +54,18 @@ export const removeServiceAction = (deps: RemoveDeps) =>
     execute: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>
       run.forEachTarget(async (target) => {
         const before = await deps.services.one(clusterId, serviceId);
+        if (before) await saveBeforeWrite(deps, run, clusterId, before);
         await run.step('remove', serviceId, async (reportDetail) => {
           const body = { kind: 'RemoveService' as const, service: serviceId };
           const change = { step: `remove:${serviceId}:1`, body };
           const result = await changeThroughManager(deps, run, clusterId, change, reportDetail);
           if (result.outcome === 'UNKNOWN' && (await deps.services.one(clusterId, serviceId)))
             throw toCommandFailure(result);
+        });
+        await deps.versions.begin(toServiceSubject(clusterId, target.name), run.operation, {
+          cause: 'REMOVE',
+          content: emptyContent,
+          outcome: 'SUCCEEDED',
         });
         const deadline = computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);
         const total = before?.tasks.filter(hasNotEnded).length ?? 0;

@@ -1,26 +1,62 @@
-// rollbackService: like `docker service rollback`, reverts to the previous spec, of which Docker stores only
-// one. https://docs.docker.com/reference/cli/docker/service/rollback/
+// rollbackService: like `docker service rollback`, reverts to the previous spec. Housekeeping writes do not
+// count, and `to` selects a stored version. https://docs.docker.com/reference/cli/docker/service/rollback/
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
-import { Failure } from '../../platform/failure.ts';
-import { getWritableCluster } from '../clusters/find.ts';
+import { optional } from '../../operations/input.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { Failure, interrupted } from '../../platform/failure.ts';
+import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
+import { imageInputFields } from '../registries/credentials.ts';
 import { assertCanRollBack } from './authorize-rollback.ts';
-import { changeService } from './change.ts';
-import { requireService, resolveService, type ServicesDeps } from './deps.ts';
+import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { warnOfRollbackChanges } from './differences.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
-import { getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
+import {
+  getHostAccessGrants,
+  type HostAccessGrants,
+  pickHostAccessGrants,
+  type StoredSpec,
+} from './privileged.ts';
+import type { ServiceRead } from './read.ts';
+import { changeServiceWithVersion } from './record-version.ts';
 import { warnIfAllAtOnce } from './replacement.ts';
+import { restoreSpec, validateRestore } from './restore-spec.ts';
+import {
+  cannotRollBack,
+  chooseRollbackMethod,
+  findPreviousSource,
+  findRequestedSource,
+  type RollbackMethod,
+  type RollbackSource,
+  readRollbackTarget,
+} from './rollback-target.ts';
 import { isStuck } from './stuck.ts';
+import { parseSettableFields } from './swarm-service.ts';
 import { warnOfMixedEngines } from './warnings.ts';
 
 const inputSchema = z.object({
   cluster: z.string(),
   service: serviceRefSchema,
+  to: optional(z.number().int().min(1)),
+  credentials: imageInputFields.credentials,
   deadlineSeconds: deadlineSchema,
   detach: detachSchema,
 });
+
+/** The optional fields are absent in plans of earlier versions. Validation fills in the last three. */
+type RollbackPlan = HostAccessGrants & {
+  clusterId: string;
+  /** Null if the service was removed. */
+  serviceId: string | null;
+  deadlineSeconds: number;
+  detach?: boolean;
+  to?: number | null;
+  credentialsGiven?: boolean;
+  source?: RollbackSource | null;
+  method?: RollbackMethod;
+  allowances?: string[];
+};
 
 const updateActions: ReadonlySet<string> = new Set([
   'updateService',
@@ -29,55 +65,121 @@ const updateActions: ReadonlySet<string> = new Set([
   'rotateConfig',
 ]);
 
+const warnOfChanges = async (
+  deps: ServicesDeps,
+  { clusterId, to = null, method }: RollbackPlan,
+  { service }: ServiceRead,
+  { spec }: StoredSpec,
+): Promise<Warning[]> => {
+  const { networks } = await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure);
+  const previous = parseSettableFields(spec);
+  return [
+    ...warnOfRollbackChanges({ ...service, previous }, networks, to === null ? undefined : `version ${to}`),
+    ...(method === 'NATIVE'
+      ? warnIfAllAtOnce(service, 'rollbackConfig')
+      : warnIfAllAtOnce({ ...service, ...previous }, 'updateConfig')),
+  ];
+};
+
 export const rollbackServiceAction = (deps: ServicesDeps) =>
   defineAction({
     name: 'rollbackService',
     permission: 'service:write',
     input: inputSchema,
+    secrets: ['credentials'],
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
-    resolve: async ({ deadlineSeconds, detach, ...refs }, requester) =>
-      resolveService(deps, refs, requester, {
-        ...getHostAccessGrants(deps, requester, refs.cluster),
-        deadlineSeconds,
-        detach,
-      }),
+    resolve: async ({ cluster: clusterRef, service: ref, to, credentials, ...options }, requester) => {
+      const cluster = findWritableCluster(deps, clusterRef, requester);
+      const clusterId = cluster.id;
+      const found = await (to === null
+        ? findServiceByRef(deps, cluster, ref)
+        : deps.services.one(clusterId, ref));
+      const { id = null, name = ref } = found?.service ?? {};
+      const plan: RollbackPlan = {
+        clusterId,
+        serviceId: id,
+        to,
+        credentialsGiven: credentials !== null,
+        ...getHostAccessGrants(deps, requester, clusterId),
+        ...options,
+      };
+      const lock = id === null ? `service-name:${clusterId}:${name}` : getServiceLock(id);
+      return { clusterId, plan, targets: [{ kind: 'SERVICE', id, name }], locks: [lock] };
+    },
     // The update that is rolled back may never finish on its own.
     interrupts: (other) => updateActions.has(other.action) || isStuck(deps)(other),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
-    validate: async ({ clusterId, serviceId, ...permissions }, { targets }) => {
+    validate: async (plan, { targets, actor }) => {
+      const { clusterId, serviceId, to = null } = plan;
       const cluster = getWritableCluster(deps, clusterId);
-      const current = await requireService(deps, clusterId, serviceId, targets);
-      const { service } = current;
-      if (!service.canRollBack)
-        throw new Failure(
-          'NO_PREVIOUS_SPEC',
-          `${service.name} has no previous spec`,
-          `update it instead: skep service update ${service.name}`,
-        );
-      if (service.missingToRollBack.length > 0)
-        throw new Failure(
-          'NO_PREVIOUS_SPEC',
-          `${service.name} cannot roll back, because its previous spec needs objects that no longer exist: ${service.missingToRollBack.join(', ')}`,
-          `update it instead: skep service update ${service.name}`,
-        );
-      assertCanRollBack(deps, clusterId, current, permissions);
-      const { networks } = await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure);
-      const warnings = [
-        ...warnOfRollbackChanges(service, networks),
-        ...warnIfAllAtOnce(service, 'rollbackConfig'),
-        ...warnOfMixedEngines(cluster),
-      ];
-      return { warnings };
+      const current = serviceId === null ? null : await requireService(deps, clusterId, serviceId, targets);
+      const subject = { clusterId, name: targets[0]?.name ?? '' };
+      plan.source =
+        to === null
+          ? current && (await findPreviousSource(deps, clusterId, current))
+          : await findRequestedSource(deps, subject, to, actor);
+      const target = await readRollbackTarget(deps, subject, plan.source, current);
+      plan.method = chooseRollbackMethod(current, target.spec, plan.credentialsGiven ?? false);
+      if (current && plan.method === 'NATIVE') {
+        const { name, missingToRollBack: missing } = current.service;
+        if (missing.length > 0)
+          throw cannotRollBack(
+            name,
+            `cannot roll back, because its previous spec needs objects that no longer exist: ${missing.join(', ')}`,
+          );
+        assertCanRollBack(deps, clusterId, current, plan);
+      } else {
+        const stacks = deps.principals.getStackScope(actor);
+        plan.allowances = await validateRestore(deps, { ...subject, target, current }, plan, stacks);
+      }
+      const changeWarnings = current ? await warnOfChanges(deps, plan, current, target) : [];
+      return { warnings: [...changeWarnings, ...warnOfMixedEngines(cluster)] };
     },
-    execute: (run, { clusterId, serviceId, deadlineSeconds, detach, ...permissions }) =>
-      run.forEachTarget((target) =>
-        changeService(deps, run, target, {
+    execute: (run, plan) =>
+      run.forEachTarget(async (target) => {
+        const {
           clusterId,
+          serviceId,
           deadlineSeconds,
-          detach,
-          step: `rollback:${serviceId}`,
-          body: { kind: 'RollBackService', service: serviceId, ...pickHostAccessGrants(permissions) },
-          rollingBack: true,
-        }),
-      ),
+          detach = false,
+          source = null,
+          method = 'NATIVE',
+        } = plan;
+        const options = { clusterId, deadlineSeconds, detach, restoredFrom: plan.to ?? null };
+        if (serviceId !== null && method === 'NATIVE')
+          return changeServiceWithVersion(deps, run, target, {
+            ...options,
+            cause: 'ROLLBACK',
+            step: `rollback:${serviceId}`,
+            body: { kind: 'RollBackService', service: serviceId, ...pickHostAccessGrants(plan) },
+            rollingBack: true,
+          });
+        const credentials = run.secrets.credentials ?? null;
+        if (plan.credentialsGiven && credentials === null) throw createLostCredentialsFailure(run.resumed);
+        const current =
+          serviceId === null ? null : await requireService(deps, clusterId, serviceId, [target]);
+        const subject = { clusterId, name: target.name };
+        const restore = {
+          ...subject,
+          current,
+          target: await readRollbackTarget(deps, subject, source, current),
+        };
+        return restoreSpec(deps, run, target, restore, {
+          ...options,
+          ...pickHostAccessGrants(plan),
+          allowances: plan.allowances ?? [],
+          credentials,
+        });
+      }),
   });
+
+const createLostCredentialsFailure = (hasStarted: boolean): Failure => {
+  const message = 'the server restarted and does not store the credentials of callers';
+  return hasStarted
+    ? new Failure(
+        'OUTCOME_UNKNOWN',
+        `${message}, so it is unknown whether the rollback was made`,
+        'check the service, then decide',
+      )
+    : interrupted(message);
+};

@@ -6,12 +6,12 @@ import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
-import { changeService } from './change.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
 import { createProgressAggregator } from './progress-aggregator.ts';
+import { changeServiceWithVersion } from './record-version.ts';
 import { isStuck } from './stuck.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
@@ -89,7 +89,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
       return run.forEachTarget(
         async (target) => {
           const serviceId = target.id ?? '';
-          await changeService(
+          await changeServiceWithVersion(
             deps,
             run,
             target,
@@ -97,6 +97,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
               clusterId,
               deadlineSeconds,
               detach,
+              cause: 'SCALE',
               step: `scale:${serviceId}`,
               body: {
                 kind: 'UpdateService',

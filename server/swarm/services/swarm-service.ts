@@ -169,6 +169,10 @@ export const engineServiceSchema = z
     };
   });
 
+/** @param spec Docker's ServiceSpec */
+export const parseSettableFields = (spec: Json): SettableFields =>
+  toSettableFields(serviceSpecSchema.parse(spec));
+
 export type Service = z.infer<typeof engineServiceSchema>;
 
 /** Returns the name of `NAME=value`. */

@@ -15,7 +15,6 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
-import { changeService } from './change.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { warnOfRemovedEntries } from './differences.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
@@ -38,6 +37,7 @@ import {
   specToOptions,
 } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
+import { changeServiceWithVersion } from './record-version.ts';
 import { findPortDeadlock, warnIfAllAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
 import { checkSwapSupport } from './swap.ts';
@@ -234,10 +234,11 @@ export const updateServiceAction = (deps: ServicesDeps) =>
           (plan.credentialsGiven && credentials === null);
         if (areSecretsLost) throw createLostSecretsFailure(run.resumed);
         const options = getPlannedOptions(plan, run.resumed);
-        await changeService(deps, run, target, {
+        await changeServiceWithVersion(deps, run, target, {
           clusterId,
           deadlineSeconds,
           detach,
+          cause: 'UPDATE',
           step: `update:${serviceId}`,
           body: {
             kind: 'UpdateService',

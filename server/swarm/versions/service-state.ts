@@ -6,7 +6,14 @@ import type { VersionStore } from './store.ts';
 import type { Version, VersionContent, VersionSubject } from './version.ts';
 
 /** A service as the engine stores it. `previous` is Docker's PreviousSpec. */
-export type EngineSpecs = { id: string; name: string; spec: Json; previous: Json | null };
+export type EngineSpecs = {
+  id: string;
+  name: string;
+  spec: Json;
+  previous: Json | null;
+  /** The ids of the host network in these specs. The swarm does not list that network. */
+  hostNetworks?: readonly string[];
+};
 
 export const toServiceSubject = (clusterId: string, name: string): VersionSubject => ({
   clusterId,
@@ -27,7 +34,12 @@ export const toServiceContent = (service: EngineSpecs): VersionContent => {
   const spec = stripTemporaryChanges(service.spec);
   const userPrevious =
     previous === null || followsHousekeeping(service) ? null : stripTemporaryChanges(previous);
-  return { ...toServicesContent([{ id, name, spec }]), previousSpec: userPrevious };
+  const networks = (service.hostNetworks ?? []).map((networkId) => ({
+    name: 'host',
+    id: networkId,
+    spec: null,
+  }));
+  return { ...toServicesContent([{ id, name, spec }]), networks, previousSpec: userPrevious };
 };
 
 /** Whether a stored version has this service with this spec and, unless that is lost, this previous spec. */

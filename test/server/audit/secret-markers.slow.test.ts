@@ -228,7 +228,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     expect(await perform('undoOperation', { id })).toMatchObject({
       failure: {
         code: 'NOT_UNDOABLE',
-        message: expect.stringContaining('values of driver options of changed are not stored'),
+        message: expect.stringContaining('skep service rollback changed --to 1'),
       },
     });
     expect(markersIn(await specOf('changed'))).toEqual(markersIn(Spec));

@@ -83,7 +83,7 @@ export const buildServiceAction = (
     );
   }
   if (name === 'rollBack') {
-    const details = { ...common, meaning: 'Brings the version before this one back. Docker keeps only one.' };
+    const details = { ...common, meaning: 'Restores the spec before the last change.' };
     return combineActions(
       inputs.map((input) => createAction(request, RollbackServiceDocument, input, details)),
       details,

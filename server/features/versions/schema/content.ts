@@ -24,6 +24,7 @@ const VersionFileRef = builder.objectRef<VisibleFile>('VersionFile').implement({
 });
 
 const VersionAttachmentKindEnum = builder.enumType('VersionAttachmentKind', {
+  description: 'What a referenced file is used for.',
   values: ['CONFIG', 'SECRET', 'ENV_FILE'] as const,
 });
 
@@ -44,6 +45,7 @@ const VersionAttachmentRef = builder
 const VersionVariableRef = builder
   .objectRef<VersionSource['variables'][number]>('VersionVariable')
   .implement({
+    description: 'A variable that was sent with the stack files.',
     fields: (t) => ({
       name: t.exposeString('name'),
       value: t.exposeString('value', {
@@ -54,6 +56,7 @@ const VersionVariableRef = builder
   });
 
 const VersionServiceRef = builder.objectRef<VersionService>('VersionService').implement({
+  description: 'A service in a version.',
   fields: (t) => ({
     name: t.exposeString('name'),
     spec: t.expose('spec', { type: 'JSON', description: 'Docker’s ServiceSpec, with environment values.' }),
@@ -61,6 +64,7 @@ const VersionServiceRef = builder.objectRef<VersionService>('VersionService').im
 });
 
 const VersionConfigRef = builder.objectRef<VersionConfig>('VersionConfig').implement({
+  description: 'A config that a version declares or uses.',
   fields: (t) => ({
     name: t.exposeString('name'),
     text: t.string({
@@ -96,6 +100,7 @@ const VersionDifferenceKindEnum = builder.enumType('VersionDifferenceKind', {
   values: differenceKinds,
 });
 const VersionChangeEnum = builder.enumType('VersionChange', {
+  description: 'How the second version differs from the first.',
   values: ['ADDED', 'REMOVED', 'CHANGED'] as const,
 });
 

@@ -8,7 +8,10 @@ import {
   type VersionOutcome,
 } from '../../../swarm/versions/version.ts';
 
-export const VersionKindEnum = builder.enumType('VersionKind', { values: ['STACK', 'SERVICE'] as const });
+export const VersionKindEnum = builder.enumType('VersionKind', {
+  description: 'What a version is of.',
+  values: ['STACK', 'SERVICE'] as const,
+});
 
 const VersionCauseEnum = builder.enumType('VersionCause', {
   description: 'More values may be added.',
@@ -35,6 +38,7 @@ const VersionOutcomeEnum = builder.enumType('VersionOutcome', {
 });
 
 const VersionImageRef = builder.objectRef<Version['images'][number]>('VersionImage').implement({
+  description: 'The image of one service in a version.',
   fields: (t) => ({
     service: t.exposeString('service'),
     image: t.exposeString('image', { description: 'With its digest, if that was resolved.' }),

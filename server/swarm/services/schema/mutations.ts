@@ -88,8 +88,17 @@ operationMutation('scaleService', {
 });
 operationMutation('rollbackService', {
   permission: 'service:write',
-  description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change. Docker keeps only one previous spec, and none after an automatic rollback: NO_PREVIOUS_SPEC. You get this code too if a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${deadlineNote} ${engineVersionNote}`,
-  fields: (t) => ({ ...serviceTargetFields(t), ...deadlineFields(t), ...detachFields(t) }),
+  description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change. Skep’s own writes of credentials and temporary constraints do not count as a change. NO_PREVIOUS_SPEC: there is none, as after an automatic rollback; the rollback would change nothing; or a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${deadlineNote} ${engineVersionNote}`,
+  fields: (t) => ({
+    ...serviceTargetFields(t),
+    to: t.int({
+      description:
+        'A number from `serviceVersions`. If the service was removed, it is created again, with a new id.',
+    }),
+    credentials: imageFields(t).credentials,
+    ...deadlineFields(t),
+    ...detachFields(t),
+  }),
 });
 operationMutation('removeService', {
   permission: 'service:write',

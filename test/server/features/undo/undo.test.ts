@@ -122,7 +122,7 @@ describe(`undo (${enginesLabel})`, () => {
     expect((await readNode(manager(), at(nodes, 2))).Spec.Role).toBe('manager');
   });
 
-  it('restores a service with the values of its environment, which Skep never stores', async () => {
+  it('restores a service with the values of its environment', async () => {
     const service = await createService(manager(), {
       name: 'shop',
       container: { Env: ['TOKEN=first', 'A=1'] },
@@ -167,7 +167,10 @@ describe(`undo (${enginesLabel})`, () => {
     const late = await undo(updated.id, { dryRun: true });
     expect(late).toMatchObject({
       state: 'REFUSED',
-      failure: { code: 'NOT_UNDOABLE', message: expect.stringContaining('enter them again') },
+      failure: {
+        code: 'NOT_UNDOABLE',
+        message: expect.stringContaining('skep service rollback shop --to 1'),
+      },
     });
     expect(JSON.stringify(late)).not.toContain('second');
   });

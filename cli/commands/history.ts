@@ -1,0 +1,110 @@
+// `skep stack history` and `skep service history`: list the stored versions, print one, or compare two.
+import type { Command } from 'commander';
+import { notFoundError } from '../cli-error.ts';
+import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
+import {
+  ServiceVersionsDocument,
+  StackVersionsDocument,
+  VersionContentDocument,
+  VersionDiffDocument,
+  type VersionRowFragment,
+} from '../generated/documents.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import type { Session } from '../session.ts';
+import { parsePositiveCount } from '../values.ts';
+
+type Noun = 'stack' | 'service';
+
+/** Accepts `3` and `v3`. */
+export const parseVersionNumber = (text: string): number => parsePositiveCount(text.replace(/^v(?=\d)/i, ''));
+
+const columns: Column<VersionRowFragment>[] = [
+  ['VERSION', ({ number }) => String(number)],
+  ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
+  ['USER', ({ actor }) => actor.name],
+  [
+    'CHANGE',
+    ({ cause, restoredFrom }) => `${capitalize(cause)}${restoredFrom === null ? '' : ` to ${restoredFrom}`}`,
+  ],
+  ['OUTCOME', ({ outcome }) => capitalize(outcome)],
+  [
+    'IMAGES',
+    ({ images }) => [...new Set(images.map(({ image }) => image.replace(/(:[^/:@]+)@.*$/, '$1')))].join(', '),
+  ],
+  ['REASON', ({ reason }) => reason ?? ''],
+];
+
+export const fetchVersions = async (
+  session: Session,
+  noun: Noun,
+  cluster: string,
+  name: string,
+): Promise<VersionRowFragment[]> => {
+  const document = noun === 'stack' ? StackVersionsDocument : ServiceVersionsDocument;
+  return (await session.request(document, { cluster, name })).versions ?? [];
+};
+
+export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): void => {
+  const example = `${noun} history ${noun === 'stack' ? 'shop' : 'web'}`;
+  addSubcommand<{ diff?: number }>(
+    runtime,
+    group,
+    `history <${noun}> [version]`,
+    {
+      summary: `List the versions of a ${noun}, print one, or compare two`,
+      examples: [example, `${example} 3`, `${example} 3 --diff 2`],
+    },
+    (command) =>
+      command.addOption(
+        parsedOption(
+          '--diff <version>',
+          'show what changed from this version to the given one, by default the newest',
+          parseVersionNumber,
+        ),
+      ),
+    async (session, [name = '', version], { diff: from }) => {
+      const requested = version === undefined ? undefined : parseVersionNumber(version);
+      const { id: cluster } = await resolveCluster(session);
+      const versions = await fetchVersions(session, noun, cluster, name);
+      const [newest] = versions;
+      if (!newest)
+        throw notFoundError(
+          `Skep has no versions of the ${noun} ${name}. It stores one with each change that it makes.`,
+          noun === 'stack'
+            ? 'List stacks: skep stack ls'
+            : 'For a service of a stack, see: skep stack history STACK',
+        );
+      if (requested === undefined && from === undefined) {
+        printList(session, versions, columns);
+        return 'succeeded';
+      }
+      const number = requested ?? newest.number;
+      const missing = [number, from ?? number].find(
+        (wanted) => !versions.some((item) => item.number === wanted),
+      );
+      const notStored = notFoundError(
+        `Version ${missing ?? number} of ${name} is not stored.`,
+        `List its versions: skep ${noun} history ${name}`,
+      );
+      if (missing !== undefined) throw notStored;
+      const subject = { cluster, kind: noun === 'stack' ? 'STACK' : 'SERVICE', name } as const;
+      const { formatVersionContent, formatVersionDiff } = await import('../format-version.ts');
+      const print = <Value>(value: Value | null | undefined, format: (value: Value) => string): void => {
+        if (!value) throw notStored;
+        session.out(session.format === 'json' ? JSON.stringify(value, null, 2) : format(value));
+      };
+      if (from === undefined) {
+        const { versionContent } = await session.request(VersionContentDocument, { ...subject, number });
+        print(
+          versionContent,
+          (content) => formatVersionContent(content) || `${name} was removed in this version.`,
+        );
+      } else {
+        const { versionDiff } = await session.request(VersionDiffDocument, { ...subject, from, to: number });
+        print(versionDiff, formatVersionDiff);
+      }
+      return 'succeeded';
+    },
+  );
+};
