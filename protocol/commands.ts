@@ -166,6 +166,7 @@ export const commands = {
   LeaveSwarm: defineCommand('effect', 'membership', { nodeId: stringSchema, force: booleanSchema }),
   /** `known` is the `state` of an earlier result. If the agent still has that list, it sends only the changed nodes. */
   ReadCluster: defineCommand('read', 'reads', { known: optionalStringSchema }),
+  ReadConfigData: defineCommand('read', 'swarm-secrets', { id: stringSchema }),
   ReadConfigs: defineCommand('read', 'swarm-secrets', { withoutServices }),
   /** Counts the host’s containers, and finds out why the `endedTasks` ended. */
   ReadContainers: defineCommand('read', 'reads', { endedTasks: z.nullish(stringListSchema) }),
@@ -181,7 +182,8 @@ export const commands = {
     paths: resourceListSchema,
     images: resourceListSchema,
   }),
-  ReadNetworks: defineCommand('read', 'networks', { withoutServices }),
+  /** `withOptions` adds the values of driver options, which may be secret. */
+  ReadNetworks: defineCommand('read', 'networks', { withoutServices, withOptions: z.nullish(booleanSchema) }),
   ReadSecrets: defineCommand('read', 'swarm-secrets', { withoutServices }),
   /**
    * Lists all services without tasks, or with `ofService` (an id or exact name) one service with its tasks. With `known`,

@@ -25,6 +25,7 @@ export const resultSchemas = {
   JoinSwarm: z.object({ nodeId: z.string().check(z.minLength(1)) }),
   LeaveSwarm: unvalidated<{ left: true }>(),
   ReadCluster: cluster.readClusterResult,
+  ReadConfigData: secrets.readConfigDataResult,
   ReadConfigs: secrets.readSecretsOrConfigsResult,
   ReadContainers: workload.readContainersResult,
   ReadDisk: disk.readDiskResult,

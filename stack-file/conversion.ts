@@ -1,6 +1,7 @@
 // Shared helpers for converting a stack file to Docker specs: scoped names, labels and problem reporting.
 import type { Budget } from './limits.ts';
 import type { Path } from './value.ts';
+import type { VariableLookup } from './variables.ts';
 
 export type Json = { readonly [key: string]: unknown };
 
@@ -10,6 +11,7 @@ export const imageLabel = 'com.docker.stack.image';
 export type ConversionContext = {
   stack: string;
   budget: Budget;
+  getVariable: VariableLookup;
   report(path: Path, message: string): void;
   warn(path: Path, message: string): void;
 };

@@ -48,6 +48,8 @@ const volumeSchema = object(
 const secretOrConfigFields = {
   name: since(5, string),
   file: string,
+  /** The variable that has the value. Like `content`, this comes from Compose. */
+  environment: string,
   external: either(
     transform(boolean, (value): External => ({ external: value })),
     transform(
@@ -62,7 +64,7 @@ const secretSchema = object(
   { ...secretOrConfigFields, driver: since(8, string), driver_opts: since(8, optionsSchema) },
   { extra: 7 },
 );
-const configSchema = object(secretOrConfigFields, { extra: 7 });
+const configSchema = object({ ...secretOrConfigFields, content: string }, { extra: 7 });
 
 const orEmpty = <Result>(schema: Schema<Result>): Schema<Result> =>
   either(
@@ -86,4 +88,4 @@ export const stackFileSchema = object(
 export type StackFile = Infer<typeof stackFileSchema>;
 export type Network = Infer<typeof networkSchema>;
 export type Volume = Infer<typeof volumeSchema>;
-export type SecretOrConfig = Infer<typeof secretSchema>;
+export type SecretOrConfig = Infer<typeof secretSchema> & Infer<typeof configSchema>;

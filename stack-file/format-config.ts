@@ -1,9 +1,10 @@
 // Prints merged stack files like `docker stack config`: with long forms, absolute paths and interpolated
-// variables. https://github.com/docker/cli/blob/master/cli/compose/types/types.go
-import { stringify } from 'yaml';
+// variables. Unlike Docker's, the output reads back as the same stack.
+// https://github.com/docker/cli/blob/master/cli/compose/types/types.go
 import type { LoadedStack } from './load.ts';
 import { formatDuration } from './string-formats.ts';
 import { compareUtf8 } from './value.ts';
+import { createYamlDocument, formatYamlDocument } from './write-yaml.ts';
 
 type Fields = { readonly [key: string]: unknown };
 
@@ -25,6 +26,8 @@ const isEmpty = (value: unknown): boolean =>
 
 const shouldPrint = (parent: string, key: string, value: unknown): boolean => {
   if (value === undefined) return false;
+  // Its variables are in `environment` now, and its relative path would not work from another folder.
+  if (key === 'env_file' && Array.isArray(value)) return false;
   if (value === '0s' && /^(?:update|rollback)_config$/.test(parent)) return false;
   if (userKeyedMappings.includes(parent) || key.startsWith('x-') || !isEmpty(value)) return true;
   if (typeof value === 'object')
@@ -49,12 +52,13 @@ const toPrintedValue = (parent: string, key: string, value: unknown): unknown =>
   return Object.fromEntries(entries);
 };
 
-export const formatStackConfig = ({ file, version }: LoadedStack): string => {
+export const formatStackConfig = ({ file, version, isInterpolated }: LoadedStack): string => {
   const { version: _, ...sections } = file;
-  const printed = toPrintedValue('', '', { services: {}, ...sections }) as Fields;
-  // YAML 1.1 quotes `yes` and `on`, which other parsers would read as booleans.
-  return stringify(
-    { version: `3.${version}`, ...printed },
-    { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false },
+  // External objects have a `name` now, which earlier versions do not allow.
+  const hasExternals = [file.networks, file.volumes, file.secrets, file.configs].some((objects) =>
+    Object.values<{ external?: unknown }>(objects ?? {}).some(({ external }) => external),
   );
+  const minorVersion = hasExternals ? Math.max(version, 5) : version;
+  const printed = toPrintedValue('', '', { services: {}, ...sections }) as Fields;
+  return formatYamlDocument(createYamlDocument({ version: `3.${minorVersion}`, ...printed }, isInterpolated));
 };

@@ -1,5 +1,6 @@
 // Loads each stack file with the same steps as Docker, then merges them.
 // https://github.com/docker/cli/blob/master/cli/compose/loader/loader.go
+import { convertComposeValues, removeComposeOnlyKeys } from './compose-forms.ts';
 import { normalizeDeclarations } from './declarations.ts';
 import { createDiagnostics } from './diagnostics.ts';
 import { parseEnvFile } from './env-file.ts';
@@ -37,6 +38,8 @@ export type LoadEnvironment = {
 export type LoadedStack = {
   file: StackFile;
   version: number;
+  /** False if the values still have their variables as they were written. */
+  isInterpolated: boolean;
   warnings: Diagnostic[];
   /** The budget, including what loading has already spent. */
   budget: Budget;
@@ -164,10 +167,12 @@ const loadFile = (
   const throwIfProblems = (): void => {
     if (problems.length > 0) throw new StackFileError(problems);
   };
+  removeComposeOnlyKeys(source.value, context.warn);
   checkUnsupportedKeys(source.value, context.report, context.warn);
   if (!skipInterpolation)
     replaceVariables(source.value, [], environment.getVariable, context.report, context.warn);
   throwIfProblems();
+  convertComposeValues(source.value);
   const file = parseWithSchema(fileShape, source.value, [], context);
   throwIfProblems();
   normalizeDeclarations(file, environment.folder, context);
@@ -245,5 +250,5 @@ export const loadStack = (
       loadFile(source, chargedEnvironment, { version, warnings, skipInterpolation, budget, readEnvFile }),
     )
     .reduce((base, override) => mergeStackFiles(base, override, warn));
-  return { file, version, warnings, budget, locate };
+  return { file, version, isInterpolated: !skipInterpolation, warnings, budget, locate };
 };

@@ -32,7 +32,15 @@ const command = either(parsedString(splitShellWords), list(string));
 export const nullSchema: Schema<null> = { kinds: { null: () => null } };
 
 const scalar: Schema<string> = {
-  kinds: { string: (value) => value, integer: formatScalar, number: formatScalar, date: formatScalar },
+  kinds: {
+    string: (value) => value,
+    integer: formatScalar,
+    number: formatScalar,
+    date: (value, path, { warn }) => {
+      warn(path, 'docker reads this as a date and rewrites it with a time and a zone; put it in quotes');
+      return formatScalar(value);
+    },
+  },
 };
 /**
  * Accepts a mapping or a list of `key=value`. An item without = has no value, and the last item with a name

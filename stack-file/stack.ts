@@ -12,6 +12,7 @@ import {
 import { createDiagnostics, summarizeWarnings } from './diagnostics.ts';
 import { checkName, checkPorts, maxDataBytes } from './engine-rules.ts';
 import type { SecretOrConfig, StackFile } from './file-schema.ts';
+import { readInlineData } from './inline-data.ts';
 import { checkReferencedSize, LimitError, stackLimits } from './limits.ts';
 import { type LoadEnvironment, type LoadedStack, loadStack } from './load.ts';
 import { getNetworkKeys, toServiceSpec } from './service-spec.ts';
@@ -104,7 +105,11 @@ const convertSecretsOrConfigs = (
     const { driver, driver_opts, template_driver, file: path } = object;
     let data: Uint8Array | null = null;
     if (driver && path) context.report(objectPath, 'has both driver and file; use one');
-    else if (!driver && !path) context.report(objectPath, 'needs a file, or external: true');
+    else if (object.content !== undefined || object.environment !== undefined) {
+      if ([driver, path, object.content, object.environment].filter((item) => item !== undefined).length > 1)
+        context.report(objectPath, 'has more than one of file, content, environment and driver; use one');
+      data = readInlineData(object, [kind, key], context);
+    } else if (!driver && !path) context.report(objectPath, 'needs a file, or external: true');
     else if (path)
       try {
         data = read(path);
@@ -152,7 +157,13 @@ export const readStack = (
       [],
       `the stack has ${objectCount} services, networks, secrets and configs; the limit is ${stackLimits.objects}`,
     );
-  const context: ConversionContext = { stack: name, budget, report, warn };
+  const context: ConversionContext = {
+    stack: name,
+    budget,
+    getVariable: environment.getVariable,
+    report,
+    warn,
+  };
   const networks = convertNetworks(file, context, locate);
   const secrets = convertSecretsOrConfigs(file, 'secrets', context, read, locate);
   const configs = convertSecretsOrConfigs(file, 'configs', context, read, locate);

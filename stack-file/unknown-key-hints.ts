@@ -11,8 +11,8 @@ const keysByParent: Record<string, readonly string[]> = {
 };
 
 const composeOnlyKeys = new Set([
-  ...['name', 'include', 'profiles', 'platform', 'pull_policy', 'group_add', 'gpus', 'develop', 'scale'],
-  ...['gateway', 'enable_ipv6', 'content', 'environment', 'devices', 'host_ip', 'annotations', 'models'],
+  ...['include', 'profiles', 'platform', 'pull_policy', 'group_add', 'gpus', 'develop', 'scale'],
+  ...['gateway', 'enable_ipv6', 'devices', 'host_ip', 'annotations', 'models'],
 ]);
 
 /** @param isService whether the value has an image, like a top-level service in the oldest Compose format */

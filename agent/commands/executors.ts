@@ -20,6 +20,7 @@ import { answerProbes, probePorts } from './probes.ts';
 import {
   compareSecretOrConfig,
   createSecretOrConfig,
+  readConfigData,
   readSecretsOrConfigs,
   removeSecretOrConfig,
   updateSecretOrConfig,
@@ -97,6 +98,7 @@ export function createExecute({
     JoinSwarm: (body) => listener.close().then(() => joinSwarm(engine, body)),
     LeaveSwarm: (body) => leaveSwarm(engine, body),
     ReadCluster: readClusterChanges,
+    ReadConfigData: (body) => readConfigData(engine, body.id),
     ReadConfigs: (body) => readSecretsOrConfigs(engine, 'configs', body),
     ReadContainers: (body) => readContainers(engine, body),
     ReadDisk: readDiskOnce,

@@ -16,13 +16,16 @@ type EngineService = z.infer<typeof attachedServicesSchema>[number];
 /** Lists the swarm's networks, and the networks that each service is attached to. */
 export async function readNetworks(
   engine: Engine,
-  { withoutServices }: CommandBodyOf<'ReadNetworks'>,
+  { withoutServices, withOptions }: CommandBodyOf<'ReadNetworks'>,
 ): Promise<ResultOf<'ReadNetworks'>> {
   const [networks, services] = await Promise.all([
     readSwarmNetworks(engine),
     withoutServices ? [] : engine.attachedServices(),
   ]);
-  return { networks: networks.map(toNetwork), services: services.map(toAttachedService) };
+  return {
+    networks: networks.map((network) => ({ ...toNetwork(network), ...(withOptions && toOptions(network)) })),
+    services: services.map(toAttachedService),
+  };
 }
 
 /** POST /networks/create. */
@@ -78,7 +81,13 @@ export async function removeNetwork(
 }
 
 /** `encrypted` is reported as a field, and the swarm assigns the VXLAN ids itself. */
-const omittedOptions = ['encrypted', 'com.docker.network.driver.overlay.vxlanid_list'];
+const vxlanOption = 'com.docker.network.driver.overlay.vxlanid_list';
+const omittedOptions = ['encrypted', vxlanOption];
+
+function toOptions({ Options, IPAM }: EngineNetwork): Pick<Network, 'driverOptions' | 'ipamDriver'> {
+  const { [vxlanOption]: _, ...driverOptions } = Options ?? {};
+  return { driverOptions, ipamDriver: IPAM?.Driver ?? '' };
+}
 
 function toNetwork(network: EngineNetwork): Network {
   const optionNames = Object.keys({ ...network.Options, ...network.IPAM?.Options }).filter(

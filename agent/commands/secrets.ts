@@ -35,6 +35,12 @@ export async function readSecretsOrConfigs(
   };
 }
 
+/** GET /configs/{id}. */
+export async function readConfigData(engine: Engine, id: string): Promise<ResultOf<'ReadConfigData'>> {
+  const { Spec } = await engine.readConfigData(id);
+  return { data: Spec.Data ?? '', templateDriver: Spec.Templating?.Name || null };
+}
+
 /** POST /secrets/create or POST /configs/create. The value goes to the engine and nowhere else. */
 export async function createSecretOrConfig(
   engine: Engine,

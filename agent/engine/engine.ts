@@ -11,6 +11,7 @@ import * as schemas from './engine-schemas.ts';
 import type { EngineTrace } from './engine-trace.ts';
 import { attachedServicesSchema, createdNetworkSchema, networksSchema } from './network-schemas.ts';
 import {
+  configDataSchema,
   createdSecretOrConfigSchema,
   secretsOrConfigsSchema,
   serviceReferencesSchema,
@@ -243,6 +244,8 @@ export function createEngine({
         schemas.secretOrConfigNameSchema,
         clusterRead,
       ),
+    readConfigData: (id: string) =>
+      json((docker) => docker.getConfig(encode(id)).inspect(), configDataSchema, clusterRead),
     createSecretOrConfig: (kind: SecretOrConfigKind, body: object) => {
       const create = (docker: Docker): Promise<Docker.Secret | Docker.Config> =>
         kind === 'secrets' ? docker.createSecret(withBody(body)) : docker.createConfig(withBody(body));

@@ -18,6 +18,7 @@ export const networksSchema = z.array(
     Labels: z.nullish(z.record(z.string(), z.string())),
     IPAM: z.nullish(
       z.object({
+        Driver: text,
         Options: z.nullish(z.record(z.string(), z.string())),
         Config: z.nullish(z.array(z.object({ Subnet: text, Gateway: text, IPRange: text }))),
       }),

@@ -12,6 +12,14 @@ export const secretsOrConfigsSchema = z.array(
   }),
 );
 
+/** GET /configs/{id}. */
+export const configDataSchema = z.object({
+  Spec: z.object({
+    Data: z.nullish(z.string()),
+    Templating: z.nullish(z.object({ Name: z.nullish(z.string()) })),
+  }),
+});
+
 const fileSchema = z.nullish(z.object({ Name: z.string() }));
 
 /** GET /services, reduced to the secrets and configs that they use. */

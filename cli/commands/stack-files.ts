@@ -1,6 +1,9 @@
 // The `skep stack` commands that print stack files, and the options that name such files.
 import type { Command } from 'commander';
-import { type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
+import { notFoundError } from '../cli-error.ts';
+import { addSubcommand, type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
+import { ExportStackDocument } from '../generated/documents.ts';
+import { resolveCluster } from '../resolve-names.ts';
 
 export type FileOptions = { composeFile?: string[][]; variablesFile?: string[] };
 
@@ -40,4 +43,38 @@ export const addStackConfig = (runtime: CliRuntime, stack: Command): void => {
       for (const line of formatStackWarnings(loaded)) warn(line);
       process.stdout.write(formatStackConfig(loaded));
     });
+};
+
+export const addStackExport = (runtime: CliRuntime, stack: Command): void => {
+  addSubcommand<{ outputDir?: string }>(
+    runtime,
+    stack,
+    'export <stack>',
+    {
+      summary: 'Print a stack file for a running stack',
+      examples: ['stack export shop', 'stack export shop --output-dir shop'],
+    },
+    (command) =>
+      command.option(
+        '--output-dir <dir>',
+        'write stack.yml and the contents of its configs into this folder; needs config:reveal',
+      ),
+    async (session, [name = ''], { outputDir }) => {
+      const { id: cluster } = await resolveCluster(session);
+      const variables = { cluster, stack: name, withConfigs: outputDir !== undefined };
+      const { exportStack: exported } = await session.request(ExportStackDocument, variables);
+      if (!exported) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
+      for (const { message } of exported.limitations) session.err(`Warning: ${message}`);
+      if (outputDir !== undefined) {
+        const paths = (await import('../write-export.ts')).writeExport(outputDir, exported);
+        session.out(session.format === 'json' ? JSON.stringify(paths, null, 2) : paths.join('\n'));
+        return 'succeeded';
+      }
+      // `session.out` would mask values that look like keys. The file has its control characters escaped.
+      process.stdout.write(
+        session.format === 'json' ? `${JSON.stringify(exported, null, 2)}\n` : exported.content,
+      );
+      return 'succeeded';
+    },
+  );
 };

@@ -24,7 +24,7 @@ import { parseDuration, parseEnum } from '../values.ts';
 import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
-import { addFileOption, addStackConfig, type FileOptions } from './stack-files.ts';
+import { addFileOption, addStackConfig, addStackExport, type FileOptions } from './stack-files.ts';
 
 type DeployOptions = FileOptions & {
   prune?: boolean;
@@ -223,4 +223,5 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
   );
 
   addStackConfig(runtime, stack);
+  addStackExport(runtime, stack);
 };

@@ -24,6 +24,9 @@ const network = z.object({
   labels: stringMap,
   /** The options of its driver and IPAM driver, except `encrypted`. Omitted if there are none, and by older agents. */
   optionNames: z.optional(strings),
+  /** Only with `withOptions`, and not from older agents. */
+  driverOptions: z.optional(stringMap),
+  ipamDriver: z.optional(z.string()),
 });
 export type Network = z.infer<typeof network>;
 

@@ -1,4 +1,4 @@
-// Results of the commands for secrets and configs. None of them contains a value.
+// Results of the commands for secrets and configs. Only ReadConfigData returns a value.
 import * as z from 'zod/mini';
 import { stringMap } from './common.ts';
 
@@ -24,6 +24,9 @@ export const readSecretsOrConfigsResult = z.object({
   kept: z.array(secretOrConfig),
   services: z.array(usingService),
 });
+
+/** `data` is in base64. */
+export const readConfigDataResult = z.object({ data: z.string(), templateDriver: z.nullable(z.string()) });
 
 export const createSecretOrConfigResult = z.object({ id: z.string() });
 

@@ -58,7 +58,7 @@ export const openFeatures = async ({
   const { clusters, managers, services, registries, versions, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
   const usage = createUsage({ hosts, clock });
-  const { parseStack, parseFleet, stop: stopParsers } = createParsers();
+  const { parseStack, writeStackFile, parseFleet, stop: stopParsers } = createParsers();
   const planFleet = createFleetPlanner(
     {
       clusters,
@@ -104,6 +104,7 @@ export const openFeatures = async ({
     recordAccess: createRecordAccess({ events, audit, clock, log }),
     declarations,
     parseStack,
+    writeStackFile,
     planFleet,
     usage,
     problems,

@@ -1,12 +1,14 @@
-// Entry point of a parser worker thread. It parses one stack or fleet document per message.
+// Entry point of a parser worker thread. Each message parses a stack or fleet document, or writes a stack file.
 import { parentPort } from 'node:worker_threads';
 import type { Stack } from '../../stack-file/stack.ts';
 import { Failure, type FailureCode, type FailureDetails } from '../platform/failure.ts';
 import type { FleetDocument } from './fleet/document.ts';
+import { type ExportedStackFile, toStackFile } from './stacks/export/to-stack-file.ts';
 import { parseSource, type SourceTexts } from './stacks/parse-source.ts';
 
 export type ParserRequest =
   | { kind: 'stack'; name: string; source: SourceTexts }
+  | { kind: 'export'; specs: string }
   | { kind: 'fleet'; text: string };
 
 /**
@@ -14,13 +16,16 @@ export type ParserRequest =
  */
 export type EncodedStack = Omit<Stack, 'services'> & { services: string[] };
 
+type ParserResult = EncodedStack | FleetDocument | ExportedStackFile;
+
 export type ParserResponse =
-  | { result: EncodedStack | FleetDocument }
+  | { result: ParserResult }
   | { failure: { code: FailureCode; message: string; hint: string | null; details: FailureDetails } };
 
-const parse = async (request: ParserRequest): Promise<EncodedStack | FleetDocument> => {
+const parse = async (request: ParserRequest): Promise<ParserResult> => {
   // The schemas of fleet documents take time to load, and most servers never need them.
   if (request.kind === 'fleet') return (await import('./fleet/parse.ts')).parseDocument(request.text);
+  if (request.kind === 'export') return toStackFile(JSON.parse(request.specs));
   const stack = parseSource(request.name, request.source);
   return { ...stack, services: stack.services.map((service) => JSON.stringify(service)) };
 };

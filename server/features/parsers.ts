@@ -7,6 +7,8 @@ import { mapInSlices, yieldToEventLoop } from '../platform/time-slices.ts';
 import { createWorkerQueue, WorkerLimitError } from '../platform/worker-queue.ts';
 import type { FleetDocument } from './fleet/document.ts';
 import type { EncodedStack, ParserRequest, ParserResponse } from './parser-worker.ts';
+import type { WriteStackFile } from './stacks/export/export-stack.ts';
+import type { ExportedStackFile } from './stacks/export/to-stack-file.ts';
 import type { ParseStack, StackFileInput } from './stacks/source.ts';
 
 /** The bundled program of parser-worker.ts; scripts/build-server.mjs defines it. */
@@ -67,8 +69,14 @@ export const createParsers = () => {
     return { ...stack, services };
   };
 
+  const writeStackFile: WriteStackFile = async (stack) => {
+    const specs = JSON.stringify(stack);
+    return (await parse({ kind: 'export', specs }, specs.length, () => stack.name)) as ExportedStackFile;
+  };
+
   return {
     parseStack,
+    writeStackFile,
     parseFleet: async (text: string): Promise<FleetDocument> =>
       (await parse({ kind: 'fleet', text }, text.length, () => 'document')) as FleetDocument,
     stop: async (): Promise<void> => void (await Promise.all([small.stop(), large.stop()])),

@@ -122,6 +122,7 @@ export const wireApi = ({
     recordAccess,
     readLogs: features.readLogs,
     parseStack: features.parseStack,
+    writeStackFile: features.writeStackFile,
     planFleet: features.planFleet,
     hooks: features.hooks,
     webhooks: features.webhooks,

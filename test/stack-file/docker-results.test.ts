@@ -1,45 +1,19 @@
 // Real-world stack files must produce the same results as `docker stack deploy` did. See
 // test/fixtures/stacks.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { diffServiceSpec } from '../../server/features/stacks/compare.ts';
 import { classifyWrite } from '../../shared/spec-policy/classify.ts';
 import { networkFields, serviceFields } from '../../shared/spec-policy/fields.ts';
 import { normalizeSpec } from '../../shared/spec-policy/normalize.ts';
 import { classifyUnknownFields } from '../../shared/spec-policy/unknown-fields.ts';
-import { readStack } from '../../stack-file/stack.ts';
 import { StackFileError } from '../../stack-file/value.ts';
 import { withEngineDefaults } from '../server/features/stacks/engine-defaults.ts';
+import { parseFixture, type StackFixture, stackFixtures } from '../support/stack-fixtures.ts';
 
-const folder = resolve('test/fixtures/stacks');
-const names = readdirSync(folder).filter((name) => existsSync(join(folder, name, 'stack.yml')));
-
-const variablesOf = (name: string): Map<string, string> => {
-  const path = join(folder, name, 'variables.env');
-  const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
-  return new Map([
-    ['HOME', '/home/operator'],
-    ...lines
-      .filter((line) => line.trim() !== '' && !line.startsWith('#'))
-      .map((line): [string, string] => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
-  ]);
-};
-
-const read = (name: string) => {
-  const variables = variablesOf(name);
-  const text = readFileSync(join(folder, name, 'stack.yml'), 'utf8');
-  return readStack(name, [{ name: 'stack.yml', text }], {
-    folder: join(folder, name),
-    getVariable: (key) => variables.get(key) ?? null,
-    readFile: (path) => readFileSync(path),
-  });
-};
-
-const expected = (name: string) =>
-  JSON.parse(
-    readFileSync(join(folder, name, 'expected.json'), 'utf8').replaceAll('FOLDER', join(folder, name)),
-  );
+const names = stackFixtures.map(({ name }) => name);
+const findFixture = (name: string) => stackFixtures.find((fixture) => fixture.name === name) as StackFixture;
+const read = (name: string) => parseFixture(findFixture(name));
+const expected = (name: string) => findFixture(name).expected;
 
 describe('a stack file that docker accepts', () => {
   it.each(names.filter((name) => !expected(name).refused))('%s is read as docker reads it', (name) => {
@@ -104,7 +78,8 @@ describe('the spec policy', () => {
 
 describe('a stack file that docker refuses', () => {
   it.each([
-    ['refused-depends-on', 'stack.yml:8: services.backend.depends_on: must be a list'],
+    // Its `depends_on` is a form of Compose, which Skep accepts.
+    ['refused-depends-on', 'stack.yml:2: services.backend: needs an image'],
     ['refused-sock-shop', 'stack.yml:1: version: unsupported Compose file version: 2'],
   ])('%s is refused with its line', (name, message) => {
     expect(() => read(name)).toThrow(StackFileError);

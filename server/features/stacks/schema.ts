@@ -1,4 +1,5 @@
 // The GraphQL schema for stacks.
+import './schema/export.ts';
 import './schema/inputs.ts';
 import './schema/mutations.ts';
 import './schema/queries.ts';

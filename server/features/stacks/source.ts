@@ -62,7 +62,10 @@ export type StackSource = z.output<z.ZodObject<typeof stackSourceFields>>;
  * Parses the files off the main thread.
  * @throws Failure BAD_USER_INPUT with the lines, or RATE_LIMITED.
  */
-export type ParseStack = (name: string, source: StackSource) => Promise<Stack>;
+export type ParseStack = (
+  name: string,
+  source: Pick<StackSource, 'files' | 'attachments' | 'variables' | 'folder'>,
+) => Promise<Stack>;
 
 /**
  * Parses the stack and pins its images to digests.

@@ -88,6 +88,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   commandsOfLostTime: ['report', 'reporting', 'reported', 'commands from before the restored backup'],
   enrolHost: ['connect', 'connecting', 'connected', 'for the first time'],
   exportAudit: ['export', 'exporting', 'exported', 'the history'],
+  exportStack: ['export', 'exporting', 'exported', 'the stack {}'],
   firstStart: ['start', 'starting', 'started', 'for the first time'],
   generationBegan: ['begin', 'beginning', 'began', 'a new generation of the history'],
   nodeAdded: ['add', 'adding', 'added', '{} to the swarm'],

@@ -1,0 +1,81 @@
+// The GraphQL query that exports a running stack.
+import { builder, withPermission } from '../../../graphql/builder.ts';
+import { Failure } from '../../../platform/failure.ts';
+import { listClustersInScope } from '../../../swarm/clusters/find.ts';
+import { type ExportLimitation, exportStack, type StackExport } from '../export/export-stack.ts';
+import { readStackServices } from '../stack-state.ts';
+
+const AttachmentRef = builder
+  .objectRef<StackExport['attachments'][number]>('StackExportAttachment')
+  .implement({
+    description: 'The file of a config.',
+    fields: (t) => ({
+      path: t.exposeString('path', { description: 'Relative to the stack file.' }),
+      content: t.exposeString('content', { description: 'In base64.' }),
+    }),
+  });
+
+const LimitationRef = builder.objectRef<ExportLimitation>('StackExportLimitation').implement({
+  description: 'Something of the running stack that the exported file does not reproduce.',
+  fields: (t) => ({
+    name: t.exposeString('name', { description: 'Of the service or network, or else of the stack.' }),
+    fields: t.exposeStringList('fields', { description: 'Named as in `StackStep.changes`.' }),
+    message: t.exposeString('message'),
+  }),
+});
+
+const StackExportRef = builder.objectRef<StackExport>('StackExport').implement({
+  fields: (t) => ({
+    content: t.exposeString('content', {
+      description: 'The stack file, with environment values. It refers to secrets as external.',
+    }),
+    attachments: t.expose('attachments', { type: [AttachmentRef], description: 'Only with `withConfigs`.' }),
+    limitations: t.expose('limitations', {
+      type: [LimitationRef],
+      description: 'If it is empty, deploying the file with `resolveImage: CHANGED` changes nothing.',
+    }),
+  }),
+});
+
+builder.queryField('exportStack', (t) =>
+  t.field({
+    type: StackExportRef,
+    nullable: true,
+    ...withPermission(
+      'service:write',
+      'A stack file for a running stack, whoever deployed it. Each export is recorded in the audit log. Null if the cluster or stack does not exist or you may not see it. Codes: FORBIDDEN, AUDIT_UNAVAILABLE, and those of `services`.',
+    ),
+    extensions: { cost: 1_000 },
+    args: {
+      cluster: t.arg.id({ required: true }),
+      stack: t.arg.string({ required: true }),
+      withConfigs: t.arg.boolean({
+        description:
+          'Also return the contents of the stack’s own configs, which needs config:reveal. Otherwise the file refers to them as external.',
+      }),
+    },
+    resolve: async (_, { cluster, stack, ...args }, context) => {
+      const { clusters, scopeOf, requester, principals, recordAccess } = context;
+      const [name, withConfigs] = [stack.trim(), args.withConfigs ?? false];
+      const clusterId = listClustersInScope(clusters, scopeOf(requester)).find(
+        ({ id }) => id === cluster,
+      )?.id;
+      if (!clusterId || principals.getStackScope(requester.actor)?.includes(name) === false) return null;
+      if (withConfigs && !principals.authorize(requester.actor, 'config:reveal', clusterId))
+        throw new Failure(
+          'FORBIDDEN',
+          'exporting the contents of configs needs the permission config:reveal',
+          'export without them, or ask an admin',
+        );
+      const services = await readStackServices(context, clusterId, name);
+      if (services.length === 0) return null;
+      await recordAccess(requester, {
+        action: 'exportStack',
+        clusterId,
+        target: { kind: 'STACK', id: null, name },
+        input: { revealsConfigs: withConfigs },
+      });
+      return exportStack(context, clusterId, { name, services, withConfigs });
+    },
+  }),
+);
