@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { isFinal } from '../shared/operation-states.ts';
 import { CliError } from './cli-error.ts';
 import { type ExitStatus, exitStatusFromError, exitStatusFromOperation } from './exit-codes.ts';
+import { printFailedTaskLogs } from './failed-task-logs.ts';
 import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow-operation.ts';
 import { describeDryRun, describeFailure, printWarnings } from './format-operation.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
@@ -197,11 +198,11 @@ const createInterruptedError = async (operation: OperationFieldsFragment | null)
  * Prints the result of an action.
  * @param lines the output that Docker would print; used only on success
  */
-export const reportResult = <Payload>(
+export const reportResult = async <Payload>(
   session: Session,
   { operation, payload }: ActionResult<Payload>,
   lines: (operation: OperationFieldsFragment, answer: Payload) => readonly string[] = () => [],
-): ExitStatus => {
+): Promise<ExitStatus> => {
   const status = exitStatusFromOperation(operation);
   printWarnings(session, operation);
   if (session.format === 'json') session.out(JSON.stringify(payload, null, 2));
@@ -210,6 +211,7 @@ export const reportResult = <Payload>(
     else for (const line of lines(operation, payload)) session.out(line);
   }
   if (status !== 'succeeded') session.err(describeFailure(operation));
+  await printFailedTaskLogs(session, operation);
   return status;
 };
 

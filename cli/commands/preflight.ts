@@ -112,7 +112,7 @@ export const addPreflight = (runtime: CliRuntime, program: Command): void => {
           ? null
           : ((await session.request(OperationReadinessDocument, { id: operation.id })).operation?.readiness ??
             null));
-      const status = reportResult(session, { operation, payload: { readiness, operation } }, () => {
+      const status = await reportResult(session, { operation, payload: { readiness, operation } }, () => {
         if (!readiness) return [];
         return session.quiet
           ? [...listClosedLinks(readiness), ...listUntestedLinks(readiness)]

@@ -63,6 +63,21 @@ describe.skipIf(browserSkipReason)(
       await rows().filter({ hasText: 'Removed web' }).waitFor();
     });
 
+    it('shows the last log lines of the task that made a change fail', async () => {
+      const { cluster, perform, goto, page } = signed;
+      const { id } = await perform('createService', {
+        cluster,
+        name: 'crashing',
+        image: 'busybox',
+        command: ['sh', '-c', 'echo <b>no database</b>; exit 3'],
+        restartPolicy: { condition: 'NONE' },
+      });
+      await goto(`/activity/${id}`);
+      const log = page.locator('[data-failed-task]');
+      await log.getByText(/of crashing \(task \w+, exit code 3\)/).waitFor();
+      expect(await log.locator('pre').textContent()).toBe('<b>no database</b>');
+    });
+
     it('finds records on later pages, verifies the log, and exports it', async () => {
       const { page, goto } = signed;
       for (let turn = 0; turn < 55; turn += 1) await label(`turn-${turn}`);

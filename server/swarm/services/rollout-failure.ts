@@ -36,7 +36,7 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
         ? ([
             'UPDATE_PAUSED',
             `the update of ${name} is paused`,
-            `roll it back: skep service rollback ${name}; or update it again`,
+            `roll it back: skep service rollback ${name}; or correct it; or try again: skep service update --force ${name}`,
           ] as const)
         : (['UPDATE_PAUSED', `the rollback of ${name} is paused`, 'update it again'] as const);
   const isCausedByCompletion =

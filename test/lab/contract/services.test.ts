@@ -264,4 +264,41 @@ describeContract('services', (lab) => {
     const login = { username: 'ci', password: 'x', serveraddress: '127.0.0.1:9' };
     expect(await api.call('POST', '/auth', login)).toMatchObject(unreachable);
   });
+
+  test('runs a job again at every write, and leaves it in rollback_started', async () => {
+    const { api } = lab.member(1);
+    await updateNodeSpec(lab.member(1), await getNodeId(lab.member(1)), { Availability: 'active' });
+    const job = { ...service('job', ['sh', '-c', 'sleep 0.1; exit 0']), Mode: { ReplicatedJob: {} } };
+    const inspect = async () => JSON.parse((await api.call('GET', '/services/job')).text);
+    const waitForRuns = (count: number) =>
+      until(async () => {
+        const tasks = await tasksOf(lab.member(1), { service: ['job'] });
+        const states = tasks.map(({ DesiredState, Status }) => [DesiredState, Status.State]);
+        expect(states).toEqual(Array(count).fill(['complete', 'complete']));
+      });
+    expect((await api.call('POST', '/services/create', job)).status).toBe(201);
+    await waitForRuns(1);
+    for (const [index, query] of ['', '&rollback=previous'].entries()) {
+      const { Version, Spec, JobStatus } = await inspect();
+      await api.call('POST', `/services/job/update?version=${Version.Index}${query}`, Spec);
+      await waitForRuns(index + 2);
+      expect(Date.parse((await inspect()).JobStatus.LastExecution)).toBeGreaterThan(
+        Date.parse(JobStatus.LastExecution),
+      );
+    }
+    expect((await inspect()).UpdateStatus.State).toBe('rollback_started');
+  });
+
+  test('reports no error for an unhealthy task that exits with 0 when it is stopped', async () => {
+    const Healthcheck = { Test: ['CMD-SHELL', 'exit 1'], Interval: 1e9, Retries: 1 };
+    const sick = service('sick', gracefulCommand, {
+      ContainerSpec: { Image: 'bb:1', Command: gracefulCommand, Healthcheck },
+      RestartPolicy: { Condition: 'none' },
+    });
+    expect((await lab.member(1).api.call('POST', '/services/create', sick)).status).toBe(201);
+    await until(async () => {
+      const tasks = await tasksOf(lab.member(1), { service: ['sick'] });
+      expect(tasks.map(({ Status }) => Status.State)).toEqual(['complete', 'complete']);
+    });
+  });
 });

@@ -7,6 +7,7 @@ import {
   OperationRecordsDocument,
 } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { formatDuration, formatEnum, formatStepName, parseTargetName } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
@@ -171,6 +172,7 @@ export const OperationPage = ({ id }: { id: string }) => {
             {failure.hint && <p>{failure.hint}</p>}
           </div>
         )}
+        {state === 'FAILED' && <FailedTaskLogs operationId={id} />}
         {guards.map(({ guard, message }) => (
           <div key={guard} className="warning" data-code={guard}>
             <b>{message}</b>

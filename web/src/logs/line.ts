@@ -23,12 +23,15 @@ const maxLineLength = 4_000;
 const controlCharacters = /\u001b\[[0-?]*[ -/]*[@-~]|[\u0000-\u0008\u000b-\u001f\u007f]/g;
 const errorPattern = /\b(error|fatal|panic|exception)\b/i;
 
-export const toLogLine = ({ at, text: raw, task }: LogBatch['lines'][number], id: number): LogLine => {
+export const toDisplayText = (raw: string): string => {
   const cleaned = raw.replace(controlCharacters, '');
-  const text =
-    cleaned.length > maxLineLength
-      ? `${cleaned.slice(0, maxLineLength)} … (download it to see the rest)`
-      : cleaned;
+  return cleaned.length > maxLineLength
+    ? `${cleaned.slice(0, maxLineLength)} … (download it to see the rest)`
+    : cleaned;
+};
+
+export const toLogLine = ({ at, text: raw, task }: LogBatch['lines'][number], id: number): LogLine => {
+  const text = toDisplayText(raw);
   return {
     id,
     at,

@@ -5,6 +5,7 @@ import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts'
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform, type PerformResult } from '../../../support/perform.ts';
 import { gracefulCommand, ignoreSigtermCommand } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -107,6 +108,21 @@ describe.concurrent(`success means that it runs, on ${enginesLabel}`, () => {
     }
   });
 
+  it('skep shows the last lines of the failed task to those who may read logs, and nothing stores them', async () => {
+    // The quotes keep the printed text out of the service's arguments, which are stored.
+    const line = `service create --name NAME --mode replicated-job --restart-condition none --no-resolve-image bb:1 sh -c 'echo no "such" table; exit 3'`;
+    const skep = createAdminCli(system);
+    const { code, err } = await skep(line.replace('NAME', 'talking'));
+    expect(code).toBe(1);
+    expect(err).toMatch(/Last log lines of talking \(task \w+, exit code 3\):\n {2}no such table\n/);
+    const id = /Operation: (\S+)/.exec(err)?.[1];
+    expect((await skep(`op wait ${id} --format json`)).out).toMatch(/^(?!.*no such table).*JOB_FAILED/s);
+    const { key } = (await perform('createApiKey', { name: 'viewer', role: 'VIEWER' })).payload;
+    const viewed = await skep(`op wait ${id}`, { env: { SKEP_KEY: key } });
+    expect(viewed.err).toContain('non-zero exit (3)');
+    expect(viewed.err).not.toMatch(/no such table|FORBIDDEN/);
+  });
+
   it('a detached job is not awaited', async () => {
     const created = await createJob('endless', { ReplicatedJob: {} }, gracefulCommand, { detach: true });
     expect(created.state).toBe('SUCCEEDED');
@@ -187,11 +203,11 @@ describe.concurrent(`success means that it runs, on ${enginesLabel}`, () => {
     expect(rolledBack.failure?.message).toContain('exit code 0, which Swarm counts as a failure');
   });
 
-  it('tasks that have been up for the monitor time need no further wait', async () => {
+  it.sequential('tasks that have been up for the monitor time need no further wait', async () => {
     const updateConfig = { monitorSeconds: 6 };
     expect(await create('steady', { updateConfig })).toMatchObject({ state: 'SUCCEEDED' });
-    const { steps } = await update('steady', { labels: [{ key: 'team', value: 'shop' }] });
-    const { startedAt, endedAt } = steps.find(({ name }: any) => name === 'converge');
-    expect(Date.parse(endedAt) - Date.parse(startedAt)).toBeLessThan(6_000);
+    const labels = [{ key: 'team', value: 'shop' }];
+    const updated = await system.withFrozenClock(() => update('steady', { labels, waitSeconds: 60 }));
+    expect(updated.state).toBe('SUCCEEDED');
   });
 });

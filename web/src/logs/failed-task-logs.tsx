@@ -1,0 +1,36 @@
+// The last log lines of the tasks that made an operation fail. The server does not store them.
+import {
+  type FailedTaskSummary,
+  failedTaskLineCount,
+  formatFailedTaskTitle,
+  listFailedTasks,
+} from '../../../shared/failed-tasks.ts';
+import { FailedTasksOfOperationDocument, LastTaskLinesDocument } from '../../generated/documents.ts';
+import { useLiveQuery } from '../live/live.tsx';
+import { usePermission } from '../session/viewer.tsx';
+import { toDisplayText } from './line.ts';
+
+const TaskLog = ({ cluster, task }: { cluster: string; task: FailedTaskSummary }) => {
+  const variables = { cluster, task: task.id, last: failedTaskLineCount };
+  const lines = useLiveQuery(LastTaskLinesDocument, variables, { topics: [] }).data?.logs?.lines;
+  if (!lines?.length) return null;
+  return (
+    <div data-failed-task={task.id}>
+      <p>{formatFailedTaskTitle(task)}</p>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: long lines scroll, also with the keyboard */}
+      <pre className="diff" tabIndex={0}>
+        <span>{lines.map(({ text }) => toDisplayText(text)).join('\n')}</span>
+      </pre>
+    </div>
+  );
+};
+
+/** Render it only once the operation has failed. */
+export const FailedTaskLogs = ({ operationId }: { operationId: string }) => {
+  const pause = usePermission()('log:read') !== null;
+  const { data } = useLiveQuery(FailedTasksOfOperationDocument, { id: operationId }, { topics: [], pause });
+  const { cluster, targets = [] } = data?.operation ?? {};
+  return cluster
+    ? listFailedTasks(targets).map((task) => <TaskLog key={task.id} cluster={cluster.id} task={task} />)
+    : null;
+};
