@@ -91,6 +91,9 @@ export type Service = {
   updateStep: number;
   /** True after an update has failed. The tasks are then left unchanged. */
   isPaused: boolean;
+  /** The slots whose displaced tasks the update is replacing, and when it may start on the next ones. */
+  readonly movingSlots: Set<number>;
+  nextMoveAtMs: number;
   /** Incremented by each write, which runs a job again. Undefined if the service is not a job. */
   jobIteration: number | undefined;
 };

@@ -1,6 +1,7 @@
 // A simplified orchestrator and scheduler. It spreads services over nodes, moves tasks off drained nodes and
 // enforces constraints.
 
+import { isDisplaced, meetsConstraints } from './constraints.ts';
 import { emitContainerEvent, requireRunningTask } from './containers.ts';
 import { exitsOnSigterm, predictExit, predictUnhealthyMs } from './exit-code.ts';
 import { scheduleTransition } from './hold.ts';
@@ -44,29 +45,6 @@ const getStopDurationMs = (service: Service | undefined): number => {
     (spec.StopGracePeriod === undefined ? DEFAULT_GRACE_MS : getNumber(spec, 'StopGracePeriod') / 1e6)
   );
 };
-
-const getNodeAttribute = (node: SwarmNode, key: string): string | undefined => {
-  if (key.startsWith('node.labels.')) return node.spec.Labels[key.slice(12)] ?? '';
-  if (key.startsWith('engine.labels.')) return node.engineLabels[key.slice(14)] ?? '';
-  return {
-    'node.id': node.id,
-    'node.hostname': node.hostname,
-    'node.role': node.spec.Role,
-    'node.ip': node.address,
-    'node.platform.os': 'linux',
-    'node.platform.arch': 'x86_64',
-  }[key];
-};
-
-const meetsConstraints = (service: Service, node: SwarmNode): boolean =>
-  getStrings(getObject(getObject(service.spec, 'TaskTemplate'), 'Placement'), 'Constraints').every(
-    (constraint) => {
-      const [, key = '', operator, value] = /^\s*(\S+?)\s*(==|!=)\s*(.*?)\s*$/.exec(constraint) ?? [];
-      const actual = getNodeAttribute(node, key);
-      // Values are compared case-insensitively, as in swarmkit manager/constraint.
-      return actual !== undefined && (actual.toLowerCase() === value?.toLowerCase()) === (operator === '==');
-    },
-  );
 
 const canKeepRunningOn = (service: Service, node: SwarmNode): boolean =>
   node.state === 'ready' && node.spec.Availability !== 'drain' && meetsConstraints(service, node);
@@ -278,13 +256,37 @@ const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: read
     if (task.slot > total && task.desiredState === 'running') stopTask(world, cluster, task);
   for (let slot = 1; slot <= total; slot += 1) {
     const history = tasks.filter((task) => task.slot === slot);
-    const running = history.find((task) => task.desiredState === 'running');
+    const [running, surplus] = history.filter((task) => task.desiredState === 'running');
+    if (running && surplus && !isDisplaced(cluster, service, running)) stopTask(world, cluster, surplus);
     if (running?.state === 'pending' || running?.state === 'new') placeTask(world, cluster, service, running);
     // The replacement starts only after the old task has stopped, unless its node is lost.
     if (running || history.some((task) => isStopping(cluster, task))) continue;
     const delayMs = getRestartDelayMs(service, history);
     if (delayMs !== null)
       placeTask(world, cluster, service, createTask(world, cluster, service, slot), delayMs);
+  }
+};
+
+/** Replaces displaced tasks by the update policy. The simulation replaces all other outdated tasks at once. */
+const replaceDisplacedTasks = (world: World, cluster: Cluster, service: Service, tasks: Task[]): void => {
+  const config = getObject(service.spec, 'UpdateConfig');
+  const listDesired = (slot: number): Task[] =>
+    tasks.filter((task) => task.slot === slot && task.desiredState === 'running');
+  for (const slot of service.movingSlots) {
+    const [old, replacement = old] = listDesired(slot);
+    if (!old || replacement?.state !== 'running' || isDisplaced(cluster, service, replacement)) continue;
+    if (old !== replacement) stopTask(world, cluster, old);
+    service.movingSlots.delete(slot);
+    service.nextMoveAtMs = world.clock.nowMs() + getNumber(config, 'Delay') / 1e6;
+  }
+  if (service.movingSlots.size > 0 || world.clock.nowMs() < service.nextMoveAtMs) return;
+  const displaced = tasks.filter((task) => isDisplaced(cluster, service, task));
+  const parallelism = config.Parallelism === undefined ? 1 : getNumber(config, 'Parallelism');
+  for (const task of displaced.slice(0, parallelism || displaced.length)) {
+    service.movingSlots.add(task.slot);
+    if (getString(config, 'Order') !== 'start-first') stopTask(world, cluster, task);
+    else if (listDesired(task.slot).length === 1)
+      placeTask(world, cluster, service, createTask(world, cluster, service, task.slot));
   }
 };
 
@@ -315,8 +317,10 @@ export const reschedule = (world: World, cluster: Cluster, changedService?: Serv
         continue;
       }
       const node = cluster.nodes.get(task.nodeId);
-      if (!node || !canKeepRunningOn(service, node) || isOutdated) stopTask(world, cluster, task);
+      const mayStay = node && (canKeepRunningOn(service, node) || isDisplaced(cluster, service, task));
+      if (!mayStay || isOutdated) stopTask(world, cluster, task);
     }
+    if (!service.isPaused) replaceDisplacedTasks(world, cluster, service, tasks);
     if (isGlobal(service)) fillNodes(world, cluster, service, tasks);
     else fillSlots(world, cluster, service, tasks);
   }

@@ -2,6 +2,7 @@
 import { withDockerDefaults } from '../../cli/service/with-defaults.ts';
 import { ApiError, grpcError } from './api-error.ts';
 import { accessCluster } from './cluster-access.ts';
+import { isDisplaced } from './constraints.ts';
 import { getContainerId, getTaskExitCode } from './containers.ts';
 import { publishSwarmEvent } from './events.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
@@ -20,6 +21,14 @@ const withDefaultReplicas = (spec: JsonObject): JsonObject => {
   const isComplete =
     Object.keys(mode).some((key) => key !== 'Replicated') || getObject(mode, 'Replicated').Replicas != null;
   return isComplete ? spec : { ...spec, Mode: { Replicated: { Replicas: 1 } } };
+};
+
+/** The engine stores no empty list. */
+const withoutEmptyConstraints = (spec: JsonObject): JsonObject => {
+  const template = getObject(spec, 'TaskTemplate');
+  const { Constraints, ...Placement } = getObject(template, 'Placement');
+  const isEmpty = Array.isArray(Constraints) && Constraints.length === 0;
+  return isEmpty ? { ...spec, TaskTemplate: { ...template, Placement } } : spec;
 };
 
 const getServiceName = (service: Service): string => getString(service.spec, 'Name');
@@ -147,6 +156,8 @@ export const createService = async (
     updateStatus: undefined,
     updateStep: 0,
     isPaused: false,
+    movingSlots: new Set(),
+    nextMoveAtMs: 0,
     jobIteration: Object.entries(getObject(spec, 'Mode')).some(
       ([mode, value]) => mode.endsWith('Job') && value,
     )
@@ -176,7 +187,9 @@ export const updateService = async (
   const service = findService(cluster, ref);
   if (version !== service.versionIndex) throw grpcError('Unknown', 'update out of sequence');
   const isRollback = query.get('rollback') === 'previous';
-  const spec = isRollback ? body : withDefaultReplicas(withNetworkIds(cluster, body));
+  const spec = isRollback
+    ? body
+    : withoutEmptyConstraints(withDefaultReplicas(withNetworkIds(cluster, body)));
   if (!isRollback) assertNoServiceConflicts(cluster, spec, service.id);
   const before = service.spec;
   if (isRollback && !service.previousSpec)
@@ -235,7 +248,8 @@ export const listTasks = async (
           (value) => task.serviceId === value || (service && getServiceName(service) === value) === true,
         ) &&
         matchesAny('desired-state', (value) => getDesiredState(task) === value) &&
-        (!filters.has('_up-to-date') || (service !== undefined && isUpToDate(service, task)))
+        (!filters.has('_up-to-date') ||
+          (service !== undefined && isUpToDate(service, task) && !isDisplaced(cluster, service, task)))
       );
     })
     .map((task) => toTaskJson(cluster, task));

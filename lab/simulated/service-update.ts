@@ -1,4 +1,5 @@
 // Simulates a service update: the tasks are replaced, and the update completes, pauses or rolls back.
+import { isDisplaced } from './constraints.ts';
 import { formatGoTime } from './identifiers.ts';
 import { getNumber, getObject, getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Cluster, Service, Task, World } from './model.ts';
@@ -84,10 +85,13 @@ const monitorUpdate = (
       handleUpdateFailure(world, cluster, service, failed, isRollback, reconcile);
       return;
     }
+    if (service.movingSlots.size > 0 || updatedTasks.some((task) => isDisplaced(cluster, service, task)))
+      reconcile();
     const desiredTasks = listServiceTasks(cluster, service).filter(
       ({ desiredState }) => desiredState === 'running',
     );
     const isDone =
+      !desiredTasks.some((task) => isDisplaced(cluster, service, task)) &&
       desiredTasks.length >= getNumber(getServiceStatus(cluster, service), 'DesiredTasks') &&
       desiredTasks.every((task) => isUpToDate(service, task) && task.state === 'running');
     const now = world.clock.nowMs();
@@ -159,6 +163,8 @@ export const startServiceUpdate = (
 ): void => {
   service.updateStep += 1;
   service.isPaused = false;
+  service.movingSlots.clear();
+  service.nextMoveAtMs = 0;
   service.updateStatus = undefined;
   if (service.jobIteration !== undefined) {
     service.jobIteration += 1;
@@ -172,7 +178,7 @@ export const startServiceUpdate = (
   const dirty = tasks.some(
     (task) =>
       (task.desiredState === 'running' || (task.state === 'complete' && newestTasks.has(task))) &&
-      !isUpToDate(service, task),
+      (!isUpToDate(service, task) || isDisplaced(cluster, service, task)),
   );
   if (isRollback) setUpdateStatus(world, service, 'rollback_started', 'manually requested rollback', false);
   else if (dirty) setUpdateStatus(world, service, 'updating', 'update in progress', false);
