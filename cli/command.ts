@@ -27,11 +27,13 @@ export const guards = [
   'JOIN_ADDRESS_GONE',
   'KERNEL_LACKS_ESP',
   'LAST_ACTIVE_NODE',
+  'LOCAL_DATA',
   'MAJORITY_RECOVERABLE',
   'MEMBERS_LEFT_BEHIND',
   'NO_FAULT_TOLERANCE',
   'PORT_BLOCKED',
   'UNREACHABLE_MANAGER',
+  'WORKLOAD_INCOMPLETE',
 ] as const;
 
 const parseGuards = (text: string, previous: string[] | undefined): string[] => [

@@ -26,6 +26,8 @@ const toLiteral = (value: string | readonly string[]): string => JSON.stringify(
 const shopScript =
   "trap 'exit 0' TERM; echo the shop is open; while :; do sleep 1; echo an order shipped; done";
 
+const webScript = "trap 'exit 0' TERM; sleep 86400 & wait";
+
 const createStepRunner = (request: GraphQLRequester, print: (line: string) => void): RunStep => {
   let count = 0;
   return async (title, field, expected = 'SUCCEEDED') => {
@@ -80,10 +82,18 @@ const manageNodes = async (step: RunStep, names: readonly string[], cluster: str
   }
   if (names.length >= 2) {
     const last = names.at(-1) ?? '';
-    const setAvailability = (availability: string, reason: string): string =>
-      `setNodeAvailability(input: { ${inCluster}, nodes: ${toLiteral([last])}, availability: ${availability}, reason: ${toLiteral(reason)} })`;
-    await step(`Drain ${last} for a new kernel`, setAvailability('DRAIN', 'a new kernel'));
-    await step(`Activate ${last} again`, setAvailability('ACTIVE', 'the new kernel runs'));
+    await step(
+      'Run the service web on every node',
+      `createService(input: { ${inCluster}, name: "web", image: "bb:1", command: ${toLiteral(['sh', '-c', webScript])}, replicas: ${names.length}, endpointMode: DNSRR, updateConfig: { order: START_FIRST, monitorSeconds: 1 }, waitSeconds: 120, reason: "the site opens" })`,
+    );
+    await step(
+      `Drain ${last} gracefully: its task of web stops only when the replacement runs`,
+      `drainNodes(input: { ${inCluster}, nodes: ${toLiteral([last])}, graceful: true, waitSeconds: 120, reason: "a new kernel" })`,
+    );
+    await step(
+      `Activate ${last} again`,
+      `setNodeAvailability(input: { ${inCluster}, nodes: ${toLiteral([last])}, availability: ACTIVE, reason: "the new kernel runs" })`,
+    );
   }
 };
 

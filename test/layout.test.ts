@@ -20,6 +20,7 @@ const slices = [
   'swarm/networks',
   'swarm/registries',
   'swarm/services',
+  'swarm/drain',
   'swarm/objects',
   'swarm',
   'features/backup',

@@ -9,22 +9,26 @@ import { parseDuration } from '../values.ts';
 const deadlineOption = (description: string) =>
   parsedOption('--deadline <duration>', description, parseDuration);
 
+const gracefulDescription =
+  'move tasks by their update policy before the drain; never leave local data behind';
+
 export const addDrain = (runtime: CliRuntime, program: Command): void => {
-  addSubcommand<{ deadline?: number; parallel?: boolean }>(
+  addSubcommand<{ deadline?: number; parallel?: boolean; graceful?: boolean }>(
     runtime,
     program,
     'drain <node...>',
     {
-      summary: 'Drain nodes and wait until their tasks run on other nodes',
+      summary: 'Drain nodes and wait until they are empty',
       isAction: true,
       examples: [
-        "drain cloud02 --deadline 10m --reason 'new disks'",
+        "drain cloud02 --graceful --deadline 10m --reason 'new disks'",
         'drain cloud02 cloud03 --parallel --dry-run',
       ],
     },
     (command) =>
       command
         .addOption(deadlineOption('time limit; the nodes stay drained after it'))
+        .option('--graceful', gracefulDescription)
         .option('--parallel', 'drain all nodes at the same time; default: one by one'),
     async (session, names, options) =>
       runAction(
@@ -34,6 +38,7 @@ export const addDrain = (runtime: CliRuntime, program: Command): void => {
           ...(await toNodesInput(session, names)),
           deadlineSeconds: options.deadline,
           parallel: options.parallel,
+          graceful: options.graceful,
         },
         options,
         () => names,
@@ -42,18 +47,22 @@ export const addDrain = (runtime: CliRuntime, program: Command): void => {
 };
 
 export const addDecommission = (runtime: CliRuntime, program: Command): void => {
-  addSubcommand<{ deadline?: number; force?: boolean }>(
+  addSubcommand<{ deadline?: number; force?: boolean; graceful?: boolean }>(
     runtime,
     program,
     'decommission <node...>',
     {
       summary: 'Remove nodes from their swarm for good: drain, demote, leave and remove',
       isAction: true,
-      examples: ["decommission cloud03 --reason 'it is sold'", 'decommission cloud03 --force --dry-run'],
+      examples: [
+        "decommission cloud03 --graceful --reason 'it is sold'",
+        'decommission cloud03 --force --dry-run',
+      ],
     },
     (command) =>
       command
         .addOption(deadlineOption('time limit for draining'))
+        .option('--graceful', gracefulDescription)
         .option('-f, --force', 'also remove nodes whose host cannot be reached'),
     async (session, names, options) =>
       runAction(
@@ -63,6 +72,7 @@ export const addDecommission = (runtime: CliRuntime, program: Command): void => 
           ...(await toNodesInput(session, names)),
           deadlineSeconds: options.deadline,
           force: options.force,
+          graceful: options.graceful,
         },
         options,
         () => names,

@@ -30,6 +30,8 @@ type RollOptions = {
   hook?: string;
   drainDeadline?: number;
   backDeadline?: number;
+  workloadDeadline?: number;
+  graceful?: boolean;
 };
 
 export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
@@ -49,12 +51,16 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
       examples: [
         "maintenance roll --role worker --max-unavailable 2 --reason 'kernel update'",
         'maintenance roll cloud02 cloud03 --proceed restart --no-wait',
-        "maintenance roll --all --hook reboot --reason 'kernel update'",
+        "maintenance roll --all --graceful --hook reboot --reason 'kernel update'",
       ],
     },
     (command) =>
       command
         .option('--all', 'all nodes of the cluster')
+        .option(
+          '--graceful',
+          'move tasks before each drain; services with local data stop and return with their node',
+        )
         .addOption(
           parsedOption(
             '--role <role>',
@@ -100,6 +106,13 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
             'time limit for a node to come back; default 1h',
             parseDuration,
           ),
+        )
+        .addOption(
+          parsedOption(
+            '--workload-deadline <duration>',
+            'time limit for the services of a node to be as complete as before; default 10m',
+            parseDuration,
+          ),
         ),
     async (session, names, options) => {
       const { all, role, label: labels, hook, maxUnavailable, drainDeadline, backDeadline } = options;
@@ -118,6 +131,8 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
         hook,
         drainDeadlineSeconds: drainDeadline,
         backDeadlineSeconds: backDeadline,
+        workloadDeadlineSeconds: options.workloadDeadline,
+        graceful: options.graceful,
       } as const;
       return runAction(session, RollMaintenanceDocument, input, options, ({ targets }) =>
         targets.map(({ name }) => name),

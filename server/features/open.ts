@@ -9,6 +9,7 @@ import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
 import type { Authorize } from '../operations/action.ts';
 import type { Operations } from '../operations/operations.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
+import { startCleanUp } from '../swarm/drain/clean-up.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { createDeclarations } from './fleet/declarations.ts';
 import { createFleetPlanner } from './fleet/plan.ts';
@@ -134,9 +135,25 @@ export const openFeatures = async ({
         clock,
         log,
       });
+      const stopCleanUp = startCleanUp({
+        clusters,
+        services,
+        state,
+        operations: () => operations,
+        clock,
+        log,
+      });
       problems.start();
       await watchAlarms({ hosts, clusters, declarations, problems });
-      return () => Promise.all([problems.stop(), usage.stop(), drift.stop(), stopAlarms(), stopParsers()]);
+      return () =>
+        Promise.all([
+          problems.stop(),
+          usage.stop(),
+          drift.stop(),
+          stopCleanUp(),
+          stopAlarms(),
+          stopParsers(),
+        ]);
     },
   };
 };

@@ -53,6 +53,8 @@ export const guardNames = [
   'MEMBERS_LEFT_BEHIND',
   'KERNEL_LACKS_ESP',
   'CHANGED_SINCE',
+  'LOCAL_DATA',
+  'WORKLOAD_INCOMPLETE',
 ] as const;
 export type GuardName = (typeof guardNames)[number];
 export type Guard = { guard: GuardName; message: string };

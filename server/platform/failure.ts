@@ -83,6 +83,8 @@ export const failureCodes = {
   ADDRESS_NOT_LOCAL: 'The host does not have this address.',
   KERNEL_LACKS_ESP: 'A host’s kernel lacks ESP and would drop the packets of encrypted networks.',
   CHANGED_SINCE: 'Others changed the same values after the operation that you undo.',
+  LOCAL_DATA: 'A service would move away from its local volume or folder.',
+  WORKLOAD_INCOMPLETE: 'The services of a drained node have fewer running tasks than before, or would have.',
   PORT_BLOCKED: 'A swarm port is closed between the host and a manager.',
   CLOCK_DIFFERENCE: 'The host’s clock is over an hour off, which makes its certificate invalid.',
   ADDRESS_FAMILY: 'The host and the managers mix IPv4 and IPv6, which breaks overlay networks.',
@@ -109,6 +111,7 @@ export const failureCodes = {
   NOT_CONVERGED:
     'The tasks did not stay up, or the job did not complete in time. Docker keeps trying; see `skep service ps`.',
   JOB_FAILED: 'A task of the job failed and is not restarted.',
+  REPLACEMENT_FAILED: 'New tasks did not start on other nodes, so Skep restored the services.',
   ROLLED_BACK: 'The update failed, and Docker rolled the service back.',
   UPDATE_PAUSED: 'The update or rollback failed, and Docker paused it.',
   DEMOTION_PUT_OFF: 'Docker delays the demotion until a majority would remain.',

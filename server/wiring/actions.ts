@@ -61,7 +61,9 @@ import { rotateCaAction } from '../swarm/clusters/actions/rotate-ca.ts';
 import { revealUnlockKeyAction, rotateUnlockKeyAction } from '../swarm/clusters/actions/unlock-key.ts';
 import { updateClusterAction } from '../swarm/clusters/actions/update.ts';
 import type { ClusterDiscovery } from '../swarm/clusters/observe/discover.ts';
-import { decommissionNodesAction } from '../swarm/membership/decommission.ts';
+import { removeTemporaryChangesAction } from '../swarm/drain/clean-up.ts';
+import { decommissionNodesAction } from '../swarm/drain/decommission.ts';
+import { drainNodesAction } from '../swarm/drain/drain.ts';
 import { dissolveClusterAction } from '../swarm/membership/dissolve.ts';
 import type { MembershipDeps } from '../swarm/membership/join.ts';
 import { joinHostsAction } from '../swarm/membership/join.ts';
@@ -72,7 +74,6 @@ import { unlockHostsAction } from '../swarm/membership/unlock.ts';
 import { createNetworkAction } from '../swarm/networks/create.ts';
 import { removeNetworkAction } from '../swarm/networks/remove.ts';
 import { setNodeAvailabilityAction } from '../swarm/nodes/availability.ts';
-import { drainNodesAction } from '../swarm/nodes/drain.ts';
 import type { DrainGuards } from '../swarm/nodes/drain-guards.ts';
 import { updateNodeLabelsAction } from '../swarm/nodes/labels.ts';
 import type { FindNodes } from '../swarm/nodes/reference.ts';
@@ -163,6 +164,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     removeNodesAction(deps),
     unlockHostsAction(deps),
     decommissionNodesAction(deps),
+    removeTemporaryChangesAction(deps),
     createSecretOrConfigAction(deps, 'SECRET'),
     withRollbackWarning(deps, removeSecretOrConfigAction(deps, 'SECRET')),
     createSecretOrConfigAction(deps, 'CONFIG'),

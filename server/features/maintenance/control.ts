@@ -57,6 +57,9 @@ const isWaitingForGoAhead = ({ proceed, works }: MaintenancePlan, id: string): b
   works[id]?.phase === 'GO_AHEAD' &&
   works[id]?.wentOn === null;
 
+const isWaitingForServices = ({ targets }: Operation, { works }: MaintenancePlan, id: string): boolean =>
+  works[id]?.phase === 'WORKLOAD' && targets.some((target) => target.id === id && target.state === 'RUNNING');
+
 const toTarget = ({ id }: Operation) => ({ kind: 'OPERATION', id, name: 'rollMaintenance' });
 
 const controlInputSchema = z.object({ operation: z.string().min(1) });
@@ -107,8 +110,13 @@ const proceedInputSchema = controlInputSchema.extend({
   nodes: z.array(z.string().trim().min(1)).min(1, 'must name at least one node').max(1_000).nullish(),
 });
 
-const grantGoAhead = (work: NodeMaintenance | undefined, request: { at: string; by: string }): void => {
+const grantGoAhead = (
+  work: NodeMaintenance | undefined,
+  request: { at: string; by: string },
+  endsWait: boolean,
+): void => {
   if (work?.phase === 'GO_AHEAD') work.wentOn ??= { at: request.at, why: `${request.by} gave the go-ahead` };
+  if (work?.phase === 'WORKLOAD' && endsWait) work.waitEndedBy ??= request.by;
 };
 
 export const proceedMaintenanceAction = (deps: MaintenanceControlDeps) =>
@@ -150,9 +158,22 @@ export const proceedMaintenanceAction = (deps: MaintenanceControlDeps) =>
     validate: async ({ id, nodeIds }) => {
       const maintenance = await findOpenMaintenance(deps, id);
       const plan = maintenance && getMaintenancePlan(maintenance);
-      const notWaitingId = nodeIds.find((nodeId) => !plan || !isWaitingForGoAhead(plan, nodeId));
-      if (nodeIds.length > 0 && notWaitingId === undefined) return;
-      const name = maintenance?.targets.find((candidate) => candidate.id === notWaitingId)?.name;
+      const getName = (nodeId: string | undefined): string | undefined =>
+        maintenance?.targets.find((candidate) => candidate.id === nodeId)?.name;
+      const incompleteIds = nodeIds.filter(
+        (nodeId) => plan && isWaitingForServices(maintenance, plan, nodeId),
+      );
+      const notWaitingId = nodeIds.find(
+        (nodeId) => !incompleteIds.includes(nodeId) && !(plan && isWaitingForGoAhead(plan, nodeId)),
+      );
+      if (nodeIds.length > 0 && notWaitingId === undefined)
+        return {
+          guards: incompleteIds.map((nodeId) => ({
+            guard: 'WORKLOAD_INCOMPLETE' as const,
+            message: `the services of ${getName(nodeId)} are not as complete as before`,
+          })),
+        };
+      const name = getName(notWaitingId);
       throw new Failure(
         'NOT_WAITING',
         name ? `${name} does not wait for a go-ahead` : `no node of operation ${id} waits for a go-ahead`,
@@ -166,7 +187,11 @@ export const proceedMaintenanceAction = (deps: MaintenanceControlDeps) =>
         await deps
           .operations()
           .amend(id, (plan) =>
-            grantGoAhead((plan as MaintenancePlan).works[nodeId], { at: deps.clock.now().toISOString(), by }),
+            grantGoAhead(
+              (plan as MaintenancePlan).works[nodeId],
+              { at: deps.clock.now().toISOString(), by },
+              run.operation.overrides.includes('WORKLOAD_INCOMPLETE'),
+            ),
           );
       }),
   });

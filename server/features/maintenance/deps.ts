@@ -1,7 +1,7 @@
 // The dependencies of a rolling maintenance.
 
+import type { DrainDeps } from '../../swarm/drain/drain.ts';
 import type { MembershipDeps } from '../../swarm/membership/join.ts';
-import type { DrainDeps } from '../../swarm/nodes/drain.ts';
 import type { EngineOutages } from './engine-outages.ts';
 import type { MaintenanceHooks } from './hooks.ts';
 

@@ -9,6 +9,7 @@ import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isRaftMember } from '../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import { explainSharedServices } from './await-services.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { NodeStart } from './maintain.ts';
 import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
@@ -157,7 +158,9 @@ const tryReserveNextNode = async (
     const target = pending.find(({ id }) => id === next?.id);
     if (!next || !target) return 'END';
     return (
-      checkNodeCanStart(deps, run, plan, nodes, next) ?? (await reserveNode(deps, run, plan, next, target))
+      checkNodeCanStart(deps, run, plan, nodes, next) ??
+      (await explainSharedServices(deps, run, plan, getNodesInProgress(run), next.id)) ??
+      (await reserveNode(deps, run, plan, next, target))
     );
   } catch (error) {
     // These failures are transient: no manager responds, or another operation holds a lock.

@@ -4,14 +4,17 @@
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
 import type { Availability } from '../../swarm/clusters/observe/observation.ts';
+import type { GracefulPlan } from '../../swarm/drain/graceful.ts';
 import { nodesInputSchema } from '../../swarm/nodes/plan.ts';
 
 /** What a drained node waits for. */
 export const proceedKinds = ['GO_AHEAD', 'HOOK', 'RESTART', 'NONE'] as const;
 export type ProceedOn = (typeof proceedKinds)[number];
 
-export const maintenancePhases = ['DRAIN', 'GO_AHEAD', 'BACK', 'ACTIVATE'] as const;
+export const maintenancePhases = ['DRAIN', 'GO_AHEAD', 'BACK', 'ACTIVATE', 'WORKLOAD'] as const;
 export type MaintenancePhase = (typeof maintenancePhases)[number];
+
+export const defaultWorkloadDeadlineSeconds = 600;
 
 const secondsSchema = (defaultValue: number) => optional(z.number().int().min(1).max(86_400), defaultValue);
 
@@ -46,6 +49,8 @@ export const maintenanceInputSchema = z
     hook: z.string().min(1).max(50).nullish(),
     drainDeadlineSeconds: secondsSchema(600),
     backDeadlineSeconds: secondsSchema(3_600),
+    workloadDeadlineSeconds: secondsSchema(defaultWorkloadDeadlineSeconds),
+    graceful: optional(z.boolean(), false),
   })
   .refine(({ nodes, selector: selected }) => (nodes == null) !== (selected == null), {
     message: 'must have either nodes or a selector',
@@ -74,16 +79,21 @@ export type NodeMaintenance = {
   bootId: string | null;
   /** When and why the node proceeded: a go-ahead or an observed restart. Null while it waits. */
   wentOn: { at: string; why: string } | null;
+  /** When the wait for its services started. */
+  activatedAt?: string;
+  /** Who ended that wait early. */
+  waitEndedBy?: string;
 };
 
-export type MaintenancePlan = {
-  clusterId: string;
+export type MaintenancePlan = GracefulPlan & {
   nodeIds: string[];
   maxUnavailable: number;
   proceed: ProceedOn;
   hook: string | null;
   drainDeadlineSeconds: number;
   backDeadlineSeconds: number;
+  /** Plans of earlier versions lack it. */
+  workloadDeadlineSeconds?: number;
   /** Who paused the maintenance and when, or null. No further node is started while it is paused. */
   paused: { at: string; by: string } | null;
   /** The state of each started node, by node id. */

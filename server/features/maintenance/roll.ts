@@ -6,8 +6,10 @@ import type { Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
+import { validateDrain } from '../../swarm/drain/plan-moves.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
+import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { maintainNode } from './maintain.ts';
 import { type NodeReservation, resumeReservation, waitForNextNode } from './next-node.ts';
@@ -57,6 +59,7 @@ const runRollingMaintenance = async (
       running.push(work);
     });
   reportProgress();
+  await releaseServiceLocks(run);
   const resumed: Promise<void>[] = [];
   for (const target of run.operation.targets) {
     const work = target.id === null ? undefined : plan.works[target.id];
@@ -85,7 +88,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
     namedTargets: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     resolve: async (input, requester) => resolveMaintenanceNodes(deps, input, requester),
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
-    validate: async ({ clusterId, nodeIds }, operation) => {
+    validate: async ({ clusterId, nodeIds, graceful }, operation) => {
       const { nodes, ...state } = await deps.change.readForRoles(clusterId);
       const targets = requireNodes({ ...state, nodes }, nodeIds);
       const quorumFailure = findUnavoidableQuorumLoss(nodes, targets);
@@ -93,19 +96,30 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       const managers = targets.filter(({ role }) => role === 'MANAGER');
       const before = getCurrentQuorum(nodes);
       const { managers: managerCount, reachable } = before;
+      const { managersBefore, managersAfter, reachableAfter, toleratesBefore, toleratesAfter } =
+        toQuorumImpact(before, computeQuorum(managerCount, managers.length > 0 ? reachable - 1 : reachable));
+      const batches = targets.map((node) => [node]);
+      const request = { clusterId, actor: operation.actor, purpose: 'MAINTENANCE', nodes, batches } as const;
+      const preview = await validateDrain(deps, request, graceful === true);
       return {
-        impact: toQuorumImpact(
-          before,
-          computeQuorum(managerCount, managers.length > 0 ? reachable - 1 : reachable),
-        ),
-        guards: mergeGuards(
-          targets.flatMap((node) => [
+        impact: {
+          ...preview.impact,
+          managersBefore,
+          managersAfter,
+          reachableAfter,
+          toleratesBefore,
+          toleratesAfter,
+        },
+        guards: mergeGuards([
+          ...preview.guards,
+          ...targets.flatMap((node) => [
             ...deps.guards.validate(operation, nodes, [node]),
             ...validateFaultTolerance(nodes, node),
           ]),
-        ),
+        ]),
         warnings: [
           ...getFaultToleranceWarnings(nodes, targets),
+          ...preview.warnings,
           ...targets.filter(isNodeUnavailable).map(({ id, hostname, availability, status }) => ({
             code: 'ALREADY_UNAVAILABLE',
             message: `${hostname} takes no tasks already (${status.state === 'READY' ? availability.toLowerCase() : status.state.toLowerCase()}), so it counts as one of the nodes at the same time`,

@@ -45,6 +45,8 @@ export const resolveMaintenanceNodes = (
       hook: hook ?? null,
       drainDeadlineSeconds: input.drainDeadlineSeconds,
       backDeadlineSeconds: input.backDeadlineSeconds,
+      workloadDeadlineSeconds: input.workloadDeadlineSeconds,
+      graceful: input.graceful,
       paused: null,
       works: {},
     },

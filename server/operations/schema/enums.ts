@@ -51,6 +51,12 @@ export const GuardEnum = builder.enumType('Guard', {
     CHANGED_SINCE: {
       description: 'After the operation that you undo, others changed the same values.',
     },
+    LOCAL_DATA: {
+      description: 'A service would move away from a local volume or folder, and start without its data.',
+    },
+    WORKLOAD_INCOMPLETE: {
+      description: 'The services of a drained node have fewer running tasks than before, or would have.',
+    },
     KERNEL_LACKS_ESP: {
       description:
         'Some hosts’ kernels lack ESP and would silently drop the packets of an encrypted network.',

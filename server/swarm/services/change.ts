@@ -15,6 +15,7 @@ import { getCredentialCommands, resolveRegistryAuth } from '../registries/creden
 import { authorizeRollback } from './authorize-rollback.ts';
 import { converge } from './converge.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
+import { keepTemporaryChanges } from './keep-temporary.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
@@ -82,7 +83,9 @@ export const changeService = async (
   const { clusterId, deadlineSeconds, step, rollingBack = false } = request;
   const serviceId = request.body.service;
   const before = await requireService(deps, clusterId, serviceId, [target]);
-  const body = withRegistryAuth(deps, request, before.service);
+  const requested = withRegistryAuth(deps, request, before.service);
+  const body =
+    requested.kind === 'UpdateService' ? keepTemporaryChanges(requested, before.stored.spec) : requested;
   // Rollbacks are authorized here because a restore after a failed deployment has no earlier check. After a
   // restart, the rollback may already have been executed.
   const hasStarted =

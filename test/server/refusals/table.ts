@@ -849,7 +849,11 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // nodes/drain.test.ts
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
+  // Those of a graceful drain and of the wait for services: drain/graceful.test.ts, maintenance/workload.test.ts.
   rollMaintenance: [
+    'LOCAL_DATA',
+    'REPLACEMENT_FAILED',
+    'WORKLOAD_INCOMPLETE',
     'NO_FAULT_TOLERANCE',
     'LAST_ACTIVE_NODE',
     'CONCURRENT_DRAIN',
@@ -860,10 +864,30 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'NOT_BEGUN',
     'ALREADY_UNAVAILABLE',
   ],
-  proceedMaintenance: ['NOT_WAITING', 'NOT_CANCELLABLE'],
+  proceedMaintenance: ['NOT_WAITING', 'NOT_CANCELLABLE', 'WORKLOAD_INCOMPLETE'],
   pauseMaintenance: ['NOT_CANCELLABLE'],
   resumeMaintenance: ['NOT_CANCELLABLE'],
   // membership/decommission.slow.test.ts
-  decommissionNodes: ['NODE_NOT_DOWN', 'WOULD_LOSE_QUORUM', 'LAST_MANAGER', 'DRAIN_DEADLINE', 'FORBIDDEN'],
-  drainNodes: ['LAST_ACTIVE_NODE', 'CONCURRENT_DRAIN', 'HOSTS_SKEP', 'DRAIN_DEADLINE', 'ALREADY_DRAINED'],
+  decommissionNodes: [
+    'NODE_NOT_DOWN',
+    'WOULD_LOSE_QUORUM',
+    'LAST_MANAGER',
+    'DRAIN_DEADLINE',
+    'FORBIDDEN',
+    'WORKLOAD_INCOMPLETE',
+  ],
+  drainNodes: [
+    'LAST_ACTIVE_NODE',
+    'CONCURRENT_DRAIN',
+    'HOSTS_SKEP',
+    'DRAIN_DEADLINE',
+    'ALREADY_DRAINED',
+    'REPLACEMENTS_PENDING',
+    'LOCAL_DATA',
+    'WORKLOAD_INCOMPLETE',
+    'NOT_GRACEFUL',
+    'REPLACEMENT_FAILED',
+    'UPDATE_PAUSED',
+    'NOT_ALLOWED',
+  ],
 };

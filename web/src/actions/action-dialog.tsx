@@ -7,7 +7,7 @@ import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
-import { ReasonField, TextField } from '../ui/field.tsx';
+import { Checkbox, ReasonField, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 import { type Action, isOverridable } from './action.ts';
@@ -26,6 +26,13 @@ const createIdempotencyKey = (): string =>
 const toApiErrors = (error: unknown): readonly ApiError[] => {
   if (error instanceof RequestError) return error.errors;
   throw error;
+};
+
+/** The server only warns about local data, for the sake of scripts, unless a safety check already asks about it. */
+const findDataWarning = ({ warnings, guards }: LiveOperation): string | null => {
+  if (guards.some(({ guard }) => guard === 'LOCAL_DATA')) return null;
+  const messages = warnings.filter(({ code }) => code === 'LOCAL_DATA').map(({ message }) => message);
+  return messages.join('\n') || null;
 };
 
 /** A safer alternative that achieves the same goal. */
@@ -57,6 +64,8 @@ export const ActionDialog = ({
 }) => {
   const [reason, setReason] = useState('');
   const [confirmation, setConfirmation] = useState('');
+  /** The warning about local data that the user has accepted. */
+  const [acceptedDataWarning, setAcceptedDataWarning] = useState<string | null>(null);
   const [overridden, setOverridden] = useState<Guard[]>([]);
   /** The latest dry run result, with the key of the input that produced it. */
   const [lastDryRun, setLastDryRun] = useState<{ key: string; dryRun: LiveOperation } | null>(null);
@@ -96,6 +105,7 @@ export const ActionDialog = ({
   const displayedDryRun = lastDryRun?.dryRun ?? null;
   const dryRun = lastDryRun?.key === action.key ? lastDryRun.dryRun : null;
   const isChecking = permissionError === null && isComplete && dryRun === null && errors.length === 0;
+  const dataWarning = displayedDryRun && findDataWarning(displayedDryRun);
   const findSubmitError = (): string | null => {
     if (permissionError !== null) return permissionError;
     if (!isComplete) return 'Fill in the fields above first.';
@@ -104,6 +114,7 @@ export const ActionDialog = ({
     if (!isAllowed && !isOverridable(dryRun)) return 'This is not possible now.';
     if (!isAllowed && !dryRun.guards.every(({ guard }) => overridden.includes(guard)))
       return 'Confirm the warnings first.';
+    if (dataWarning && dataWarning !== acceptedDataWarning) return 'Confirm that the data stays behind.';
     return action.confirm && confirmation !== action.confirm ? `Type ${action.confirm} to confirm.` : null;
   };
 
@@ -136,6 +147,14 @@ export const ActionDialog = ({
       {permissionError && <div className="warning">{permissionError}.</div>}
       {displayedDryRun && (
         <DryRunResult dryRun={displayedDryRun} overridden={overridden} onOverride={setOverridden} />
+      )}
+      {dataWarning && (
+        <Checkbox
+          label="Leave the data behind"
+          text="The tasks start on another node without it."
+          isOn={dataWarning === acceptedDataWarning}
+          onChange={(isOn) => setAcceptedDataWarning(isOn ? dataWarning : null)}
+        />
       )}
       {alternative && (
         <div className="better">

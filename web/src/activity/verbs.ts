@@ -48,6 +48,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   removeSecret: ['remove', 'removing', 'removed', 'the secret {}'],
   removeService: ['remove', 'removing', 'removed'],
   removeStack: ['remove', 'removing', 'removed', 'the stack {}'],
+  removeTemporaryChanges: ['remove', 'removing', 'removed', 'temporary changes from {}'],
   renameCluster: ['rename', 'renaming', 'renamed', 'the cluster {}'],
   renameHost: ['rename', 'renaming', 'renamed', 'the host {}'],
   resumeMaintenance: ['resume', 'resuming', 'resumed', 'the maintenance'],

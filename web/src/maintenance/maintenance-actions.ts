@@ -62,6 +62,23 @@ export const continueMaintenanceAction = (
     },
   );
 
+export const stopWaitingAction = (
+  request: RequestFn,
+  operation: string,
+  { id, name }: NodeProgress,
+): Action =>
+  createAction(
+    request,
+    ProceedMaintenanceDocument,
+    { operation, nodes: [id] },
+    {
+      title: 'Stop waiting',
+      subject: `for the services of ${name}`,
+      meaning: 'Skep takes the next node although these services miss tasks. They may then have none left.',
+      permission,
+    },
+  );
+
 export const cancelMaintenanceAction = (request: RequestFn, operation: string): Action =>
   createAction(
     request,

@@ -18,6 +18,7 @@ import {
   continueMaintenanceAction,
   pauseMaintenanceAction,
   resumeMaintenanceAction,
+  stopWaitingAction,
 } from './maintenance-actions.ts';
 import {
   getNextNodeWaitReason,
@@ -31,6 +32,7 @@ const phaseLabels: Readonly<Record<string, string>> = {
   GO_AHEAD: 'Drained',
   BACK: 'Should come back',
   ACTIVATE: 'Takes tasks again soon',
+  WORKLOAD: 'Waits for its services',
 };
 
 const getNodeState = ({ state, phase, isWaiting }: NodeProgress): readonly [StateName, string] => {
@@ -74,14 +76,24 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
     {
       title: '',
       cell: (node) =>
-        node.isWaiting && (
+        node.phase === 'WORKLOAD' && node.state === 'RUNNING' ? (
           <Button
-            label={`Continue with ${node.name}`}
+            label={`Stop waiting for the services of ${node.name}`}
             disabledReason={permissionError}
-            onClick={createClickHandler(continueMaintenanceAction(request, id, [node]))}
+            onClick={createClickHandler(stopWaitingAction(request, id, node))}
           >
-            Continue
+            Stop waiting
           </Button>
+        ) : (
+          node.isWaiting && (
+            <Button
+              label={`Continue with ${node.name}`}
+              disabledReason={permissionError}
+              onClick={createClickHandler(continueMaintenanceAction(request, id, [node]))}
+            >
+              Continue
+            </Button>
+          )
         ),
       isNumber: true,
     },

@@ -58,6 +58,8 @@ export const StartMaintenanceDialog = ({
   const [maxUnavailable, setMaxUnavailable] = useState('1');
   const [drainMinutes, setDrainMinutes] = useState('10');
   const [backMinutes, setBackMinutes] = useState('60');
+  const [workloadMinutes, setWorkloadMinutes] = useState('10');
+  const [graceful, setGraceful] = useState(true);
   const { data } = useLiveQuery(MaintenanceHooksDocument, {}, { topics: [] });
   const { items: nodes = [] } = useLiveList(
     MaintenanceNodesDocument,
@@ -100,19 +102,21 @@ export const StartMaintenanceDialog = ({
       ...(proceed === 'HOOK' && { hook: hook || hooks[0] }),
       drainDeadlineSeconds: Number(drainMinutes) * 60,
       backDeadlineSeconds: Number(backMinutes) * 60,
+      workloadDeadlineSeconds: Number(workloadMinutes) * 60,
+      graceful,
     },
     {
       title: 'Start maintenance',
       subject: `of ${plural(matchingNodes.length, 'node')}`,
       meaning:
-        'Skep drains a few nodes at a time, waits while you work on them, and activates them again. Workers come first, the leader last.',
+        'Skep drains a few nodes at a time, waits while you work on them, activates them again, and waits for their services. Workers come first, the leader last.',
       permission: 'maintenance:run',
       confirm: name,
     },
   );
   const isComplete =
     matchingNodes.length > 0 &&
-    [maxUnavailable, drainMinutes, backMinutes].every((item) => Number(item) >= 1);
+    [maxUnavailable, drainMinutes, backMinutes, workloadMinutes].every((item) => Number(item) >= 1);
   return (
     <ActionDialog action={action} isComplete={isComplete} onClose={onClose}>
       <div>
@@ -151,6 +155,12 @@ export const StartMaintenanceDialog = ({
               6,
             )}.`}
       </p>
+      <Checkbox
+        label="Graceful"
+        text="Moves tasks by each service’s update policy first. Services with local data stop and return with their node."
+        isOn={graceful}
+        onChange={setGraceful}
+      />
       <Field label="A drained node waits">
         <select
           value={proceed}
@@ -202,6 +212,14 @@ export const StartMaintenanceDialog = ({
             max={1_440}
             value={backMinutes}
             onChange={setBackMinutes}
+          />
+          <TextField
+            label="Minutes for its services to recover"
+            type="number"
+            min={1}
+            max={1_440}
+            value={workloadMinutes}
+            onChange={setWorkloadMinutes}
           />
         </div>
       </details>

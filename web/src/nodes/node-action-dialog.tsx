@@ -35,12 +35,14 @@ export const NodeActionDialog = ({
   // The last value used is the default.
   const [minutes, setMinutes] = useState(() => localStorage.getItem(deadlineStorageKey) ?? defaultMinutes);
   const [parallel, setParallel] = useState(false);
+  const [graceful, setGraceful] = useState(true);
   const [force, setForce] = useState(false);
   const hasDeadline = name === 'drain' || name === 'decommission';
   const hasForce = name === 'remove' || name === 'decommission';
   const isValid = !hasDeadline || (Number(minutes) > 0 && Number(minutes) <= 1_440);
   const options = {
     ...(hasDeadline && isValid && { deadlineSeconds: Math.round(Number(minutes) * 60) }),
+    ...(hasDeadline && { graceful }),
     ...(name === 'drain' && nodes.length > 1 && { parallel }),
     ...(hasForce && { force }),
   };
@@ -57,7 +59,7 @@ export const NodeActionDialog = ({
       };
     if (name === 'drain' && impact?.servicesWithGap?.length)
       return {
-        title: 'Better, if you do not restart it: pause',
+        title: 'Not rebooting? Pause instead',
         text: 'It gets no new tasks, and nothing is interrupted.',
         button: 'Pause instead',
         onChoose: switchTo('pause', nodes),
@@ -76,9 +78,17 @@ export const NodeActionDialog = ({
       onClose={onClose}
     >
       {hasDeadline && (
+        <Checkbox
+          label="Graceful"
+          text="Moves tasks by each service’s update policy first. If replacements fail, the node and the services are restored."
+          isOn={graceful}
+          onChange={setGraceful}
+        />
+      )}
+      {hasDeadline && (
         <TextField
           label="Time limit in minutes"
-          hint="If tasks still run then, the operation fails and the node stays drained."
+          hint="If tasks still run on the node then, the operation fails."
           type="number"
           min={1}
           max={1_440}

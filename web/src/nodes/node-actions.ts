@@ -21,7 +21,12 @@ export type NodeActionName =
   | 'decommission'
   | 'remove';
 
-export type NodeActionOptions = { deadlineSeconds?: number; parallel?: boolean; force?: boolean };
+export type NodeActionOptions = {
+  deadlineSeconds?: number;
+  parallel?: boolean;
+  force?: boolean;
+  graceful?: boolean;
+};
 
 /** The menu title, description and required permission of each action. */
 export const nodeActions: Readonly<

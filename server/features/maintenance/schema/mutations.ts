@@ -22,7 +22,7 @@ const controlFields = (t: InputFields) => ({
 operationMutation('rollMaintenance', {
   permission: 'maintenance:run',
   description:
-    'Takes nodes out of service a few at a time, so that you can work on their hosts. For each node: drain, wait for the go-ahead, wait until host and node are back, restore its availability. Workers first, then managers one by one, the leader last. Skep waits before the next node if more than `maxUnavailable` nodes would be in maintenance, drained or not Ready, or if quorum would be lost; the steps say why. At the first failure, that node stays in drain, nodes already begun are finished, and the rest are SKIPPED with NOT_BEGUN. If you cancel, nodes already begun get their availability back. Continues after a restart of the server. Guards, checked again before each node: NO_FAULT_TOLERANCE (another manager is already missing), LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP. Warnings: ALREADY_UNAVAILABLE; NO_FAULT_TOLERANCE for one of three healthy managers. Codes: WOULD_LOSE_QUORUM, DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK.',
+    'Takes nodes out of service a few at a time, so that you can work on their hosts. For each node: drain, wait for the go-ahead, wait until host and node are back, restore its availability, wait until its services are as complete as before. Workers first, then managers one by one, the leader last. Skep waits before the next node if more than `maxUnavailable` nodes would be in maintenance, drained or not Ready, or if quorum would be lost; the steps say why. At the first failure, that node stays in drain unless the message says otherwise, nodes already begun are finished, and the rest are SKIPPED with NOT_BEGUN. If you cancel, nodes already begun get their availability back. Continues after a restart of the server. Guards, checked again before each node: NO_FAULT_TOLERANCE (another manager is already missing), LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP, and with `graceful` LOCAL_DATA. Warnings: those of a drain; ALREADY_UNAVAILABLE; NO_FAULT_TOLERANCE for one of three healthy managers. Codes: WOULD_LOSE_QUORUM, DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, REPLACEMENT_FAILED, WORKLOAD_INCOMPLETE.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     nodes: t.field({ type: ['NodeRef'], description: 'Use either `nodes` or `selector`.' }),
@@ -37,12 +37,20 @@ operationMutation('rollMaintenance', {
     backDeadlineSeconds: t.int({
       description: 'How long a node may take to come back after the go-ahead: 1 to 86,400. Default 3,600.',
     }),
+    workloadDeadlineSeconds: t.int({
+      description:
+        'How long a node’s services may take to be as complete as before: 1 to 86,400. Default 600. With the override WORKLOAD_INCOMPLETE, the maintenance continues after that, or once their tasks keep failing.',
+    }),
+    graceful: t.boolean({
+      description:
+        'Move tasks before each drain, as `drainNodes` does. A service with local data is pinned to its node instead, so it stops and returns with the node. Default false.',
+    }),
   }),
 });
 operationMutation('proceedMaintenance', {
   permission: 'maintenance:run',
   description:
-    'Gives drained nodes of a rolling maintenance the go-ahead: the work on their hosts is done. Codes: NOT_WAITING (the node does not wait for it), NOT_CANCELLABLE (the maintenance has ended).',
+    'Gives drained nodes of a rolling maintenance the go-ahead: the work on their hosts is done. For a named node whose services are not complete yet, it ends that wait if you override WORKLOAD_INCOMPLETE. Codes: NOT_WAITING (the node does not wait for it), NOT_CANCELLABLE (the maintenance has ended).',
   fields: (t) => ({
     ...controlFields(t),
     nodes: t.field({ type: ['NodeRef'], description: 'Default: all nodes that wait for a go-ahead.' }),

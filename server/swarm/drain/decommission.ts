@@ -4,7 +4,12 @@
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
-import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
+import {
+  defineAction,
+  type ResolvedAction,
+  type Run,
+  type ValidationResult,
+} from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
@@ -12,8 +17,15 @@ import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
-import { setAvailability } from '../nodes/availability.ts';
-import { createTaskProgress, type DrainDeps, deadlineSecondsSchema } from '../nodes/drain.ts';
+import { hasLeft } from '../membership/cleanup.ts';
+import type { MembershipDeps } from '../membership/join.ts';
+import { awaitDown, leaveHost } from '../membership/leave.ts';
+import {
+  findHostToLeave,
+  leavePartitionedHost,
+  mayStillRunWarning,
+  removeNode,
+} from '../membership/remove.ts';
 import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
 import {
   inRequestOrder,
@@ -23,28 +35,30 @@ import {
   resolveNodes,
   toNamedNodeTargets,
 } from '../nodes/plan.ts';
-import { previewDrain } from '../nodes/preview.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
-import { hasLeft } from './cleanup.ts';
-import type { MembershipDeps } from './join.ts';
-import { awaitDown, leaveHost } from './leave.ts';
-import { findHostToLeave, leavePartitionedHost, mayStillRunWarning, removeNode } from './remove.ts';
+import { releaseServiceLocks } from '../services/write-temporary.ts';
+import { createTaskProgress, type DrainDeps, deadlineSecondsSchema } from './drain.ts';
+import { type GracefulPlan, startDrain } from './graceful.ts';
+import { validateDrain } from './plan-moves.ts';
+import { requireReplacements } from './require-replacements.ts';
 
 const inputSchema = nodesInputSchema.extend({
   force: optional(z.boolean(), false),
   deadlineSeconds: deadlineSecondsSchema,
+  graceful: optional(z.boolean(), false),
 });
-type Plan = NodesPlan & {
-  force: boolean;
-  /** The deadline of each node's drain, counted from the start of that drain. */
-  deadlineSeconds: number;
-  /** Each node's availability at validation, by node id. A cancelled drain restores it. */
-  earlier: Record<string, Availability>;
-  /** The hosts that will leave through their agents, as of validation. */
-  leaving: string[];
-};
+type Plan = NodesPlan &
+  GracefulPlan & {
+    force: boolean;
+    /** The deadline of each node's drain, counted from the start of that drain. */
+    deadlineSeconds: number;
+    /** Each node's availability at validation, by node id. A cancelled drain restores it. */
+    earlier: Record<string, Availability>;
+    /** The hosts that will leave through their agents, as of validation. */
+    leaving: string[];
+  };
 
 /**
  * Determines which steps apply to a node.
@@ -61,7 +75,7 @@ type RemovalMode = 'DOWN' | 'CUT_OFF' | 'LEAVES' | 'LEFT' | 'FORCED';
 const stepPermissions = ['node:availability', 'node:demote', 'host:leave'];
 
 export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
-  const { change, guards, hosts, workload, clock } = deps;
+  const { change, guards, hosts, clock } = deps;
 
   const getRemovalMode = ({ id, status }: NodeObservation): RemovalMode => {
     if (hasLeft(deps, id)) return 'LEFT';
@@ -89,10 +103,20 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       .filter((node) => ['LEAVES', 'CUT_OFF'].includes(getRemovalMode(node)))
       .flatMap(({ id }) => hosts.findByMember(id)?.id ?? []);
     const drained = targets.filter((node) => ['LEAVES', 'FORCED'].includes(getRemovalMode(node)));
-    const preview = await previewDrain(workload, plan.clusterId, state.nodes, drained);
+    const preview = await validateDrain(
+      deps,
+      {
+        clusterId: plan.clusterId,
+        actor: operation.actor,
+        purpose: 'DECOMMISSION',
+        nodes: state.nodes,
+        batches: [drained],
+      },
+      plan.graceful === true,
+    );
     const forced = targets.filter((node) => getRemovalMode(node) === 'FORCED');
     return {
-      guards: [...roles.guards, ...guards.validate(operation, state.nodes, drained)],
+      guards: [...roles.guards, ...guards.validate(operation, state.nodes, drained), ...preview.guards],
       warnings: [
         ...roles.warnings,
         ...preview.warnings,
@@ -119,16 +143,19 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       (step) => step.name === name && step.state !== 'SKIPPED' && ids.includes(step.target ?? ''),
     )?.startedAt ?? null;
 
-  /** @returns false if the drain was cancelled and the node was restored. */
+  /** @returns null, or after a cancellation the state that the node was restored to, in words. */
   const drain = async (
     run: Run,
     plan: Plan,
     node: NodeObservation,
     mode: RemovalMode,
     onProgress: (left: number) => void,
-  ) => {
+  ): Promise<string | null> => {
     const { id, hostname } = node;
-    if (mode === 'DOWN' || mode === 'CUT_OFF' || mode === 'LEFT') {
+    // A graceful drain that began before a restart has to end, because services may have temporary constraints.
+    const isMoving = plan.graceful && plan.baselines?.[id] !== undefined;
+    const isAbsent = mode === 'DOWN' || mode === 'CUT_OFF' || mode === 'LEFT';
+    if (isAbsent && !isMoving) {
       if (getStepStart(run, 'drain', [id]) === null)
         run.skip(
           'drain',
@@ -137,20 +164,27 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
             ? `the host of ${hostname} has already left`
             : `${hostname} is Down, so its tasks already run elsewhere`,
         );
-      return true;
+      return null;
     }
     const since = getStepStart(run, 'drain', [id]) ?? clock.now().toISOString();
-    const drainResult = run.cancel.aborted
-      ? 'CANCELLED'
-      : await run.step('drain', id, async () => {
-          if (node.availability !== 'DRAIN') await setAvailability(deps, run, plan.clusterId, id, 'DRAIN');
-          const deadline = computeDeadline(clock, new Date(since), plan.deadlineSeconds);
-          return awaitEmpty(deps, run, plan.clusterId, id, deadline, onProgress);
-        });
-    if (drainResult === 'EMPTY' && !run.cancel.aborted) return true;
+    const deadline = computeDeadline(clock, new Date(since), plan.deadlineSeconds);
     const earlier = plan.earlier[id] ?? 'ACTIVE';
+    const restored = await run.step('drain', id, async () => {
+      const cancelled = await startDrain(deps, run, plan, {
+        node,
+        earlier,
+        purpose: 'DECOMMISSION',
+        deadline,
+      });
+      if (cancelled === null && !isAbsent)
+        await awaitEmpty(deps, run, plan.clusterId, id, deadline, onProgress);
+      return cancelled;
+    });
+    if (restored) return restored;
+    if (!run.cancel.aborted) await requireReplacements(deps, run, plan, { node, earlier, deadline });
+    if (!run.cancel.aborted) return null;
     if (earlier !== 'DRAIN') await restoreAvailability(deps, run, plan.clusterId, id, earlier);
-    return false;
+    return `${hostname} is ${earlier} again`;
   };
 
   const demote = async (
@@ -193,8 +227,8 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     const targetIds = host ? [nodeId, host.id] : [nodeId];
     const pastDrain =
       getStepStart(run, 'demote', targetIds) !== null || getStepStart(run, 'leave', targetIds) !== null;
-    if (!pastDrain && !(await drain(run, plan, node, mode, onProgress)))
-      return skipTarget(target, `cancelled; ${target.name} is ${plan.earlier[nodeId]} again`);
+    const restored = pastDrain ? null : await drain(run, plan, node, mode, onProgress);
+    if (restored) return skipTarget(target, `cancelled; ${restored}`);
     await demote(run, plan, node, mode === 'CUT_OFF');
     const leaves = (mode === 'LEAVES' || mode === 'CUT_OFF') && host !== null;
     if (run.cancel.aborted && getStepStart(run, 'leave', targetIds) === null)
@@ -222,12 +256,15 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     permission: 'node:remove',
     input: inputSchema,
     namedTargets: toNamedNodeTargets,
-    resolve: async ({ force, deadlineSeconds: seconds, ...nodes }, requester) => {
+    resolve: async (
+      { force, deadlineSeconds: seconds, graceful, ...nodes },
+      requester,
+    ): Promise<ResolvedAction<Plan>> => {
       const resolved = resolveNodes(
         deps.find,
         nodes,
         requester,
-        { force, deadlineSeconds: seconds, earlier: {}, leaving: [] },
+        { force, graceful, deadlineSeconds: seconds, earlier: {}, leaving: [] },
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
         { allowPrefix: false },
       );
@@ -245,6 +282,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     // Processes nodes one at a time, the leader last: each may be a manager, and tasks from one may move to
     // the next.
     execute: async (run, plan) => {
+      await releaseServiceLocks(run);
       const first = await change.readForChange(plan.clusterId);
       const order = sortForDemotion(inRequestOrder(first.nodes, plan.nodeIds)).map(({ id }) => id);
       run.operation.targets.sort((a, b) => order.indexOf(a.id ?? '') - order.indexOf(b.id ?? ''));

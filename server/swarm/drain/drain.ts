@@ -2,7 +2,7 @@
 // time, so that few tasks move at once. https://docs.docker.com/engine/swarm/swarm-tutorial/drain-node/
 
 import * as z from 'zod';
-import { defineAction, type Run } from '../../operations/action.ts';
+import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
@@ -10,28 +10,38 @@ import { checkGuards } from '../../operations/validation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
-import { setAvailability } from './availability.ts';
-import type { DrainGuards } from './drain-guards.ts';
-import { awaitEmpty, type EmptyDeps, restoreAvailability } from './empty.ts';
-import { type NodesPlan, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
-import { previewDrain } from './preview.ts';
-import type { FindNodes } from './reference.ts';
-import { hasNotEnded } from './tasks.ts';
+import type { DrainGuards } from '../nodes/drain-guards.ts';
+import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
+import {
+  type NodesPlan,
+  nodesInputSchema,
+  requireNodes,
+  resolveNodes,
+  toNamedNodeTargets,
+} from '../nodes/plan.ts';
+import type { FindNodes } from '../nodes/reference.ts';
+import { hasNotEnded } from '../nodes/tasks.ts';
+import { releaseServiceLocks } from '../services/write-temporary.ts';
+import { warnOfPendingReplacements } from './await-workload.ts';
+import { type GracefulDeps, type GracefulPlan, startDrain } from './graceful.ts';
+import { validateDrain } from './plan-moves.ts';
 
 export const deadlineSecondsSchema = optional(z.number().int().min(1).max(86_400), 600);
 
 const inputSchema = nodesInputSchema.extend({
   deadlineSeconds: deadlineSecondsSchema,
   parallel: optional(z.boolean(), false),
+  graceful: optional(z.boolean(), false),
 });
-type Plan = NodesPlan & {
-  deadlineSeconds: number;
-  parallel: boolean;
-  /** Each node's availability at validation, by node id. Cancelling restores it. */
-  earlier: Record<string, Availability>;
-};
+type Plan = NodesPlan &
+  GracefulPlan & {
+    deadlineSeconds: number;
+    parallel: boolean;
+    /** Each node's availability at validation, by node id. Cancelling restores it. */
+    earlier: Record<string, Availability>;
+  };
 
-export type DrainDeps = EmptyDeps & { find: FindNodes; guards: DrainGuards };
+export type DrainDeps = GracefulDeps & { find: FindNodes; guards: DrainGuards };
 
 /** Reports progress as the number of ended tasks, out of all that the nodes had when first read. */
 export const createTaskProgress = (run: Run) => {
@@ -62,7 +72,9 @@ export const drainNodesAction = (deps: DrainDeps) => {
     const deadline = computeDeadline(clock, run.operation.startedAt, plan.deadlineSeconds);
     const state = await change.readForChange(clusterId);
     const [node] = requireNodes(state, [nodeId]);
-    const hasStarted = run.resumed && node?.availability === 'DRAIN';
+    const hasStarted =
+      run.resumed &&
+      (node?.availability === 'DRAIN' || (plan.graceful && plan.baselines?.[nodeId] !== undefined));
     if (!hasStarted && clock.now() > deadline)
       throw new Failure(
         'DRAIN_DEADLINE',
@@ -77,10 +89,17 @@ export const drainNodesAction = (deps: DrainDeps) => {
       checkGuards({ guards }, run.operation);
       if (node.availability === 'DRAIN')
         run.warn({ code: 'ALREADY_DRAINED', message: `${target.name} was already in drain`, target: nodeId });
-      else await setAvailability(deps, run, clusterId, nodeId, 'DRAIN');
     }
+    const restored =
+      node && (await startDrain(deps, run, plan, { node, earlier, purpose: 'DRAIN', deadline }));
+    if (restored) return skipTarget(target, `cancelled; ${restored}`);
     const result = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (left) => progress(nodeId, left));
-    if (result === 'EMPTY') return;
+    if (result === 'EMPTY')
+      return warnOfPendingReplacements(deps, run, {
+        clusterId,
+        nodeId,
+        baseline: plan.baselines?.[nodeId] ?? [],
+      });
     if (earlier !== 'DRAIN') await restoreAvailability(deps, run, clusterId, nodeId, earlier);
     skipTarget(target, `cancelled; ${target.name} is ${earlier} again`);
   };
@@ -90,10 +109,14 @@ export const drainNodesAction = (deps: DrainDeps) => {
     permission: 'node:availability',
     input: inputSchema,
     namedTargets: toNamedNodeTargets,
-    resolve: async ({ deadlineSeconds: seconds, parallel, ...nodes }, requester) =>
+    resolve: async (
+      { deadlineSeconds: seconds, parallel, graceful, ...nodes },
+      requester,
+    ): Promise<ResolvedAction<Plan>> =>
       resolveNodes(deps.find, nodes, requester, {
         deadlineSeconds: seconds,
         parallel,
+        graceful,
         earlier: {},
       }),
     isReachable: ({ clusterId }) => change.isReachable(clusterId),
@@ -102,7 +125,17 @@ export const drainNodesAction = (deps: DrainDeps) => {
       const targets = requireNodes(state, plan.nodeIds);
       // The nodes are locked, so no other operation changes their availability from here on.
       plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
-      const preview = await previewDrain(workload, plan.clusterId, state.nodes, targets);
+      const preview = await validateDrain(
+        deps,
+        {
+          clusterId: plan.clusterId,
+          actor: operation.actor,
+          purpose: 'DRAIN',
+          nodes: state.nodes,
+          batches: [targets],
+        },
+        plan.graceful === true,
+      );
       const notReadyWarnings = targets
         .filter(({ status }) => status.state !== 'READY')
         .map(({ id, hostname, status }) => ({
@@ -113,10 +146,11 @@ export const drainNodesAction = (deps: DrainDeps) => {
       return {
         impact: preview.impact,
         warnings: [...preview.warnings, ...notReadyWarnings],
-        guards: deps.guards.validate(operation, state.nodes, targets),
+        guards: [...deps.guards.validate(operation, state.nodes, targets), ...preview.guards],
       };
     },
     execute: async (run, plan) => {
+      await releaseServiceLocks(run);
       const progress = createTaskProgress(run);
       // Count the tasks of the pending nodes too.
       for (const { id, state } of run.operation.targets) {

@@ -1,0 +1,12 @@
+// Like `Map.groupBy`, which the TypeScript library of the oldest supported Node lacks.
+
+export const groupBy = <Item, Key>(items: Iterable<Item>, getKey: (item: Item) => Key): Map<Key, Item[]> => {
+  const groups = new Map<Key, Item[]>();
+  for (const item of items) {
+    const key = getKey(item);
+    const group = groups.get(key);
+    if (group) group.push(item);
+    else groups.set(key, [item]);
+  }
+  return groups;
+};

@@ -1,0 +1,100 @@
+// Removes the temporary changes that outlived their operation, as soon as that is safe: a pin whose node has
+// returned, or a constraint that a rollback with docker brought back. Each removal is an audited operation.
+import * as z from 'zod';
+import { isFinal } from '../../../shared/operation-states.ts';
+import { listTemporaryChanges, type TemporaryChange } from '../../../shared/temporary-changes.ts';
+import { systemActor } from '../../audit/actor.ts';
+import { defineAction } from '../../operations/action.ts';
+import type { Operations } from '../../operations/operations.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
+import { uuidv7 } from '../../platform/ids.ts';
+import type { ClusterDeps } from '../clusters/deps.ts';
+import { getServiceLock, resolveService, type ServicesDeps } from '../services/deps.ts';
+import type { ServiceRead } from '../services/read.ts';
+import type { SwarmState } from '../services/state.ts';
+import { canRemoveNow, removeTemporary } from '../services/write-temporary.ts';
+import { canUnpin } from './pins.ts';
+
+const actionName = 'removeTemporaryChanges';
+const intervalMs = 5_000;
+/** Keeps a removal that always fails from filling the audit log. */
+const retryAfterFailureMs = 600_000;
+
+type CleanUpDeps = Pick<ServicesDeps, 'clusters' | 'services'> & { operations: () => Operations };
+
+/** An unknown operation may belong to another Skep server, so its changes stay. */
+const listRemovable = async (
+  { clusters, operations }: CleanUpDeps,
+  clusterId: string,
+  read: ServiceRead,
+): Promise<TemporaryChange[]> => {
+  const removable: TemporaryChange[] = [];
+  for (const change of listTemporaryChanges(read.service.labels)) {
+    const owner = await operations().find(change.operationId);
+    if (!owner || !isFinal(owner.state) || owner.clusterId !== clusterId || !canRemoveNow(read, change))
+      continue;
+    if (change.kind !== 'PIN' || canUnpin(clusters, clusterId, change.nodeId, read)) removable.push(change);
+  }
+  return removable;
+};
+
+/** Only the server starts this action. It has no mutation. */
+export const removeTemporaryChangesAction = (deps: ServicesDeps & CleanUpDeps) =>
+  defineAction({
+    name: actionName,
+    permission: 'service:write',
+    input: z.object({ cluster: z.string(), service: z.string() }),
+    resolve: (input, requester) => resolveService(deps, input, requester, {}),
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    execute: (run, { clusterId, serviceId }) =>
+      run.forEachTarget(async () => {
+        const read = await deps.services.one(clusterId, serviceId);
+        for (const change of read ? await listRemovable(deps, clusterId, read) : [])
+          await removeTemporary(deps, run, { clusterId, serviceId, change, deadline: run.clock.now() });
+      }),
+  });
+
+/** @returns a function that stops it. */
+export const startCleanUp = (
+  deps: CleanUpDeps & Pick<ClusterDeps, 'clock' | 'log'> & { state: SwarmState },
+): (() => Promise<void>) => {
+  const { clusters, state, operations, clock, log } = deps;
+  const retryAtMs = new Map<string, number>();
+  let isStopped = false;
+  let sweeping: Promise<void> | null = null;
+
+  const cleanUpService = async (cluster: string, service: string): Promise<void> => {
+    const read = await deps.services.one(cluster, service).catch(ignoreFailure);
+    if (!read || (await listRemovable(deps, cluster, read)).length === 0 || isStopped) return;
+    retryAtMs.set(service, clock.monotonicMs() + retryAfterFailureMs);
+    const requester = { actor: systemActor, requestId: uuidv7(), sourceAddress: null };
+    const { operation } = await operations().perform(requester, actionName, { cluster, service });
+    if (operation.state === 'SUCCEEDED' || operation.failure?.retryable) retryAtMs.delete(service);
+  };
+
+  const sweep = async (): Promise<void> => {
+    for (const [id, atMs] of retryAtMs) if (atMs <= clock.monotonicMs()) retryAtMs.delete(id);
+    const open = operations().listOpen();
+    const isOrphan = ({ operationId }: TemporaryChange): boolean =>
+      !open.some(({ id }) => id === operationId);
+    for (const cluster of clusters.list().filter(({ adoptedAt }) => adoptedAt !== null))
+      for (const { id, labels } of state.services(cluster.id)) {
+        if (isStopped || retryAtMs.has(id) || !listTemporaryChanges(labels).some(isOrphan)) continue;
+        if (!open.some(({ locks }) => locks.includes(getServiceLock(id))))
+          await cleanUpService(cluster.id, id);
+      }
+  };
+
+  const stopTimer = clock.every(intervalMs, () => {
+    sweeping ??= sweep()
+      .catch((error: unknown) => log.warn({ err: error }, 'temporary changes could not be removed'))
+      .finally(() => {
+        sweeping = null;
+      });
+  });
+  return async () => {
+    isStopped = true;
+    stopTimer();
+    await sweeping;
+  };
+};

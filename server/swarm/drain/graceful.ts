@@ -1,0 +1,176 @@
+// Sets a node to drain after its tasks have moved: pin local data, pause the node, move the tasks, drain it.
+// Docker's own drain stops all tasks at once and starts their replacements afterwards (docker/docs#9917).
+import { type TemporaryChange, toTemporaryLabel } from '../../../shared/temporary-changes.ts';
+import type { Run } from '../../operations/action.ts';
+import { checkGuards } from '../../operations/validation.ts';
+import { catchFailure, Failure, type FailureInfo, toFailureInfo } from '../../platform/failure.ts';
+import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
+import { setAvailability } from '../nodes/availability.ts';
+import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
+import { requireNodes } from '../nodes/plan.ts';
+import { removeAllTemporary, retryRead } from '../services/remove-temporary.ts';
+import { addTemporary } from '../services/write-temporary.ts';
+import type { WorkloadDeps } from './await-workload.ts';
+import {
+  type Baseline,
+  type BaselineDeps,
+  type BaselinePlan,
+  readBaseline,
+  recordBaseline,
+} from './baseline.ts';
+import { moveTasks } from './move-tasks.ts';
+import { type DrainPurpose, type Moves, planMoves } from './plan-moves.ts';
+
+export type GracefulDeps = EmptyDeps & WorkloadDeps & BaselineDeps;
+
+/** Plans of earlier versions lack these fields. */
+export type GracefulPlan = BaselinePlan & {
+  graceful?: boolean;
+  /** Why a node's move failed, by node id. It is stored first, so that a restart continues to restore the node. */
+  moveFailures?: Record<string, FailureInfo>;
+};
+
+export type DrainStart = {
+  node: NodeObservation;
+  earlier: Availability;
+  purpose: DrainPurpose;
+  deadline: Date;
+};
+
+const isExclusionOf =
+  (nodeId: string) =>
+  (change: TemporaryChange): boolean =>
+    change.kind === 'EXCLUSION' && change.nodeId === nodeId;
+
+const moveAndDrain = async (
+  deps: GracefulDeps,
+  run: Run,
+  plan: GracefulPlan,
+  { node, purpose, deadline }: DrainStart,
+): Promise<void> => {
+  const { clusterId } = plan;
+  const nodeId = node.id;
+  const planAndPin = async (): Promise<Moves> => {
+    const moves = await retryRead(run, async () => {
+      const state = await deps.change.readForChange(clusterId);
+      const batches = [requireNodes(state, [nodeId])];
+      return planMoves(deps, { clusterId, actor: run.operation.actor, purpose, nodes: state.nodes, batches });
+    });
+    checkGuards(moves, run.operation);
+    moves.warnings.forEach(run.warn);
+    const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
+    if (moves.pinned.length > 0)
+      await run.step('pin', nodeId, async () => {
+        for (const serviceId of moves.pinned)
+          await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
+      });
+    return moves;
+  };
+  // Pins come first, because a task that restarts while its node is paused starts on another one.
+  if (node.availability === 'ACTIVE') {
+    await planAndPin();
+    if (run.cancel.aborted) return;
+    await setAvailability(deps, run, clusterId, nodeId, 'PAUSE');
+  }
+  // Only now can no further task arrive on the node.
+  const { moved } = await planAndPin();
+  const services = await selectServices(deps, run, plan, node, moved);
+  if (services.length > 0)
+    await run.step('move tasks', nodeId, (updateStep) =>
+      moveTasks(deps, run, { clusterId, nodeId, services, deadline }, updateStep),
+    );
+  if (!run.cancel.aborted) await setAvailability(deps, run, clusterId, nodeId, 'DRAIN');
+};
+
+/** After a restart, the services that have their exclusion may have no task on the node any more. */
+const selectServices = async (
+  deps: GracefulDeps,
+  run: Run,
+  plan: GracefulPlan,
+  node: NodeObservation,
+  moved: readonly string[],
+): Promise<Baseline> => {
+  const label = toTemporaryLabel({ kind: 'EXCLUSION', nodeId: node.id, operationId: run.operation.id });
+  const services = run.resumed ? await retryRead(run, () => deps.services.all(plan.clusterId)) : [];
+  const ids = new Set([
+    ...moved,
+    ...services.filter(({ labels }) => labels.some(({ key }) => key === label)).map(({ id }) => id),
+  ]);
+  const recorded = await recordBaseline(deps, run, plan, node);
+  const isRecorded = (id: string): boolean => recorded.some((service) => service.id === id);
+  const current = moved.every(isRecorded) ? [] : await readBaseline(deps, run, plan.clusterId, node.id);
+  recorded.push(...current.filter(({ id }) => !isRecorded(id)));
+  return recorded.filter(({ id }) => ids.has(id));
+};
+
+/**
+ * Removes the exclusions before it activates the node, because Swarm would otherwise stop the remaining tasks at once.
+ * @returns the state that the node is left in, in words.
+ */
+const restore = async (
+  deps: GracefulDeps,
+  run: Run,
+  clusterId: string,
+  { node, earlier }: Pick<DrainStart, 'node' | 'earlier'>,
+): Promise<string> => {
+  const leftovers = await run.step('restore services', node.id, () =>
+    removeAllTemporary(deps, run, clusterId, isExclusionOf(node.id)),
+  );
+  if (leftovers.length > 0) {
+    const names = leftovers.map(({ service }) => service.name).join(', ');
+    const message = `${node.hostname} stays paused, because ${names} would lose tasks on it; once the temporary constraint is gone, run: skep node update --availability ${earlier.toLowerCase()} ${node.hostname}`;
+    run.warn({ code: 'NODE_STAYS_PAUSED', message, target: node.id });
+    return `${node.hostname} stays paused`;
+  }
+  const [current] = requireNodes(await retryRead(run, () => deps.change.readForChange(clusterId)), [node.id]);
+  if (current?.availability !== earlier) await restoreAvailability(deps, run, clusterId, node.id, earlier);
+  return `${node.hostname} is ${earlier} again`;
+};
+
+/** Restores the node and its services, then throws the failure with the state that the node is left in. */
+export const failAndRestore = async (
+  deps: GracefulDeps,
+  run: Run,
+  plan: GracefulPlan,
+  start: Pick<DrainStart, 'node' | 'earlier'>,
+  failure: Failure,
+): Promise<never> => {
+  plan.moveFailures = { ...plan.moveFailures, [start.node.id]: toFailureInfo(failure) };
+  await run.persist();
+  const outcome = await restore(deps, run, plan.clusterId, start).catch(catchFailure);
+  const state =
+    outcome instanceof Failure ? `${start.node.hostname} could not be restored: ${outcome.message}` : outcome;
+  throw new Failure(failure.code, `${failure.message}; ${state}`, failure.hint);
+};
+
+/**
+ * Records the node's baseline and sets it to drain, gracefully if the plan says so. Pins stay for the caller to remove.
+ * @returns null if the node is in drain. After a cancellation, the state that it was restored to, in words.
+ * @throws Failure REPLACEMENT_FAILED, a guard, or that of a write. After a graceful attempt, the node is restored.
+ */
+export const startDrain = async (
+  deps: GracefulDeps,
+  run: Run,
+  plan: GracefulPlan,
+  start: DrainStart,
+): Promise<string | null> => {
+  const { clusterId } = plan;
+  const { node } = start;
+  // A failed read never blocks a plain drain.
+  await recordBaseline(deps, run, plan, node, plan.graceful === true || start.purpose !== 'DRAIN');
+  if (!plan.graceful || start.earlier === 'DRAIN') {
+    if (node.availability !== 'DRAIN' && !run.cancel.aborted)
+      await setAvailability(deps, run, clusterId, node.id, 'DRAIN');
+    return null;
+  }
+  const stored = plan.moveFailures?.[node.id];
+  if (stored)
+    return failAndRestore(deps, run, plan, start, new Failure(stored.code, stored.message, stored.hint));
+  if (node.availability !== 'DRAIN' && !run.cancel.aborted) {
+    const failure = await moveAndDrain(deps, run, plan, start).catch(catchFailure);
+    if (failure) return failAndRestore(deps, run, plan, start, failure);
+  }
+  if (run.cancel.aborted) return restore(deps, run, clusterId, start);
+  await removeAllTemporary(deps, run, clusterId, isExclusionOf(node.id));
+  return null;
+};

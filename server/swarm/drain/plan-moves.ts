@@ -1,0 +1,210 @@
+// Decides for each service on a node what a graceful drain does with it: move it, pin it, or leave it to the drain.
+import type { Actor } from '../../audit/actor.ts';
+import type { ValidationResult } from '../../operations/action.ts';
+import type { Guard, Warning } from '../../operations/operation.ts';
+import type { ServiceImpact } from '../../operations/service-impact.ts';
+import { mergeGuards } from '../../operations/validation.ts';
+import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
+import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { computeImpact } from '../nodes/impact/impact.ts';
+import { disposableLabel } from '../nodes/impact/local-data.ts';
+import type { ImpactState } from '../nodes/impact/state.ts';
+import { previewDrain, previewRoll } from '../nodes/preview.ts';
+import { hasNotEnded } from '../nodes/tasks.ts';
+import type { ServiceRead } from '../services/read.ts';
+import {
+  assertAgentsCanWrite,
+  authorizeTemporary,
+  findUnfinishedUpdate,
+} from '../services/write-temporary.ts';
+import type { WorkloadDeps } from './await-workload.ts';
+
+/** Only a node in maintenance is known to return. */
+export type DrainPurpose = 'DRAIN' | 'DECOMMISSION' | 'MAINTENANCE';
+
+/** The lists hold service ids. */
+export type Moves = {
+  moved: string[];
+  pinned: string[];
+  plain: string[];
+  guards: Guard[];
+  warnings: Warning[];
+};
+
+export type MovesRequest = {
+  clusterId: string;
+  actor: Actor;
+  purpose: DrainPurpose;
+  nodes: readonly NodeObservation[];
+  /** Each batch is drained as a whole, and is back before the next one. */
+  batches: readonly (readonly NodeObservation[])[];
+};
+
+const maxConcurrentReads = 8;
+
+const toLocalDataGuard = ({ name, localData }: ServiceImpact, obstacle: string): Guard => ({
+  guard: 'LOCAL_DATA',
+  message: `${name} would leave ${localData.map(({ kind, source, hostname }) => `${kind === 'BIND' ? 'the folder' : 'the volume'} ${source} on ${hostname}`).join(' and ')} behind${obstacle}; if it needs no old data, run: skep service update --label-add ${disposableLabel}=true ${name}`,
+});
+
+const runsOnlyOn = ({ tasks }: ServiceRead, nodeIds: ReadonlySet<string>): boolean =>
+  tasks.every(
+    (task) =>
+      task.desiredState === 'SHUTDOWN' ||
+      !hasNotEnded(task) ||
+      task.nodeId === null ||
+      nodeIds.has(task.nodeId),
+  );
+
+const assertGracefulIsPossible = (deps: WorkloadDeps, clusterId: string): void => {
+  try {
+    assertAgentsCanWrite(deps, clusterId);
+  } catch (error) {
+    if (!(error instanceof Failure) || error.code !== 'NOT_ALLOWED') throw error;
+    throw new Failure(
+      error.code,
+      `a graceful drain changes services, but ${error.message}`,
+      `${error.hint}; or drain without graceful`,
+    );
+  }
+};
+
+/** @throws Failure if the specs of the nodes' services cannot be read, because their mounts would be unknown. */
+const readState = async (
+  deps: WorkloadDeps,
+  { clusterId, nodes, batches }: MovesRequest,
+): Promise<ImpactState> => {
+  const nodeIds = batches.flat().map(({ id }) => id);
+  const state = await deps.workload.readImpactState(clusterId, nodes, nodeIds);
+  if (state.unchecked.length > 0 && state.services.some(({ image }) => image === null)) {
+    assertGracefulIsPossible(deps, clusterId);
+    throw new Failure(
+      'CLUSTER_UNREACHABLE',
+      `Skep could not check ${state.unchecked.join(', ')}`,
+      'try again',
+    );
+  }
+  // The tasks of jobs are not listed with the others, because their desired state is not running.
+  const listedIds = new Set(state.tasks.map(({ serviceId }) => serviceId));
+  const jobIds = new Set(
+    state.services.flatMap(({ id, mode }) => (mode === 'REPLICATED_JOB' && !listedIds.has(id) ? [id] : [])),
+  );
+  const tasks = [...state.tasks];
+  for (const nodeId of jobIds.size > 0 ? nodeIds : [])
+    for (const { serviceId, slot, state: taskState } of (
+      await deps.workload.ofNode(clusterId, nodeId)
+    ).filter(hasNotEnded))
+      if (jobIds.has(serviceId ?? ''))
+        tasks.push({ serviceId, nodeId, slot, state: taskState, nanoCpus: 0, memoryBytes: 0 });
+  return { ...state, tasks };
+};
+
+type Candidate = { read: ServiceRead; denial: Failure | null };
+
+/** @throws Failure NOT_ALLOWED if no agent may change services. */
+const readCandidate = async (
+  deps: WorkloadDeps,
+  { clusterId, actor }: MovesRequest,
+  serviceId: string,
+): Promise<Candidate | null> => {
+  assertGracefulIsPossible(deps, clusterId);
+  const read = await deps.services.one(clusterId, serviceId);
+  if (!read) return null;
+  const denial = (await authorizeTemporary(deps, actor, clusterId, read).catch(catchFailure)) ?? null;
+  if (denial && toFailureInfo(denial).retryable) throw denial;
+  return { read, denial };
+};
+
+/** @throws Failure NOT_ALLOWED, UPDATE_PAUSED, BUSY, or that of a read. */
+export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Promise<Moves> => {
+  const { purpose, batches } = request;
+  const moves: Moves = { moved: [], pinned: [], plain: [], guards: [], warnings: [] };
+  const limit = createConcurrencyLimit(maxConcurrentReads);
+  const candidates = new Map<string, Promise<Candidate | null>>();
+  const leaveToDrain = ({ serviceId, name }: ServiceImpact, reason: string): void => {
+    if (moves.plain.includes(serviceId)) return;
+    moves.plain.push(serviceId);
+    const message = `the tasks of ${name} stop before they are replaced: ${reason}`;
+    moves.warnings.push({ code: 'NOT_GRACEFUL', message, target: serviceId });
+  };
+
+  const planService = async (impact: ServiceImpact, nodeIds: ReadonlySet<string>): Promise<void> => {
+    const { serviceId, name, mode, isTied, localData } = impact;
+    const staysBehind = isTied || mode.startsWith('GLOBAL');
+    const hasData =
+      localData.length > 0 && (!staysBehind || (purpose === 'DECOMMISSION' && mode === 'REPLICATED'));
+    if (mode !== 'REPLICATED' || isTied) {
+      if (hasData) moves.guards.push(toLocalDataGuard(impact, ''));
+      if (mode === 'REPLICATED_JOB') leaveToDrain(impact, 'any change would run the job again');
+      if (mode === 'REPLICATED' && purpose === 'DECOMMISSION')
+        moves.guards.push({ guard: 'WORKLOAD_INCOMPLETE', message: `${name} can run on no other node` });
+      return;
+    }
+    if (!candidates.has(serviceId))
+      candidates.set(
+        serviceId,
+        limit(() => readCandidate(deps, request, serviceId)),
+      );
+    const candidate = await candidates.get(serviceId);
+    if (!candidate) return;
+    const { read, denial } = candidate;
+    const isPinned = hasData && purpose === 'MAINTENANCE' && !denial && runsOnlyOn(read, nodeIds);
+    if (hasData && !isPinned) {
+      const obstacle = denial?.message ?? 'it also runs on other nodes';
+      moves.guards.push(
+        toLocalDataGuard(impact, purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : ''),
+      );
+    }
+    if (denial) return leaveToDrain(impact, denial.message);
+    // If the tasks may fit, the move is tried, because a failure restores the service.
+    if (!isPinned && impact.tasksUnplaced > 0 && impact.isCertain) {
+      const reason = `no other node can take them${impact.reason ? ` (${impact.reason})` : ''}`;
+      if (purpose === 'DECOMMISSION' || impact.minRunning === 0)
+        moves.guards.push({
+          guard: 'WORKLOAD_INCOMPLETE',
+          message: `the tasks of ${name} would stop, and ${reason}`,
+        });
+      return leaveToDrain(impact, reason);
+    }
+    const hasLiveTask = read.tasks.some(
+      ({ nodeId, state }) => nodeIds.has(nodeId ?? '') && ['STARTING', 'RUNNING'].includes(state),
+    );
+    if (!isPinned && !hasLiveTask) return;
+    const unfinished = findUnfinishedUpdate(read);
+    if (unfinished) throw unfinished;
+    moves[isPinned ? 'pinned' : 'moved'].push(serviceId);
+  };
+
+  const state = await readState(deps, request);
+  for (const batch of batches) {
+    const nodeIds = batch.map(({ id }) => id);
+    const { services } = await computeImpact(state, { kind: 'DRAIN', nodeIds, graceful: true });
+    await Promise.all(services.map((impact) => planService(impact, new Set(nodeIds))));
+  }
+  return { ...moves, guards: mergeGuards(moves.guards) };
+};
+
+/** Returns the preview of a plain or graceful drain, and the guards of a graceful one. */
+export const validateDrain = async (
+  deps: WorkloadDeps,
+  request: MovesRequest,
+  graceful: boolean,
+): Promise<Required<ValidationResult>> => {
+  const { clusterId, nodes, batches, purpose } = request;
+  const moves = graceful ? await planMoves(deps, request) : null;
+  const options = moves
+    ? { graceful, plainServiceIds: new Set(moves.plain), pinnedServiceIds: new Set(moves.pinned) }
+    : {};
+  const { impact, warnings } =
+    purpose === 'MAINTENANCE'
+      ? await previewRoll(
+          deps.workload,
+          clusterId,
+          nodes,
+          batches.map((batch) => [...batch]),
+          options,
+        )
+      : await previewDrain(deps.workload, clusterId, nodes, batches.flat(), options);
+  return { impact, warnings: [...warnings, ...(moves?.warnings ?? [])], guards: moves?.guards ?? [] };
+};

@@ -1,0 +1,49 @@
+// Keeps a drained node in its swarm unless the tasks that it had run on other nodes.
+import type { Run } from '../../operations/action.ts';
+import { computeDeadline } from '../../operations/wait.ts';
+import { Failure } from '../../platform/failure.ts';
+import { awaitWorkload } from './await-workload.ts';
+import { type DrainStart, failAndRestore, type GracefulDeps, type GracefulPlan } from './graceful.ts';
+
+/** A drain that ends just before its deadline still leaves the replacements this much time. */
+const minWaitSeconds = 30;
+
+/**
+ * Waits for the replacements. It returns early if the operation is cancelled.
+ * @throws Failure WORKLOAD_INCOMPLETE, unless that is overridden. Only a graceful operation restores the node.
+ */
+export const requireReplacements = async (
+  deps: GracefulDeps,
+  run: Run,
+  plan: GracefulPlan,
+  start: Omit<DrainStart, 'purpose'>,
+): Promise<void> => {
+  const { id: nodeId, hostname } = start.node;
+  const baseline = (plan.baselines?.[nodeId] ?? []).filter(({ isGlobal }) => !isGlobal);
+  if (baseline.length === 0) return;
+  const earliest = computeDeadline(run.clock, run.clock.now(), minWaitSeconds);
+  const deadline = start.deadline > earliest ? start.deadline : earliest;
+  await run.step('await services', nodeId, async (updateStep) => {
+    const wait = {
+      clusterId: plan.clusterId,
+      nodeId,
+      baseline,
+      node: 'LEAVING',
+      deadline,
+      failFast: true,
+    } as const;
+    const missing = await awaitWorkload(deps, run, wait, updateStep);
+    if (missing === null || run.cancel.aborted) return;
+    const message = `the tasks of ${hostname} were not all replaced: ${missing}`;
+    if (run.operation.overrides.includes('WORKLOAD_INCOMPLETE'))
+      return run.warn({ code: 'WORKLOAD_INCOMPLETE', message, target: nodeId });
+    const override = 'to remove it anyway, use override: [WORKLOAD_INCOMPLETE] with a reason';
+    if (plan.graceful && start.earlier !== 'DRAIN')
+      return failAndRestore(deps, run, plan, start, new Failure('WORKLOAD_INCOMPLETE', message, override));
+    throw new Failure(
+      'WORKLOAD_INCOMPLETE',
+      `${message}; ${hostname} stays in the swarm, in drain`,
+      `${override}; to use it again, run: skep node update --availability active ${hostname}`,
+    );
+  });
+};

@@ -1,0 +1,274 @@
+// Adds and removes temporary constraints and replicas (shared/temporary-changes.ts). Every write is a three-way
+// merge of that change alone, so it can be repeated and never overwrites what others changed.
+import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../shared/json.ts';
+import { withPlacement } from '../../../shared/spec-policy/placement.ts';
+import {
+  addTemporaryChange,
+  isInEffect,
+  listTemporaryChanges,
+  stripTemporaryChanges,
+  type TemporaryChange,
+  toConstraint,
+  toTemporaryLabel,
+} from '../../../shared/temporary-changes.ts';
+import type { Actor } from '../../audit/actor.ts';
+import type { Run } from '../../operations/action.ts';
+import { computeDeadline, waitFor } from '../../operations/wait.ts';
+import { catchFailure, Failure, needsPermission, toFailureInfo } from '../../platform/failure.ts';
+import { requireCluster } from '../clusters/find.ts';
+import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { authorizeHostAccess, requiredAllowances } from '../clusters/object-rules/host-access.ts';
+import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { getServiceLock, type ServicesDeps } from './deps.ts';
+import { findHostAccess, getHostAccessGrants } from './privileged.ts';
+import type { ServiceRead } from './read.ts';
+import { saveBeforeWrite } from './record-version.ts';
+import { isJob } from './rollout-status.ts';
+
+export type TemporaryWrite = {
+  clusterId: string;
+  serviceId: string;
+  change: TemporaryChange;
+  /** How long to wait for other changes of the service. Defaults to ten minutes. */
+  deadline?: Date;
+};
+
+const pollIntervalMs = 500;
+const defaultWaitSeconds = 600;
+/** After this timeout, cancellation and the deadline are checked again. */
+const lockTimeoutMs = 1_000;
+/** Agents without CheckRegistryLogin are too old for the three-way merge. */
+const requiredCommands = ['UpdateService', 'CheckRegistryLogin'] as const;
+
+export const isUpdateRunning = ({ service }: ServiceRead): boolean =>
+  ['updating', 'rollback_started'].includes(service.updateStatus?.state ?? '');
+
+export const isUpdatePaused = ({ service }: ServiceRead): boolean =>
+  ['paused', 'rollback_paused'].includes(service.updateStatus?.state ?? '');
+
+const listOutdatedTasks = ({ tasks, upToDate }: ServiceRead): Task[] =>
+  tasks.filter((task) => task.desiredState === 'RUNNING' && hasNotEnded(task) && !upToDate.has(task.id));
+
+/** @throws Failure NOT_ALLOWED if no manager's agent can write temporary changes, or CLUSTER_UNREACHABLE. */
+export const assertAgentsCanWrite = (
+  { managers, clusters }: ServicesDeps,
+  clusterId: string,
+  allowances: readonly string[] = [],
+): void =>
+  void findSuitableManagers(managers, requireCluster(clusters, clusterId), [
+    ...requiredCommands,
+    ...allowances,
+  ]);
+
+/**
+ * Checks that the actor and an agent may change where the service runs.
+ * @throws Failure FORBIDDEN, NOT_ALLOWED
+ */
+export const authorizeTemporary = async (
+  deps: ServicesDeps,
+  actor: Actor,
+  clusterId: string,
+  { service, stored }: ServiceRead,
+): Promise<void> => {
+  if (!deps.authorize(actor, 'service:write', clusterId))
+    throw needsPermission(`changing ${service.name}`, 'service:write');
+  const findings = await findHostAccess(deps, clusterId, stored.spec, stored);
+  assertAgentsCanWrite(
+    deps,
+    clusterId,
+    authorizeHostAccess(findings, getHostAccessGrants(deps, { actor }, clusterId)),
+  );
+};
+
+/** Any write would resume the update. Returns null for a running update, which ends by itself. */
+export const findUnfinishedUpdate = (read: ServiceRead): Failure | null => {
+  const { name } = read.service;
+  if (isUpdateRunning(read) || (!isUpdatePaused(read) && listOutdatedTasks(read).length === 0)) return null;
+  return new Failure(
+    isUpdatePaused(read) ? 'UPDATE_PAUSED' : 'BUSY',
+    `${isUpdatePaused(read) ? `the update of ${name} is paused` : `${name} has outdated tasks`}, and moving its tasks would continue that update`,
+    `update it again, or roll it back: skep service rollback ${name}`,
+  );
+};
+
+/** Whether the removal replaces no task that someone else's update left behind. */
+export const canRemoveNow = (read: ServiceRead, change: TemporaryChange): boolean => {
+  const { spec, previous } = read.stored;
+  const outdated = listOutdatedTasks(read);
+  if (outdated.length === 0 && !isUpdateRunning(read)) return true;
+  const getUserTemplate = (of: Json): unknown => withPlacement(stripTemporaryChanges(of)).TaskTemplate;
+  if (previous === null || !isDeepStrictEqual(getUserTemplate(previous), getUserTemplate(spec))) return false;
+  // A running update that empties another node is left to finish.
+  const exclusions = isUpdateRunning(read) ? [change] : listTemporaryChanges(spec.Labels);
+  return outdated.every(({ nodeId }) =>
+    exclusions.some((other) => other.kind === 'EXCLUSION' && other.nodeId === nodeId),
+  );
+};
+
+const hasLabel = (spec: Json | null, change: TemporaryChange): boolean =>
+  listTemporaryChanges(spec?.Labels).some((other) => isDeepStrictEqual(other, change));
+
+/** Returns the parts of a spec that the change affects, with and without it. */
+const toSpecParts = (change: TemporaryChange, hasEffect: boolean): { without: Json; within: Json } => {
+  const toPart = (isPresent: boolean): Json => ({
+    Labels: isPresent ? { [toTemporaryLabel(change)]: change.operationId } : {},
+    ...(hasEffect &&
+      (change.kind === 'REPLICA'
+        ? { Mode: { Replicated: { Replicas: change.replicas + Number(isPresent) } } }
+        : { TaskTemplate: { Placement: { Constraints: isPresent ? [toConstraint(change)] : [] } } })),
+  });
+  return { without: toPart(false), within: toPart(true) };
+};
+
+/** The caller was authorized before the change was added, and its removal must not depend on the caller. */
+const writeSpec = async (
+  deps: ServicesDeps,
+  run: Run,
+  clusterId: string,
+  read: ServiceRead,
+  before: Json,
+  change: Json,
+): Promise<void> => {
+  const { service, stored } = read;
+  // The write overwrites Docker's PreviousSpec, so a rollback needs Skep's own copy.
+  await saveBeforeWrite(deps, run, clusterId, read);
+  const findings = await findHostAccess(deps, clusterId, stored.spec, stored);
+  await changeThroughManager(deps, run, clusterId, {
+    // A read decides whether a write is needed, so a resumed operation never looks for this command.
+    step: `temporary:${service.id}:${randomUUID()}`,
+    body: {
+      kind: 'UpdateService',
+      service: service.id,
+      before,
+      change,
+      env: null,
+      forceUpdate: false,
+      // Without credentials, this forces the write and the service keeps its own.
+      renewAuth: true,
+      mayPrivileged: findings.length > 0,
+      mayControlEngine: findings.some(({ level }) => level === 'engine'),
+    },
+    needs: [...requiredCommands, ...requiredAllowances(findings)],
+  });
+};
+
+/** The operation resumes with the locks that it held. The service locks would otherwise stay until it ends. */
+export const releaseServiceLocks = async (run: Run): Promise<void> => {
+  const held = run.operation.locks.filter((name) => name.startsWith(getServiceLock('')));
+  (await run.acquireLocks(held, lockTimeoutMs))();
+};
+
+/**
+ * Calls `advance` with fresh reads, under the service's lock, until it returns DONE. It returns WRITTEN after a
+ * write, which the next read verifies, or the reason why it has to wait.
+ */
+const repeatUntilDone = async (
+  deps: ServicesDeps,
+  run: Run,
+  { clusterId, serviceId, deadline }: TemporaryWrite,
+  advance: (read: ServiceRead) => Promise<'DONE' | 'WRITTEN' | Failure>,
+  shouldStop: () => boolean,
+): Promise<void> => {
+  const lock = getServiceLock(serviceId);
+  let obstacle = new Failure('NOT_OBSERVED', `the change of service ${serviceId} did not appear`);
+  const attempt = async (): Promise<true | null> => {
+    const release = run.operation.locks.includes(lock)
+      ? () => undefined
+      : await run.acquireLocks([lock], lockTimeoutMs);
+    try {
+      // A removal takes two writes.
+      for (let reads = 0; reads < 3; reads += 1) {
+        const read = await deps.services.one(clusterId, serviceId);
+        run.setUnknown(false);
+        const result = read ? await advance(read) : 'DONE';
+        if (result === 'DONE') return true;
+        if (result === 'WRITTEN') continue;
+        obstacle = result;
+        break;
+      }
+      return null;
+    } finally {
+      release();
+    }
+  };
+  const poll = async (): Promise<true | null> => {
+    if (shouldStop()) return true;
+    const result = await attempt().catch(catchFailure);
+    if (!(result instanceof Failure)) return result;
+    if (!toFailureInfo(result).retryable) throw result;
+    obstacle = result;
+    return null;
+  };
+  const until = deadline ?? computeDeadline(run.clock, run.clock.now(), defaultWaitSeconds);
+  if (!(await waitFor(run, poll, { deadline: until, intervalMs: pollIntervalMs }))) throw obstacle;
+};
+
+const updateInProgress = ({ service: { name } }: ServiceRead): Failure =>
+  new Failure('BUSY', `${name} is still being updated`, `see its tasks: skep service ps ${name}`);
+
+/**
+ * Waits for a running update of the service, then adds the change. It returns without a write if the operation is
+ * cancelled or the service is gone.
+ * @throws Failure FORBIDDEN, NOT_ALLOWED, UPDATE_PAUSED, BUSY, INVALID_ARGUMENT for a job
+ */
+export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite): Promise<void> =>
+  repeatUntilDone(
+    deps,
+    run,
+    write,
+    async (read) => {
+      const { clusterId, change } = write;
+      const { service, stored } = read;
+      if (isDeepStrictEqual(addTemporaryChange(stored.spec, change), stored.spec)) return 'DONE';
+      if (isJob(service))
+        throw new Failure('INVALID_ARGUMENT', `any change would run the job ${service.name} again`);
+      if (change.kind === 'REPLICA' && service.replicas !== change.replicas)
+        throw new Failure('CHANGED_SINCE', `${service.name} was scaled meanwhile`, 'try again');
+      if (isUpdateRunning(read)) return updateInProgress(read);
+      const unfinished = findUnfinishedUpdate(read);
+      if (unfinished) throw unfinished;
+      await authorizeTemporary(deps, run.operation.actor, clusterId, read);
+      const { without, within } = toSpecParts(change, true);
+      await writeSpec(deps, run, clusterId, read, without, within);
+      return 'WRITTEN';
+    },
+    () => run.cancel.aborted,
+  );
+
+/**
+ * Removes the change, also from Docker's PreviousSpec, to which `docker service rollback` would return. It runs to
+ * its end after a cancellation.
+ * @throws Failure BUSY or UPDATE_PAUSED if someone else's update of the service has not finished.
+ */
+export const removeTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite): Promise<void> =>
+  repeatUntilDone(
+    deps,
+    run,
+    write,
+    async (read) => {
+      const { clusterId, change } = write;
+      const { spec, previous } = read.stored;
+      if (!hasLabel(spec, change)) {
+        // Otherwise someone else wrote last, and a rollback has to return to the spec before that write.
+        const isOwnWriteLast =
+          previous !== null &&
+          hasLabel(previous, change) &&
+          isDeepStrictEqual(stripTemporaryChanges(previous), stripTemporaryChanges(spec));
+        if (!isOwnWriteLast || isUpdatePaused(read)) return 'DONE';
+        await writeSpec(deps, run, clusterId, read, {}, {});
+        return 'WRITTEN';
+      }
+      if (!canRemoveNow(read, change)) {
+        const unfinished = findUnfinishedUpdate(read);
+        if (unfinished) throw unfinished;
+        return updateInProgress(read);
+      }
+      const { without, within } = toSpecParts(change, isInEffect(spec, change));
+      await writeSpec(deps, run, clusterId, read, within, without);
+      return 'WRITTEN';
+    },
+    () => false,
+  );

@@ -1,0 +1,134 @@
+// Tests how a maintenance protects services: it waits for them, and pins those with local data.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { readAudit } from '../../../support/audit-log.ts';
+import { type DrainFixture, localVolume, startDrainFixture } from '../../../support/drain-fixture.ts';
+import { enginesLabel } from '../../../support/engines.ts';
+import { createPerform } from '../../../support/perform.ts';
+import { until } from '../../../support/until.ts';
+
+describe(`the services in a maintenance, on ${enginesLabel}`, () => {
+  let lab: DrainFixture;
+  const toInput = (more: object = {}) => ({ nodes: lab.ids.slice(1), proceed: 'NONE', ...more });
+  const proceed = (operation: string, more: object = {}) =>
+    createPerform(lab.system.server.url, lab.system.server.adminKey)('proceedMaintenance', {
+      operation,
+      ...more,
+    });
+  const setCommand = (name: string, Command: readonly string[]) =>
+    lab.updateWithDocker(name, ({ TaskTemplate }) => Object.assign(TaskTemplate.ContainerSpec, { Command }));
+  const failingCommand = ['sh', '-c', 'exit 3'];
+  const workers = { Constraints: ['node.role==worker'] };
+
+  beforeAll(async () => {
+    lab = await startDrainFixture();
+  });
+  afterAll(() => lab?.system.stop());
+  afterEach(() => lab.reset());
+
+  /** Starts a maintenance of both workers, and breaks the service while the first one is drained. */
+  const startAndBreak = async (name: string, more: object = {}): Promise<string> => {
+    const id = await lab.start('rollMaintenance', toInput({ proceed: 'GO_AHEAD', ...more }));
+    const { target } = await lab.waitForStep(id, 'go-ahead');
+    await setCommand(name, failingCommand);
+    await proceed(id, { nodes: [target] });
+    return id;
+  };
+
+  it('shows the preview of the drains in its dry run', async () => {
+    await lab.create('app', [1]);
+    expect(await lab.perform('rollMaintenance', toInput({ dryRun: true }))).toMatchObject({
+      impact: { servicesWithGap: ['app'], managersBefore: 1 },
+      warnings: expect.arrayContaining([expect.objectContaining({ code: 'SERVICE_GAP' })]),
+    });
+  });
+
+  it('takes the next node only when the services are complete, or the wait is overridden', async () => {
+    await lab.create('agent', [0, 1, 2], { mode: { Global: {} }, update: { Parallelism: 0 } });
+    const id = await startAndBreak('agent');
+    const { target } = await lab.waitForStep(id, 'await services', 'agent has no running task on the node');
+    expect(await lab.getAvailabilities()).toEqual(['active', 'active', 'active']);
+    expect(await proceed(id)).toMatchObject({ failure: { code: 'NOT_WAITING' } });
+    expect(await proceed(id, { nodes: [target] })).toMatchObject({
+      failure: { code: 'WORKLOAD_INCOMPLETE' },
+    });
+    await proceed(id, { nodes: [target], override: ['WORKLOAD_INCOMPLETE'], reason: 'known' });
+    await lab.waitForStep(id, 'go-ahead');
+    await proceed(id);
+    // The service was already broken when the second node began.
+    expect(await lab.finish(id)).toMatchObject({ state: 'SUCCEEDED' });
+  });
+
+  it('fails at the deadline with the cause, and leaves the next node alone', async () => {
+    await lab.create('app', [1, 2], { placement: workers, update: { Parallelism: 0 } });
+    const failed = await lab.finish(await startAndBreak('app', { workloadDeadlineSeconds: 12 }));
+    expect(failed.targets).toMatchObject([
+      {
+        state: 'FAILED',
+        failure: { code: 'WORKLOAD_INCOMPLETE', message: expect.stringMatching(/app .*exit \(3\)/) },
+      },
+      { state: 'SKIPPED' },
+    ]);
+  });
+
+  it('does not take two nodes of one service at the same time while it is incomplete', async () => {
+    await lab.create('app', [1, 2], { placement: workers });
+    const id = await lab.system.whileHolding('taskShutdown', async () => {
+      const id = await lab.start('rollMaintenance', toInput({ maxUnavailable: 2, proceed: 'GO_AHEAD' }));
+      await lab.waitForStep(id, 'await turn', 'app runs 1 of 2 tasks');
+      return id;
+    });
+    await lab.cancel(id);
+    await lab.finish(id);
+  });
+
+  it('pins a service with local data, so that it returns with its node, and moves the others', async () => {
+    const specs = [await lab.create('db', [1], { container: localVolume }), await lab.create('web', [1, 2])];
+    expect(await lab.perform('rollMaintenance', toInput({ graceful: true }))).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    for (const spec of specs) await lab.expectRestored(spec);
+    expect(await lab.getNodes('web')).toHaveLength(2);
+    expect(await lab.getNodes('db')).toEqual([1]);
+    const nodeIds = (await lab.getTasks('db')).flatMap(({ NodeID }) => NodeID ?? []);
+    expect(nodeIds).toEqual([lab.ids[1], lab.ids[1]]);
+  });
+
+  it('refuses a service with local data on several nodes', async () => {
+    await lab.create('db', [1, 2], { container: localVolume });
+    expect(await lab.perform('rollMaintenance', toInput({ graceful: true }))).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'LOCAL_DATA' },
+    });
+  });
+
+  it('keeps the pin while the node is away after a failure, and removes it once the task runs there', async () => {
+    const spec = await lab.create('db', [1], { container: localVolume });
+    const { host } = lab.system.members[1] ?? expect.unreachable();
+    const id = await lab.start(
+      'rollMaintenance',
+      toInput({ nodes: [lab.ids[1]], graceful: true, proceed: 'GO_AHEAD', backDeadlineSeconds: 1 }),
+    );
+    await lab.waitForStep(id, 'go-ahead');
+    await host.stop();
+    await proceed(id);
+    expect(await lab.finish(id)).toMatchObject({
+      failure: { code: 'NOT_BACK' },
+      warnings: expect.arrayContaining([expect.objectContaining({ code: 'TEMPORARY_CHANGE_LEFT' })]),
+    });
+    expect((await lab.inspect('db')).Spec.TaskTemplate.Placement.Constraints).toEqual([
+      `node.ID==${lab.ids[1]}`,
+    ]);
+    await host.start();
+    await lab.setAvailability(1, 'active');
+    await until(
+      async () =>
+        (await readAudit(lab.system.graphql, { action: 'removeTemporaryChanges' })).some(
+          ({ outcome }) => outcome === 'SUCCEEDED',
+        ),
+      'the pin is removed',
+      120_000,
+    );
+    await lab.expectRestored(spec);
+    expect(await lab.getNodes('db')).toEqual([1]);
+  });
+});
