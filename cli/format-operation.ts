@@ -10,7 +10,10 @@ import type { Session } from './session.ts';
 /** Converts an enum value to its command-line form: `NO_FAULT_TOLERANCE` becomes `no-fault-tolerance`. */
 export const toKebabCase = (word: string): string => word.toLowerCase().replaceAll('_', '-');
 
-export const printWarnings = (session: Session, { warnings }: OperationFieldsFragment): void => {
+export const printWarnings = (
+  session: Session,
+  { warnings }: { warnings: readonly { code: string; message: string }[] },
+): void => {
   if (session.quiet) return;
   for (const { code, message } of warnings) session.err(`Warning: ${toCliWording(message)} (${code})`);
 };

@@ -8,6 +8,9 @@ type Plan = NonNullable<PlanStackQuery['planStack']>;
 const formatLocation = ({ file, line }: StackStepFieldsFragment): string =>
   file === null ? '' : `${file}:${line}`;
 
+const formatPrefix = (step: StackStepFieldsFragment): string =>
+  step.file === null ? '' : `${formatLocation(step)}: `;
+
 const getItemName = (item: unknown): unknown => {
   const { SecretName, ConfigName, Target } = Object(item);
   return SecretName ?? ConfigName ?? Target;
@@ -30,37 +33,41 @@ const formatChange = (before: unknown, after: unknown): string => {
   return names.map((name) => name || 'none').join(' → ');
 };
 
-const formatChanges = ({ changes, restarts, action }: StackStepFieldsFragment): string =>
+const formatTaskCount = (count: number, verb: string): string[] =>
+  count > 0 ? [`${count} ${count === 1 ? 'task' : 'tasks'} to ${verb}`] : [];
+
+const formatChanges = ({ changes, restarts, stops, note, action }: StackStepFieldsFragment): string =>
   [
     ...(action === 'UPDATE' || action === 'CREATE'
       ? changes.map(({ path, old, new: after }) =>
           old === 'hidden' || after === 'hidden' ? path : `${path}: ${formatChange(old, after)}`,
         )
       : []),
-    ...(restarts > 0
-      ? [`${restarts} ${restarts === 1 ? 'task' : 'tasks'} to ${action === 'REMOVE' ? 'end' : 'restart'}`]
-      : []),
+    ...(note === null ? [] : [note]),
+    ...formatTaskCount(restarts - stops, 'restart'),
+    ...formatTaskCount(stops, 'end'),
   ].join('; ');
 
 const formatProblems = (step: StackStepFieldsFragment): string[] => [
-  ...step.problems.map((text) => `Error: ${formatLocation(step)}: ${text}`),
-  ...(step.waits === null ? [] : [`Warning: ${formatLocation(step)}: ${step.name}: ${step.waits}`]),
+  ...step.problems.map((text) => `Error: ${formatPrefix(step)}${text}`),
+  ...(step.waits === null ? [] : [`Warning: ${formatPrefix(step)}${step.name}: ${step.waits}`]),
 ];
 
 export const isDeployable = ({ steps }: Plan): boolean =>
   steps.every(({ problems }) => problems.length === 0);
 
-export const formatStackPlan = ({ steps }: Plan): string => {
+export const formatStackPlan = ({ steps }: Pick<Plan, 'steps'>): string => {
+  const hasLines = steps.some(({ file }) => file !== null);
   const rows = steps.map((step) => [
     step.action.toLowerCase(),
     step.kind.toLowerCase(),
     step.name,
-    formatLocation(step),
+    ...(hasLines ? [formatLocation(step)] : []),
     formatChanges(step),
   ]);
   const problemLines = steps.flatMap(formatProblems).map(toSingleLine);
   return [
-    formatTable(['ACTION', 'KIND', 'NAME', 'LINE', 'CHANGES'], rows),
+    formatTable(['ACTION', 'KIND', 'NAME', ...(hasLines ? ['LINE'] : []), 'CHANGES'], rows),
     ...(problemLines.length > 0 ? ['', ...problemLines] : []),
   ].join('\n');
 };

@@ -231,6 +231,8 @@ export const commands = {
       spec: dockerObjectSchema,
       env: z.nullish(stringListSchema),
       registryAuth: optionalStringSchema,
+      /** If the previous spec has this image, its credentials are used instead of `registryAuth`. */
+      previousAuthImage: optionalStringSchema,
       ...permissionFields,
     },
     ['env', 'registryAuth'],

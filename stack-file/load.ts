@@ -33,6 +33,8 @@ export type LoadEnvironment = {
    * @throws Error with the reason if it cannot be read
    */
   readFile(path: string): Uint8Array;
+  /** The file of a secret or config may be unreadable. The object then has `missingFile` and no data. */
+  mayOmitFile?: boolean;
 };
 
 export type LoadedStack = {

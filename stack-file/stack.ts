@@ -27,7 +27,11 @@ export type DesiredObject = StackObject & { spec: Json };
 /**
  * `data` is null if a driver provides it. `replaces` is the name of the object that holds the previous value.
  */
-export type DesiredSecretOrConfig = DesiredObject & { data: Uint8Array | null; replaces?: string };
+export type DesiredSecretOrConfig = DesiredObject & {
+  data: Uint8Array | null;
+  replaces?: string /** The path of a file that was left out. */;
+  missingFile?: string;
+};
 /** An object that must already exist. */
 export type ExternalObject = StackObject & { kind: 'NETWORK' | 'SECRET' | 'CONFIG' };
 
@@ -79,7 +83,7 @@ const convertSecretsOrConfigs = (
   file: StackFile,
   kind: 'secrets' | 'configs',
   context: ConversionContext,
-  read: LoadEnvironment['readFile'],
+  { readFile: read, mayOmitFile }: Pick<LoadEnvironment, 'readFile' | 'mayOmitFile'>,
   locate: LoadedStack['locate'],
 ) => {
   const inUse = new Set(
@@ -104,6 +108,7 @@ const convertSecretsOrConfigs = (
     );
     const { driver, driver_opts, template_driver, file: path } = object;
     let data: Uint8Array | null = null;
+    let isOmitted = false;
     if (driver && path) context.report(objectPath, 'has both driver and file; use one');
     else if (object.content !== undefined || object.environment !== undefined) {
       if ([driver, path, object.content, object.environment].filter((item) => item !== undefined).length > 1)
@@ -121,7 +126,8 @@ const convertSecretsOrConfigs = (
             `${path} has ${data.length} bytes; at most ${maxDataBytes[kind]} are possible`,
           );
       } catch (error) {
-        context.report([...objectPath, 'file'], `${path}: ${(error as Error).message}`);
+        if (mayOmitFile) isOmitted = true;
+        else context.report([...objectPath, 'file'], `${path}: ${(error as Error).message}`);
       }
     const spec = omitEmpty({
       Name: base.name,
@@ -129,7 +135,7 @@ const convertSecretsOrConfigs = (
       Driver: driver ? omitEmpty({ Name: driver, Options: omitEmptyMap(driver_opts) }) : undefined,
       Templating: template_driver ? { Name: template_driver } : undefined,
     });
-    desired.push({ ...base, spec, data });
+    desired.push({ ...base, spec, data, ...(isOmitted && path && { missingFile: path }) });
   }
   return { desired, external };
 };
@@ -165,8 +171,20 @@ export const readStack = (
     warn,
   };
   const networks = convertNetworks(file, context, locate);
-  const secrets = convertSecretsOrConfigs(file, 'secrets', context, read, locate);
-  const configs = convertSecretsOrConfigs(file, 'configs', context, read, locate);
+  const secrets = convertSecretsOrConfigs(
+    file,
+    'secrets',
+    context,
+    { ...environment, readFile: read },
+    locate,
+  );
+  const configs = convertSecretsOrConfigs(
+    file,
+    'configs',
+    context,
+    { ...environment, readFile: read },
+    locate,
+  );
   const sizeError = checkReferencedSize([...referenced]);
   if (sizeError !== null) fail([configs.desired.length > 0 ? 'configs' : 'secrets'], sizeError);
   const checkSize = createSpecSizeCheck(fail);

@@ -174,7 +174,11 @@ async function checkAndWrite(
 ): Promise<ServiceWriteResult> {
   if (changesHostAccess(service.Spec, spec))
     rules.check(spec, await findHostNetworks(engine, [spec]), body, service.Spec);
-  const warnings = await writeSpec(engine, service, spec, body.registryAuth);
+  const usesPreviousAuth =
+    body.kind === 'ReplaceService' &&
+    body.previousAuthImage != null &&
+    body.previousAuthImage === getAtPath(service.PreviousSpec, 'TaskTemplate.ContainerSpec.Image');
+  const warnings = await writeSpec(engine, service, spec, body.registryAuth, usesPreviousAuth);
   return { changed: true, version: service.Version.Index, attempts, warnings };
 }
 
@@ -184,6 +188,7 @@ async function writeSpec(
   { ID, Spec, Version }: EngineService,
   spec: Json,
   registryAuth: string | null | undefined,
+  usesPreviousAuth: boolean,
 ): Promise<string[]> {
   let version = Version.Index;
   if (needsPlacementFirst(Spec, spec)) {
@@ -193,7 +198,10 @@ async function writeSpec(
     if (!isDeepStrictEqual(withPlacement(current.Spec), withPlacement(Spec)))
       throw new CommandFailure('FAILED', 'OUT_OF_SEQUENCE', 'the service was changed meanwhile');
     version = current.Version.Index;
-  }
+  } else if (usesPreviousAuth)
+    return toWarnings(
+      (await engine.updateService(ID, version, spec, { registryAuthFrom: 'previous-spec' })).Warnings,
+    );
   return toWarnings((await engine.updateService(ID, version, spec, {}, registryAuth)).Warnings);
 }
 

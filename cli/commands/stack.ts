@@ -4,9 +4,11 @@ import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
+import { printWarnings } from '../format-operation.ts';
 import {
   DeployStackDocument,
   PlanStackDocument,
+  PlanStackRollbackDocument,
   RemoveStackDocument,
   type ResolveImage,
   RollbackStackDocument,
@@ -17,10 +19,11 @@ import {
 import { addTaskFlags, type ListOptions } from '../list-filters.ts';
 import { type Column, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
-import { performAction, reportResult, runAction, runForEach } from '../run-action.ts';
+import { performAction, reportResult, runForEach } from '../run-action.ts';
 import type { Session } from '../session.ts';
+import { reportStackResult } from '../stack-result.ts';
 import { printTasks } from '../tasks.ts';
-import { parseDuration, parseEnum } from '../values.ts';
+import { parseDuration, parseEnum, parsePositiveCount } from '../values.ts';
 import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
@@ -28,6 +31,7 @@ import { addFileOption, addStackConfig, addStackExport, type FileOptions } from 
 
 type DeployOptions = FileOptions & {
   prune?: boolean;
+  rerunJobs?: boolean;
   detach?: boolean;
   rollbackOnFailure?: boolean;
   deadline?: number;
@@ -62,6 +66,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
     (command) =>
       addFileOption(command)
         .option('--prune', 'remove services that the files no longer have')
+        .option('--rerun-jobs', 'also run the jobs that are unchanged and have completed')
         .addOption(
           parsedOption(
             '--resolve-image <when>',
@@ -86,6 +91,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         cluster,
         stack: name,
         prune: options.prune,
+        rerunJobs: options.rerunJobs,
         resolveImage: options.resolveImage,
         credentials: options.withRegistryAuth
           ? readRegistryCredentials(images, runtime.env, session.err)
@@ -101,31 +107,37 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
         else {
           if (!session.quiet) for (const line of formatStackWarnings(plan)) session.err(line);
+          printWarnings(session, { warnings: plan.clusterWarnings });
           session.out(formatStackPlan(plan));
         }
         return isDeployable(plan) ? 'succeeded' : 'refused';
       }
       const { detach, rollbackOnFailure, deadline: deadlineSeconds } = options;
       const deployInput = { ...input, detach, rollbackOnFailure, deadlineSeconds };
-      return runAction(session, DeployStackDocument, deployInput, options, ({ targets }) =>
-        session.quiet ? [name] : targets.map(({ kind, name: target }) => `${kind.toLowerCase()} ${target}`),
+      return reportStackResult(
+        session,
+        name,
+        await performAction(session, DeployStackDocument, deployInput, options),
       );
     },
   );
 };
 
 const addRemove = (runtime: CliRuntime, stack: Command): void => {
-  addSubcommand<{ detach?: boolean }>(
+  addSubcommand<{ detach?: boolean; deadline?: number }>(
     runtime,
     stack,
     'rm <stack...>',
     {
-      summary: 'Remove stacks; their volumes stay',
+      summary: 'Remove stacks and wait for their containers; volumes stay',
       isAction: true,
       aliases: ['remove', 'down'],
       examples: ['stack rm shop'],
     },
-    (command) => command.option('-d, --detach', 'end when the removal has begun'),
+    (command) =>
+      command
+        .option('-d, --detach', 'end when the removal has begun')
+        .addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration)),
     async (session, names, options) => {
       const { id: cluster } = await resolveCluster(session);
       const waitOptions = options.detach ? { ...options, wait: false as const } : options;
@@ -133,7 +145,7 @@ const addRemove = (runtime: CliRuntime, stack: Command): void => {
         const result = await performAction(
           session,
           RemoveStackDocument,
-          { cluster, stack: name },
+          { cluster, stack: name, detach: options.detach, deadlineSeconds: options.deadline },
           actionOptions,
         );
         if (options.detach && !isFinal(result.operation.state)) {
@@ -151,21 +163,55 @@ const addRemove = (runtime: CliRuntime, stack: Command): void => {
 };
 
 const addRollback = (runtime: CliRuntime, stack: Command): void => {
-  addSubcommand<{ deadline?: number }>(
+  addSubcommand<{ to?: number; withRegistryAuth?: boolean; deadline?: number }>(
     runtime,
     stack,
     'rollback <stack>',
     {
-      summary: 'Take the last deployment of a stack back',
+      summary: 'Deploy an earlier version of a stack',
       isAction: true,
-      examples: ['stack rollback shop --dry-run', 'stack rollback shop'],
+      examples: ['stack rollback shop --dry-run', 'stack rollback shop', 'stack rollback shop --to 3'],
     },
     (command) =>
-      command.addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration)),
+      command
+        .addOption(
+          parsedOption(
+            '--to <version>',
+            'default: the last good version before the last deployment',
+            parsePositiveCount,
+          ),
+        )
+        .option('--with-registry-auth', 'send your docker logins for the registries of the images')
+        .addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration)),
     async (session, [name = ''], options) => {
       const { id: cluster } = await resolveCluster(session);
-      const input = { cluster, stack: name, deadlineSeconds: options.deadline };
-      return runAction(session, RollbackStackDocument, input, options, () => [name]);
+      const input = { cluster, stack: name, to: options.to, deadlineSeconds: options.deadline };
+      const planRollback = () =>
+        performAction(session, PlanStackRollbackDocument, input, { ...options, dryRun: true });
+      if (options.dryRun) {
+        const result = await planRollback();
+        const report = result.payload.stackReport;
+        if (!report || session.format === 'json') return reportResult(session, result);
+        const { formatStackPlan } = await import('../format-stack-plan.ts');
+        const target =
+          report.restoredVersion === null ? 'Docker’s previous specs' : `version ${report.restoredVersion}`;
+        session.out(`${formatStackPlan(report)}\n\nTarget: ${target}`);
+        if (result.operation.state !== 'SUCCEEDED') return reportResult(session, result);
+        printWarnings(session, result.operation);
+        return 'succeeded';
+      }
+      const readCredentials = async () => {
+        const images =
+          (await planRollback()).payload.stackReport?.steps.flatMap(({ image }) => image ?? []) ?? [];
+        const { readRegistryCredentials } = await import('../registry-auth.ts');
+        return readRegistryCredentials(images, runtime.env, session.err);
+      };
+      const credentials = options.withRegistryAuth ? await readCredentials() : undefined;
+      return reportStackResult(
+        session,
+        name,
+        await performAction(session, RollbackStackDocument, { ...input, credentials }, options),
+      );
     },
   );
 };

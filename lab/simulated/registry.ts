@@ -1,4 +1,5 @@
-// The registries of the simulated engines. They resolve the digest of images whose name starts with `known`.
+// The registries of the simulated engines. They resolve the digest of images whose name starts with `known`,
+// except for the tag `missing`.
 // The registry private.test accepts only the user `ci` with the password `right`.
 import { ApiError } from './api-error.ts';
 import { getString, type JsonObject } from './json-fields.ts';
@@ -28,6 +29,7 @@ export const readDistribution = (image: string, registryAuth: string): JsonObjec
   if (registry !== undefined && !isPrivate(image)) throw createUnreachableError(registry);
   if (!canPull(image, registryAuth) || !/^(?:private\.test\/)?known/.test(image))
     throw new ApiError(403, 'errors: denied: requested access to the resource is denied');
+  if (image.endsWith(':missing')) throw new ApiError(404, 'manifest unknown: manifest unknown');
   return {
     Descriptor: { digest: `sha256:${'ab'.repeat(32)}` },
     Platforms: [{ architecture: 'amd64', os: 'linux' }],

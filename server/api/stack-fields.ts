@@ -57,6 +57,7 @@ const allowedTypes: ReadonlySet<string> = new Set([
   'StackExportAttachment',
   'StackExportLimitation',
   'StackPlan',
+  'StackReport',
   'StackStep',
   'StackRemark',
   'Version',

@@ -59,9 +59,12 @@ export const createParsers = () => {
     throw new Failure(code, message, hint, details);
   };
 
-  const parseStack: ParseStack = async (name, { files, attachments, variables, folder }) => {
+  const parseStack: ParseStack = async (
+    name,
+    { files, attachments, variables, folder, reuseAttachments = false },
+  ) => {
     const stack = (await parse(
-      { kind: 'stack', name, source: { files, attachments, variables, folder } },
+      { kind: 'stack', name, source: { files, attachments, variables, folder, reuseAttachments } },
       files.length + attachments.length + variables.length,
       () => (JSON.parse(files) as StackFileInput[]).map((file) => file.name).join(', '),
     )) as EncodedStack;

@@ -55,6 +55,7 @@ export const guardNames = [
   'CHANGED_SINCE',
   'LOCAL_DATA',
   'WORKLOAD_INCOMPLETE',
+  'SERVICE_NOT_STORED',
 ] as const;
 export type GuardName = (typeof guardNames)[number];
 export type Guard = { guard: GuardName; message: string };

@@ -20,15 +20,20 @@ it('names only the secrets that differ', () => {
         name: 'shop_web',
         file: 's.yml',
         line: 2,
-        restarts: 1,
+        writes: true,
+        reason: null,
+        note: null,
+        image: null,
+        overwrites: [],
+        restarts: 3,
+        stops: 2,
         problems: [],
         waits: null,
         changes,
       },
     ],
-    warnings: [],
   });
   expect(page).toContain(
-    'Secrets: shop_pw → shop_pw-v2; Configs: none → shop_site; Args: ["a","b"] → ["b","a"]; 1 task to restart',
+    'Secrets: shop_pw → shop_pw-v2; Configs: none → shop_site; Args: ["a","b"] → ["b","a"]; 1 task to restart; 2 tasks to end',
   );
 });

@@ -4,9 +4,9 @@ import { Failure } from '../../platform/failure.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { getWritableKinds, type StacksDeps } from '../stacks/checks.ts';
-import type { StackStep } from '../stacks/plan.ts';
 import { planStack } from '../stacks/plan-stack.ts';
 import { loadStack, type ParseStack } from '../stacks/source.ts';
+import type { StackStep } from '../stacks/step.ts';
 import type { StackEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
@@ -68,7 +68,10 @@ export const compareStacks = async (
       if (!exists || !stackFiles || clusterId === null)
         return { entry, input, differences: exists ? [] : [{ ...missing, changeable: true }] };
       // An image tag that now points to another digest does not count as a difference.
-      const stack = await loadStack(deps, clusterId, name, { ...stackFiles.source, resolveImage: 'NEVER' });
+      const { stack } = await loadStack(deps, clusterId, name, {
+        ...stackFiles.source,
+        resolveImage: 'NEVER',
+      });
       const { steps } = await planStack(deps, clusterId, stack, {
         prune,
         // Privileges are validated later, by the deployment.

@@ -6,6 +6,7 @@ import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { InvalidSpecError, normalizeSpec } from '../../../shared/spec-policy/normalize.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
+import type { Actor } from '../../audit/actor.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -21,13 +22,17 @@ import {
   readServiceOptions,
   type ServiceOptionsInput,
 } from '../../swarm/services/options.ts';
-import { type HostAccessGrants, listHostNetworks } from '../../swarm/services/privileged.ts';
+import {
+  getHostAccessGrants,
+  type HostAccessGrants,
+  listHostNetworks,
+} from '../../swarm/services/privileged.ts';
 import { findPortDeadlock } from '../../swarm/services/replacement.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import { findServiceValidationFailure } from '../../swarm/services/validate-service.ts';
-import { type StackStep, withLocation } from './plan.ts';
 import type { StackState } from './stack-state.ts';
+import { type StackStep, withLocation } from './step.ts';
 
 export type StacksDeps = ServicesDeps & ManagerDeps & { explainTask: TaskExplainer };
 
@@ -81,6 +86,17 @@ export const getWritableKinds = (hasPermission: (permission: string) => boolean)
   SECRET: hasPermission(writePermissions.SECRET),
   CONFIG: hasPermission(writePermissions.CONFIG),
 });
+
+/** Returns what the caller may do in a cluster now, in the form that the planner takes. */
+export const getCallerRights = (deps: StacksDeps, { actor }: { actor: Actor }, clusterId: string) => {
+  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, clusterId);
+  return {
+    hasPermission,
+    mayWrite: getWritableKinds(hasPermission),
+    stackScope: deps.principals.getStackScope(actor),
+    ...getHostAccessGrants(deps, { actor }, clusterId),
+  };
+};
 
 /** @returns the permissions that the user lacks for these steps. */
 export const findMissingPermissions = (

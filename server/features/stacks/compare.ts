@@ -2,9 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
+import { toFamiliarImage } from '../../../stack-file/container-spec.ts';
 import { imageLabel } from '../../../stack-file/conversion.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
+import { getSpecImage } from '../../swarm/versions/content.ts';
 import { withEngineDefaults } from './engine-defaults.ts';
 import type { DeployedService } from './stack-state.ts';
 
@@ -29,6 +31,16 @@ const requiresNewTasks = (before: Json, after: Json): boolean => {
   return !isDeepStrictEqual(pickTaskFields(before), pickTaskFields(after));
 };
 
+/** The label outlives `docker service update --image`, so the running image must have the name and tag too. */
+export const runsImageOf = (current: DeployedService | null | undefined, desired: Json): boolean => {
+  const getName = (spec: Json): string => toFamiliarImage(getSpecImage(spec).replace(/@.*/, ''));
+  return (
+    current != null &&
+    current.spec.Labels?.[imageLabel] === (desired.Labels as Json)[imageLabel] &&
+    getName(current.spec) === getName(desired)
+  );
+};
+
 /**
  * If no registry was queried and the file names the same image, keeps the deployed image with its digest and
  * platforms.
@@ -38,15 +50,26 @@ export const withDeployedImage = (desired: Json, current: DeployedService | null
   const desiredImage = String(getAtPath(desired, 'TaskTemplate.ContainerSpec.Image'));
   const image = current && getAtPath(current.spec, 'TaskTemplate.ContainerSpec.Image');
   const Platforms = current && getAtPath(current.spec, 'TaskTemplate.Placement.Platforms');
-  const isSame = desiredImage.includes('@')
-    ? desiredImage === image
-    : current?.spec.Labels?.[imageLabel] === (desired.Labels as Json)[imageLabel];
+  const isSame = desiredImage.includes('@') ? desiredImage === image : runsImageOf(current, desired);
   const task = desired.TaskTemplate as Json;
   if (!image || !isSame) return desired;
   const ContainerSpec = { ...(task.ContainerSpec as Json), Image: image };
   const Placement = { ...Object(task.Placement), ...(Platforms != null && { Platforms }) };
   return { ...desired, TaskTemplate: { ...task, ContainerSpec, Placement } };
 };
+
+/** An undefined spec stands for a service that does not exist. */
+export const isSameServiceSpec = (
+  a: Json | undefined,
+  b: Json | undefined,
+  networkName: (target: string) => string = (target) => target,
+): boolean =>
+  a && b
+    ? isDeepStrictEqual(
+        flattenSpec(withEngineDefaults(a, networkName)),
+        flattenSpec(withEngineDefaults(b, networkName)),
+      )
+    : a === b;
 
 export type SpecDiff = { changes: Change[]; restartsTasks: boolean };
 

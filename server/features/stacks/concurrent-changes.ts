@@ -1,18 +1,19 @@
 // Detects changes that others made to a stack's services during a deployment, so that the deployment neither
 // hides nor claims them.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject } from '../../../shared/json.ts';
+import { isObject, type Json } from '../../../shared/json.ts';
 import { hiddenValue } from '../../../shared/redact.ts';
-import type { DesiredObject } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { formatChangedValue } from '../../swarm/services/differences.ts';
 import { indexByName } from './by-name.ts';
-import { diffServiceSpec, withDeployedImage } from './compare.ts';
-import type { DeployContext } from './deployment.ts';
-import { createNetworkNameResolver, withLocation } from './plan.ts';
+import { diffServiceSpec, isSameServiceSpec } from './compare.ts';
+import type { ExecutionContext } from './deployment.ts';
+import { createNetworkNameResolver } from './plan.ts';
 import { type DeployedService, readStackServices } from './stack-state.ts';
+import { isServiceStep, type StackStep, withLocation } from './step.ts';
+import { withNetworkNames } from './version-content.ts';
 
 /** Docker keeps the overwritten spec. If there was no other writer, it equals the spec that was compared. */
 const isOnlyWriter = (
@@ -34,33 +35,44 @@ export const removedDuringDeployment = (name: string): Failure =>
 /**
  * Needs one read. The read is skipped if nothing was written, or if a detached deployment only overwrote the
  * versions that it had compared.
+ * @returns by service name, the specs that the engine stored differently from how they were sent.
  */
 export const detectConcurrentChanges = async ({
   deps,
   run,
   plan,
   current,
-  stack,
+  steps,
+  done,
+  deadline,
   written,
-}: DeployContext): Promise<void> => {
-  if (written.size === 0 || (plan.detach && [...written.values()].every(Boolean))) return;
+}: ExecutionContext): Promise<ReadonlyMap<string, Json>> => {
+  const engineSpecs = new Map<string, Json>();
+  if (written.size === 0 || (deadline === null && [...written.values()].every(Boolean))) return engineSpecs;
   const services = await readStackServices(deps, plan.clusterId, plan.stack).catch(ignoreFailure);
-  if (services === null) return;
+  if (services === null) return engineSpecs;
   const { targets } = run.operation;
   const targetNames = new Map(targets.map(({ id, name }) => [id, name]));
-  const networkName = createNetworkNameResolver({ ...current, services: [...current.services, ...services] });
+  const findExistingName = createNetworkNameResolver({
+    ...current,
+    services: [...current.services, ...services],
+  });
+  const networkName = (id: string): string => targetNames.get(id) ?? findExistingName(id);
   const describeChanges = (from: unknown, to: unknown): string[] =>
     isObject(from) && isObject(to)
-      ? diffServiceSpec({ spec: from }, to, (id) => targetNames.get(id) ?? networkName(id)).changes.map(
-          ({ path, old, new: next }) =>
-            old === hiddenValue || next === hiddenValue
-              ? path
-              : `${path} ${formatChangedValue(old)} → ${formatChangedValue(next)}`,
+      ? diffServiceSpec({ spec: from }, to, networkName).changes.map(({ path, old, new: next }) =>
+          old === hiddenValue || next === hiddenValue
+            ? path
+            : `${path} ${formatChangedValue(old)} → ${formatChangedValue(next)}`,
         )
       : [];
   const byId = (all: readonly DeployedService[]) => new Map(all.map((service) => [service.id, service]));
-  const [initial, latest, desired] = [byId(current.services), byId(services), indexByName(stack.services)];
-  const checkTarget = (target: Target, { spec, place }: DesiredObject): void => {
+  const [initial, latest, desired] = [
+    byId(current.services),
+    byId(services),
+    indexByName(steps.filter(isServiceStep)),
+  ];
+  const checkTarget = (target: Target, { desired: desiredSpec, place }: StackStep): void => {
     const deployed = latest.get(target.id ?? '');
     if (!deployed) {
       const { code, message, hint } = removedDuringDeployment(target.name);
@@ -69,8 +81,11 @@ export const detectConcurrentChanges = async ({
       return;
     }
     const before = initial.get(deployed.id) ?? null;
-    if (isOnlyWriter(before, deployed, written.has(deployed.id))) return;
-    const desiredSpec = withDeployedImage(spec, before);
+    if (isOnlyWriter(before, deployed, written.has(deployed.id))) {
+      if (written.has(deployed.id) && !isSameServiceSpec(deployed.spec, desiredSpec ?? {}, networkName))
+        engineSpecs.set(target.name, withNetworkNames(deployed.spec, networkName));
+      return;
+    }
     const laterChanges = describeChanges(desiredSpec, deployed.spec);
     const overwrittenChanges =
       describeChanges(desiredSpec, deployed.previous).length > 0
@@ -80,7 +95,7 @@ export const detectConcurrentChanges = async ({
       run.warn({ code: 'CHANGED_BY_OTHERS', message: `${target.name} ${message}`, target: target.id });
     if (laterChanges.length > 0) {
       warn(`was changed during this deployment, and differs from the files now: ${laterChanges.join('; ')}`);
-      for (const done of plan.done) if (done.id === target.id) done.isChanged = true;
+      for (const change of done) if (change.id === target.id) change.isChanged = true;
     } else if (overwrittenChanges.length > 0)
       warn(
         `was changed during this deployment, which replaced that change: ${overwrittenChanges.join('; ')}`,
@@ -88,6 +103,7 @@ export const detectConcurrentChanges = async ({
   };
   await mapInSlices(targets, (target) => {
     const service = target.kind === 'SERVICE' ? desired.get(target.name) : undefined;
-    if (service && target.state === 'SUCCEEDED') checkTarget(target, service);
+    if (service?.desired && target.state === 'SUCCEEDED') checkTarget(target, service);
   });
+  return engineSpecs;
 };

@@ -6,7 +6,7 @@ import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
-import type { DeployContext } from './deployment.ts';
+import type { ExecutionContext } from './deployment.ts';
 import { sendDeployCommand } from './send.ts';
 
 /** Tasks can take a long time to stop. */
@@ -14,7 +14,7 @@ const removalTimeoutMs = 120_000;
 
 /** @returns the id of the network. */
 export const createNetwork = async (
-  context: DeployContext,
+  context: ExecutionContext,
   target: Target,
   { name, spec }: Pick<DesiredObject, 'name' | 'spec'>,
   stepSuffix = '',
@@ -31,7 +31,11 @@ export const createNetwork = async (
   return (await sendDeployCommand(context, target, body, [], stepSuffix)).networkId;
 };
 
-const recreateNetwork = async (context: DeployContext, id: string, network: DesiredObject): Promise<void> => {
+const recreateNetwork = async (
+  context: ExecutionContext,
+  id: string,
+  network: DesiredObject,
+): Promise<void> => {
   const { deps, run, plan } = context;
   await run.step('wait', id, async (report) => {
     report(`${network.name} was removed, and its last tasks still end`);
@@ -41,21 +45,21 @@ const recreateNetwork = async (context: DeployContext, id: string, network: Desi
     };
     await waitFor(run, isGone, { timeoutMs: removalTimeoutMs, intervalMs: 500 });
   });
-  const target = run.operation.targets.find(
+  const target = context.targets.find(
     (candidate) => candidate.kind === 'NETWORK' && candidate.name === network.name,
   );
   if (!target) return;
   target.id = null;
   target.id = await createNetwork(context, target, network, ':again');
   run.changed(target.id, [{ path: 'name', old: null, new: network.name }]);
-  plan.done.push({ kind: 'NETWORK', id: target.id, name: network.name, did: 'CREATE' });
+  context.done.push({ kind: 'NETWORK', id: target.id, name: network.name, did: 'CREATE' });
 };
 
 /**
  * Recreates the network that the error names, once for all its services.
  * @returns false if the error is about something else.
  */
-export const recreateMissingNetwork = async (context: DeployContext, error: unknown): Promise<boolean> => {
+export const recreateMissingNetwork = async (context: ExecutionContext, error: unknown): Promise<boolean> => {
   if (!(error instanceof Failure)) return false;
   // Both the engine and the agent name a missing network by its id.
   const { id = '', name } =

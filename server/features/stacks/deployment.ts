@@ -1,51 +1,67 @@
-// The state of a deployment: its stored plan, and the data that is held only in memory.
-
-import type { Stack } from '../../../stack-file/stack.ts';
+// The state of a deployment or rollback: its stored plan, and the data that is held only in memory.
 import type { Run } from '../../operations/action.ts';
+import type { Target } from '../../operations/operation.ts';
 import type { HostAccessGrants } from '../../swarm/services/privileged.ts';
 import type { StacksDeps } from './checks.ts';
-import type { StackChangeLog } from './last-deployment.ts';
-import type { StackStep } from './plan.ts';
-import type { StackState } from './stack-state.ts';
-import type { ValueComparisonContext } from './versions.ts';
+import type { StackPlan } from './plan-stack.ts';
+import type { StackStep } from './step.ts';
 
-export type DeployPlan = {
+/** A change that a deployment made. It is stored in the operation's plan. */
+export type AppliedChange = Pick<StackStep, 'kind' | 'name'> & {
+  id: string;
+  did: Exclude<StackStep['does'], 'KEEP'>;
+  /**
+   * Someone else changed the service after the deployment wrote it and before it ended, so Docker's previous
+   * version is the deployment's own.
+   */
+  isChanged?: boolean;
+};
+
+/** The fields that the stored plans of deployments and rollbacks share. */
+export type StackOperationPlan = HostAccessGrants & {
   clusterId: string;
   stack: string;
+  deadlineSeconds: number;
+  /** The version to which an undo returns. Null if there is none, and absent in plans of earlier releases. */
+  fromVersion?: number | null;
+};
+
+export type DeployPlan = StackOperationPlan & {
   prune: boolean;
   detach: boolean;
   rollbackOnFailure: boolean;
-  deadlineSeconds: number;
   /**
    * The objects that already match the files, so that nothing is sent. After a restart, this distinguishes
    * them from those that were not sent yet.
    */
   kept: Pick<StackStep, 'kind' | 'name'>[];
-} & StackChangeLog &
-  HostAccessGrants;
+  /** The services that are written although their spec stays the same. Absent in plans of earlier releases. */
+  rewritten?: string[];
+  done: AppliedChange[];
+  /** Set once the deployment has begun to roll itself back. */
+  restored?: boolean;
+};
 
-/** The planned steps, and the cluster state that they were compared with. */
-type ValidatedDeployment = { stack: Stack; current: StackState; steps: readonly StackStep[] };
-
-/** The caller's parsed files and permissions. */
-export type DeployInput = {
-  stack: Stack;
-  credentials: string | null;
-  hasPermission: (permission: string) => boolean;
-  mayWrite: ValueComparisonContext['mayWrite'];
-  stackScope: readonly string[] | null;
-  validated?: ValidatedDeployment;
+export type ExecutionOptions = {
+  deps: StacksDeps;
+  run: Run;
+  plan: StackOperationPlan;
+  /** The targets that record the results of the steps. */
+  targets: readonly Target[];
+  /** Receives each change when it has been made. */
+  done: AppliedChange[];
+  /** Null if the tasks are not awaited. */
+  deadline: Date | null;
+  /** Set for a rollback. It distinguishes the commands of a resumed rollback from those before the restart. */
+  restoreAttempt?: number;
 };
 
 /**
- * The state that the steps of a deployment share. `recreatedNetworks` is keyed by the network's old id.
- * `written` maps the id of each sent service to whether it was still at the version that was compared.
+ * The state that the steps of a plan share. `recreatedNetworks` is keyed by the network's old id. `written` maps
+ * the id of each sent service to whether it was still at the version that was compared.
  */
-export type DeployContext = {
-  deps: StacksDeps;
-  run: Run;
-  plan: DeployPlan;
-  credentials: string | null;
-  recreatedNetworks: Map<string, Promise<void>>;
-  written: Map<string, boolean>;
-} & ValidatedDeployment;
+export type ExecutionContext = ExecutionOptions &
+  Pick<StackPlan, 'steps' | 'stack' | 'current'> & {
+    recreatedNetworks: Map<string, Promise<void>>;
+    written: Map<string, boolean>;
+  };

@@ -2,20 +2,20 @@
 // https://github.com/docker/cli/blob/master/cli/command/stack/deploy_composefile.go
 import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
-import { imageLabel } from '../../../stack-file/conversion.ts';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { getServiceImage, resolveRegistryAuth } from '../../swarm/registries/credentials.ts';
 import {
   hasDigest,
+  lookUpImage,
   type RegistryImage,
-  readImage,
   unresolvedWarning,
   withDigest,
 } from '../../swarm/registries/read-image.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import { indexByName } from './by-name.ts';
+import { runsImageOf } from './compare.ts';
 import type { DeployedService } from './stack-state.ts';
 
 /** When registries are queried: for every image, only for images that the file changed, or never. */
@@ -48,24 +48,8 @@ const withImage = <Service extends DesiredObject>(
 };
 
 /**
- * Returns the registry credentials to send with a service, or null if none need to be sent.
- * @param credentials the caller's credentials.
- */
-export const getRegistryAuth = (
-  registries: Registries,
-  clusterId: string,
-  desiredSpec: Json,
-  existing: DeployedService | null,
-  credentials: string | null,
-): string | null =>
-  resolveRegistryAuth(registries, clusterId, {
-    after: getServiceImage(desiredSpec),
-    before: existing && getServiceImage(existing.spec),
-    given: credentials,
-  });
-
-/**
  * Pins images to digests. If a registry does not respond, the image stays as written and a warning is added.
+ * `missingImages` are those of which the registry says that it has none.
  */
 export const withDigests = async (
   deps: ManagerDeps & { registries: Registries },
@@ -76,12 +60,11 @@ export const withDigests = async (
     credentials,
     current: present,
   }: { when: ResolveImage; credentials: string | null; current: readonly DeployedService[] },
-): Promise<Stack> => {
+): Promise<{ stack: Stack; missingImages: ReadonlySet<string> }> => {
   const deployedByName = indexByName(present);
   const shouldResolve = (service: DesiredObject): boolean => {
     if (when === 'NEVER') return false;
-    const label = deployedByName.get(service.name)?.spec.Labels?.[imageLabel];
-    return when === 'ALWAYS' || label !== (service.spec.Labels as Json)[imageLabel];
+    return when === 'ALWAYS' || !runsImageOf(deployedByName.get(service.name), service.spec);
   };
   /**
    * Services that already run this digest keep their platforms, so an unresponsive registry does not affect
@@ -99,6 +82,7 @@ export const withDigests = async (
   const firstUsers = new Map(stack.services.toReversed().map((service) => [getImage(service), service]));
   const warnings = [...stack.warnings];
   const resolved = new Map<string, RegistryImage>();
+  const missingImages = new Set<string>();
   await Promise.all(
     images.map(async (image) => {
       const service = firstUsers.get(image) as DesiredObject;
@@ -108,13 +92,14 @@ export const withDigests = async (
         before: null,
         given: credentials,
       });
-      const result = await readImage(deps, clusterId, image, auth);
-      if (typeof result !== 'string') resolved.set(image, result);
-      else if (!isDeployed(image))
+      const result = await lookUpImage(deps, clusterId, image, auth);
+      if ('digest' in result) return void resolved.set(image, result);
+      if (result.isMissing) missingImages.add(image);
+      if (!isDeployed(image))
         warnings.push({
           ...service.place,
           path: `services.${service.key}.image`,
-          message: unresolvedWarning(image, result),
+          message: unresolvedWarning(image, result.reason),
         });
     }),
   );
@@ -124,5 +109,5 @@ export const withDigests = async (
       ? withImage(service, withDigest(getImage(service), image), image.platforms)
       : service;
   });
-  return { ...stack, services, warnings };
+  return { stack: { ...stack, services, warnings }, missingImages };
 };

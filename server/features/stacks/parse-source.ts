@@ -2,9 +2,13 @@
 import { readStack, type Stack } from '../../../stack-file/stack.ts';
 import { StackFileError } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
+import { toAbsolutePath } from './attachment-path.ts';
 import type { AttachmentInput, StackFileInput, StackSource, VariableInput } from './source.ts';
 
-export type SourceTexts = Pick<StackSource, 'files' | 'attachments' | 'variables' | 'folder'>;
+export type SourceTexts = Pick<
+  StackSource,
+  'files' | 'attachments' | 'variables' | 'folder' | 'reuseAttachments'
+>;
 
 /** @throws Failure BAD_USER_INPUT with the line of every error. */
 export const parseSource = (name: string, source: SourceTexts): Stack => {
@@ -14,7 +18,7 @@ export const parseSource = (name: string, source: SourceTexts): Stack => {
   const folder = source.folder ?? '/';
   const contents = new Map(
     attachments.map(({ path, content, encoding }) => [
-      path.startsWith('/') ? path : `${folder.replace(/\/$/, '')}/${path.replace(/^\.\//, '')}`,
+      toAbsolutePath(path, folder),
       Buffer.from(content, encoding === 'BASE64' ? 'base64' : 'utf8'),
     ]),
   );
@@ -25,6 +29,7 @@ export const parseSource = (name: string, source: SourceTexts): Stack => {
       files.map((entry) => ({ name: entry.name, text: entry.content })),
       {
         folder,
+        mayOmitFile: source.reuseAttachments ?? false,
         getVariable: (key) => values.get(key) ?? null,
         readFile: (path) => {
           const content = contents.get(path);

@@ -1,44 +1,10 @@
-// Computes the steps of a deployment by comparing each network, secret, config and service of the file with
-// the cluster.
+// Computes the steps for the networks, secrets and configs of a stack by comparing them with the cluster.
 import { isPredefinedNetwork } from '../../../stack-file/conversion.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
-import type { SourceLocation } from '../../../stack-file/value.ts';
-import type { Change } from '../../platform/events/event.ts';
-import { mapInSlices } from '../../platform/time-slices.ts';
 import { indexByName } from './by-name.ts';
-import { diffServiceSpec, withDeployedImage } from './compare.ts';
 import { getListAt } from './engine-defaults.ts';
-import { type DeployedService, getStackLabel, type StackState } from './stack-state.ts';
-
-export type StackStepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
-export type StackStep = {
-  kind: StackStepKind;
-  name: string;
-  /** Null if the object does not exist yet. */
-  id: string | null;
-  does: 'CREATE' | 'UPDATE' | 'KEEP' | 'REMOVE';
-  /** The location in the stack file, or null if the object is not in the file. */
-  place: SourceLocation | null;
-  changes: Change[];
-  /** How many running tasks are replaced or stopped. */
-  restarts: number;
-  /** The reasons why the step would fail. */
-  problems: string[];
-  /** Why some of the service's tasks would stay pending, or null. */
-  waits: string | null;
-};
-
-export const createStep = (kind: StackStepKind, name: string, place: SourceLocation | null): StackStep => ({
-  kind,
-  name,
-  id: null,
-  does: 'CREATE',
-  place,
-  changes: [],
-  restarts: 0,
-  problems: [],
-  waits: null,
-});
+import { getStackLabel, type StackState } from './stack-state.ts';
+import { createStep, type StackStep } from './step.ts';
 
 /**
  * These drivers create host-local networks, unless they are configured in ways that a stack file cannot
@@ -55,6 +21,8 @@ const planNetworks = ({ name: stack, networks }: Stack, current: StackState): St
       const localDriverProblem = `services cannot use a network with the driver ${driver}; remove the line driver:, or write overlay`;
       return {
         ...createStep('NETWORK', name, place),
+        desired: spec,
+        write: { spec },
         problems: localDrivers.includes(driver) ? [localDriverProblem] : [],
       };
     }
@@ -65,6 +33,7 @@ const planNetworks = ({ name: stack, networks }: Stack, current: StackState): St
       ...createStep('NETWORK', name, place),
       id: found.id,
       does: 'KEEP',
+      desired: spec,
       problems: belongsToStack ? [] : [problem],
     };
   });
@@ -77,11 +46,13 @@ const planSecretsOrConfigs = (
 ): StackStep[] => {
   const [desired, existing] = kind === 'SECRET' ? [secrets, current.secrets] : [configs, current.configs];
   const currentByName = indexByName(existing);
-  return desired.map(({ name, place, spec, replaces }) => {
+  return desired.map(({ name, place, spec, data, replaces, missingFile }) => {
     const found = currentByName.get(name);
     if (!found) {
       const changes = replaces === undefined ? [] : [{ path: 'Name', old: replaces, new: name }];
-      return { ...createStep(kind, name, place), changes };
+      const problem = `${missingFile} was not sent, and the cluster has no ${kind.toLowerCase()} ${name}; send the file`;
+      const problems = missingFile !== undefined && data === null ? [problem] : [];
+      return { ...createStep(kind, name, place), changes, problems, desired: spec, write: { spec, data } };
     }
     const labels = spec.Labels as Record<string, string>;
     const keys = [...new Set([...Object.keys(labels), ...Object.keys(found.labels)])];
@@ -93,11 +64,11 @@ const planSecretsOrConfigs = (
       id: found.id,
       does: changes.length > 0 ? 'UPDATE' : 'KEEP',
       changes,
+      desired: spec,
+      write: changes.length > 0 ? { spec, data } : null,
     };
   });
 };
-
-const getMode = ({ Mode }: { readonly [key: string]: unknown }): string => Object.keys(Object(Mode))[0] ?? '';
 
 export const createNetworkNameResolver = ({
   networks,
@@ -110,35 +81,6 @@ export const createNetworkNameResolver = ({
       if (!names.has(String(Target)) && !isPredefinedNetwork(String(Target)))
         names.set(String(Target), isInHostNetwork ? 'host' : 'bridge');
   return (target: string): string => names.get(target) ?? target;
-};
-
-const planServices = ({ services }: Stack, current: StackState): Promise<StackStep[]> => {
-  const currentByName = indexByName(current.services);
-  const networkName = createNetworkNameResolver(current);
-  return mapInSlices(services, ({ name, place, spec }): StackStep => {
-    const found = currentByName.get(name);
-    if (!found) return createStep('SERVICE', name, place);
-    const { changes, restartsTasks } = diffServiceSpec(found, withDeployedImage(spec, found), networkName);
-    const isOtherMode = getMode(spec) !== getMode(found.spec);
-    return {
-      ...createStep('SERVICE', name, place),
-      id: found.id,
-      does: changes.length > 0 ? 'UPDATE' : 'KEEP',
-      changes,
-      restarts: restartsTasks ? found.runningTasks : 0,
-      problems: isOtherMode
-        ? [
-            `Docker cannot change the mode of ${name} from ${getMode(found.spec)} to ${getMode(spec)}; remove the service first`,
-          ]
-        : [],
-    };
-  });
-};
-
-/** Returns the stack's services that are no longer in the file. */
-export const findOrphanedServices = ({ services }: Stack, current: StackState): DeployedService[] => {
-  const desired = indexByName(services);
-  return current.services.filter(({ name }) => !desired.has(name));
 };
 
 const planMissingExternals = ({ external }: Stack, current: StackState): StackStep[] => {
@@ -159,22 +101,9 @@ const planMissingExternals = ({ external }: Stack, current: StackState): StackSt
     });
 };
 
-export const planSteps = async (stack: Stack, current: StackState, prune: boolean): Promise<StackStep[]> => [
+export const planObjects = (stack: Stack, current: StackState): StackStep[] => [
   ...planMissingExternals(stack, current),
   ...planNetworks(stack, current),
   ...planSecretsOrConfigs('SECRET', stack, current),
   ...planSecretsOrConfigs('CONFIG', stack, current),
-  ...(await planServices(stack, current)),
-  ...findOrphanedServices(stack, current).map(
-    ({ id, name, runningTasks }): StackStep => ({
-      ...createStep('SERVICE', name, null),
-      id,
-      does: prune ? 'REMOVE' : 'KEEP',
-      restarts: prune ? runningTasks : 0,
-    }),
-  ),
 ];
-
-/** Prefixes a message with the file and line. */
-export const withLocation = (place: SourceLocation | null, message: string): string =>
-  place === null ? message : `${place.file}:${place.line}: ${message}`;

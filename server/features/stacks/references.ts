@@ -16,6 +16,22 @@ export const getReferencedIds = (spec: Json): string[] =>
     ...getListAt(spec, 'TaskTemplate.ContainerSpec.Configs').map(({ ConfigID }) => ConfigID),
   ].map(String);
 
+/** Lists the references of a spec that has the names of its networks. A spec from a stack file has no ids. */
+export const listReferences = (spec: Json): { kind: ReferenceKind; name: string; id: string | null }[] => [
+  ...getListAt(spec, 'TaskTemplate.Networks').map(({ Target }) => ({
+    kind: 'NETWORK' as const,
+    name: String(Target),
+    id: null,
+  })),
+  ...(['Secret', 'Config'] as const).flatMap((type) =>
+    getListAt(spec, `TaskTemplate.ContainerSpec.${type}s`).map((file) => ({
+      kind: type === 'Secret' ? ('SECRET' as const) : ('CONFIG' as const),
+      name: String(file[`${type}Name`]),
+      id: String(file[`${type}ID`] ?? '') || null,
+    })),
+  ),
+];
+
 /**
  * Pins each reference of a spec from a stack file to an id. Agents and engines try a reference as an id first, so a
  * name could lead to another object than the one that the plan checked.

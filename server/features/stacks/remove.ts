@@ -1,39 +1,90 @@
 // The removeStack action: `docker stack rm`. It removes services, secrets, configs and networks. Volumes
 // stay, as with Docker.
 import * as z from 'zod';
-import type { Action } from '../../operations/action.ts';
+import type { Action, Run } from '../../operations/action.ts';
+import { optional } from '../../operations/input.ts';
+import type { Target } from '../../operations/operation.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getServiceLock } from '../../swarm/services/deps.ts';
+import { deadlineSchema } from '../../swarm/services/input.ts';
+import type { RemoveDeps } from '../../swarm/services/remove.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
+import type { Version } from '../../swarm/versions/version.ts';
+import { emptyContent } from '../../swarm/versions/version.ts';
+import { awaitRemovedTasks } from './await-removal.ts';
+import { planBaseline, saveBaseline } from './baseline.ts';
 import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
-import { stackLockKey } from './deploy.ts';
-import { createStep, type StackStep } from './plan.ts';
+import { withConcurrencyLimits } from './concurrency.ts';
+import { toVersionOutcome } from './execute-steps.ts';
+import { findDrift, readStackHistory } from './history.ts';
 import { removeStackObject } from './remove-object.ts';
+import { stackLockKey } from './stack-lock.ts';
 import { getStackLabel, readStackState } from './stack-state.ts';
+import { createRemoveStep, isServiceStep, type StackStep } from './step.ts';
 
 const inputSchema = z.object({
   cluster: z.string().min(1),
   stack: z.string().trim().min(1, 'must not be empty').max(255),
+  detach: optional(z.boolean(), false),
+  deadlineSeconds: deadlineSchema,
 });
 type Input = z.output<typeof inputSchema>;
-type Plan = { clusterId: string };
+/** Plans of earlier releases have only `clusterId`. */
+type Plan = {
+  clusterId: string;
+  stack?: string;
+  detach?: boolean;
+  deadlineSeconds?: number;
+  /** The version that has the state before the removal. */
+  fromVersion?: number | null;
+};
 
-export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
+const defaultDeadlineSeconds = 600;
+
+/** Saves the stack's state, so that an undo can restore it, and adds the version of its removal. */
+const beginRemoval = async (deps: StacksDeps, run: Run, plan: Plan): Promise<Version | null> => {
+  const { clusterId, stack } = plan;
+  if (stack === undefined || !deps.versions.isEnabled || run.cancel.aborted) return null;
+  const history = await readStackHistory(deps.versions, clusterId, stack);
+  let version =
+    history.versions.find(
+      ({ operationId, cause }) => operationId === run.operation.id && cause === 'REMOVE',
+    ) ?? null;
+  if (!version) {
+    const current = await readStackState(deps, clusterId, stack);
+    if (current.services.length === 0) return null;
+    const drift = await findDrift(history, current);
+    await saveBaseline(
+      deps,
+      run,
+      history,
+      await planBaseline(deps, history, current, drift, { isOverwritten: true, verify: true }),
+    );
+    version = await deps.versions.begin(history.subject, run.operation, {
+      cause: 'REMOVE',
+      content: emptyContent,
+    });
+  }
+  plan.fromVersion = version && version.number - 1;
+  return version;
+};
+
+export const removeStackAction = (deps: StacksDeps & RemoveDeps): Action<Input, Plan> => ({
   name: 'removeStack',
   permission: 'service:write',
-  input: inputSchema as z.ZodType<Input>,
+  input: inputSchema as unknown as z.ZodType<Input>,
   namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
-  resolve: async ({ cluster: ref, stack }, requester) => {
+  resolve: async ({ cluster: ref, stack, detach, deadlineSeconds }, requester) => {
     const { id: clusterId } = findWritableCluster(deps, ref, requester);
     const { services, secrets, configs, networks } = await readStackState(deps, clusterId, stack);
     const toRemoveSteps = (
       kind: StackStep['kind'],
       objects: readonly { id: string; name: string }[],
-    ): StackStep[] =>
-      objects.map(({ id, name }) => ({ ...createStep(kind, name, null), id, does: 'REMOVE' }));
+    ): StackStep[] => objects.map((object) => createRemoveStep(kind, object));
     const belongsToStack = (object: { labels: Record<string, string> }): boolean =>
       getStackLabel(object) === stack;
     const steps = [
@@ -50,7 +101,7 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
     if (missing.length > 0) throw missingPermissionsFailure(missing);
     return {
       clusterId,
-      plan: { clusterId },
+      plan: { clusterId, stack, detach, deadlineSeconds },
       targets: steps.map(({ kind, id, name }) => ({ kind, id, name })),
       locks: [stackLockKey(clusterId, stack), ...services.map(({ id }) => getServiceLock(id))],
     };
@@ -58,8 +109,17 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
   interrupts: isStuck(deps),
   isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
   validate: async ({ clusterId }) => ({ warnings: warnOfMixedEngines(getWritableCluster(deps, clusterId)) }),
-  execute: async (run, { clusterId }) => {
-    await run.forEachTarget((target) => removeStackObject(deps, run, clusterId, target));
+  execute: async (run, plan) => {
+    const { clusterId, detach = false, deadlineSeconds = defaultDeadlineSeconds } = plan;
+    const { targets, startedAt } = run.operation;
+    const remove = (target: Target): Promise<void> => removeStackObject(deps, run, clusterId, target);
+    const version = await beginRemoval(withConcurrencyLimits(deps), run, plan);
+    const services = targets.filter(isServiceStep);
+    for (const target of services) await run.runTarget(target, remove);
+    await deps.versions.finish(version, toVersionOutcome(services, false));
+    if (!detach)
+      await awaitRemovedTasks(deps, run, clusterId, computeDeadline(run.clock, startedAt, deadlineSeconds));
+    await run.forEachTarget(remove);
     run.observed(deps.clock.now());
   },
 });

@@ -7,7 +7,7 @@ import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeThroughManager } from '../../swarm/clusters/managers/change-through-manager.ts';
-import type { DeployContext } from './deployment.ts';
+import type { ExecutionContext } from './deployment.ts';
 import type { StackState } from './stack-state.ts';
 
 /**
@@ -33,10 +33,14 @@ const portTimeoutMs = 20_000;
 const portRetryIntervalMs = 300;
 
 export const sendDeployCommand = async <Name extends CommandName>(
-  { deps, run, plan, current }: DeployContext,
+  { deps, run, plan, current, restoreAttempt }: ExecutionContext,
   ...[target, body, needs = [], stepSuffix = '']: SendArgs<Name>
 ): Promise<ResultOf<Name>> => {
-  const step = `${body.kind}:${target.name}${stepSuffix}`;
+  // Stored commands are found by these names, also those of earlier releases.
+  const step =
+    restoreAttempt === undefined
+      ? `${body.kind}:${target.name}${stepSuffix}`
+      : `restore:${target.id ?? target.name}:${body.kind}:${restoreAttempt}${stepSuffix}:sent`;
   return run.step('send', target.id, async (report) => {
     let portConflict: Failure | null = null;
     let attempt = 0;

@@ -1,5 +1,4 @@
-// The source of a stack as a caller sends it: stack files, referenced files and variables. None of it is
-// stored.
+// The source of a stack as a caller sends it: stack files, referenced files and variables.
 
 import * as z from 'zod';
 import type { Stack } from '../../../stack-file/stack.ts';
@@ -8,8 +7,12 @@ import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts
 import { objectNameRule } from '../../swarm/clusters/object-rules/object-name.ts';
 import { credentialsListSchema } from '../../swarm/registries/credentials.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
+import { toVersionSource } from '../../swarm/versions/content.ts';
+import type { VersionStore } from '../../swarm/versions/store.ts';
+import type { VersionSource } from '../../swarm/versions/version.ts';
 import { resolveImageSchema, withDigests } from './images.ts';
 import { readStackServices } from './stack-state.ts';
+import { readStoredSource, withStoredEnvFiles, withStoredFiles } from './stored-attachments.ts';
 
 const fileSchema = z.object({ name: z.string().min(1).max(4_096), content: z.string() });
 const attachmentSchema = z.object({
@@ -19,7 +22,7 @@ const attachmentSchema = z.object({
 });
 const variableSchema = z.object({ name: z.string().min(1).max(4_096), value: z.string() });
 
-/** These lists may hold the caller's secrets, so each becomes a single string that is never stored. */
+/** These lists may hold the caller's secrets, so each becomes a single string that no operation stores. */
 const asJsonString = <T extends z.ZodType>(schema: T) => schema.transform((value) => JSON.stringify(value));
 
 /** SwarmKit limits service names to 63 characters, including the stack's prefix. */
@@ -55,8 +58,15 @@ export const stackSourceFields = {
   resolveImage: resolveImageSchema,
   folder: optional(z.string().max(4_096).startsWith('/', 'must be an absolute path')),
 };
+/** The fields that planStack and deployStack have in addition. */
+export const deployOptionFields = {
+  prune: optional(z.boolean(), false),
+  rerunJobs: optional(z.boolean(), false),
+  reuseAttachments: optional(z.boolean(), false),
+  baseVersion: optional(z.number().int().min(0, 'must not be negative')),
+};
 export const stackSourceSecretFields = ['files', 'attachments', 'variables', 'credentials'];
-export type StackSource = z.output<z.ZodObject<typeof stackSourceFields>>;
+export type StackSource = z.output<z.ZodObject<typeof stackSourceFields>> & { reuseAttachments?: boolean };
 
 /**
  * Parses the files off the main thread.
@@ -64,22 +74,35 @@ export type StackSource = z.output<z.ZodObject<typeof stackSourceFields>>;
  */
 export type ParseStack = (
   name: string,
-  source: Pick<StackSource, 'files' | 'attachments' | 'variables' | 'folder'>,
+  source: Pick<StackSource, 'files' | 'attachments' | 'variables' | 'folder' | 'reuseAttachments'>,
 ) => Promise<Stack>;
+
+export type LoadedSource = {
+  stack: Stack;
+  /** The images of which their registry says that it has none. */
+  missingImages: ReadonlySet<string>;
+  versionSource: VersionSource;
+};
 
 /**
  * Parses the stack and pins its images to digests.
  * @throws Failure as `ParseStack` does, or if a read fails.
  */
 export const loadStack = async (
-  deps: ManagerDeps & { registries: Registries; parseStack: ParseStack },
+  deps: ManagerDeps & { registries: Registries; versions: VersionStore; parseStack: ParseStack },
   clusterId: string,
   name: string,
   source: StackSource,
-): Promise<Stack> => {
-  const stack = await deps.parseStack(name, source);
+): Promise<LoadedSource> => {
+  const stored = source.reuseAttachments ? await readStoredSource(deps.versions, clusterId, name) : null;
+  const completed = stored ? { ...source, ...withStoredEnvFiles(source, stored) } : source;
+  const parsed = await deps.parseStack(name, completed);
+  const sent = toVersionSource(completed, parsed);
+  const { stack, versionSource } = stored
+    ? withStoredFiles(parsed, sent, stored)
+    : { stack: parsed, versionSource: sent };
   const { resolveImage: when, credentials } = source;
-  if (when === 'NEVER') return stack;
+  if (when === 'NEVER') return { stack, missingImages: new Set(), versionSource };
   const current = when === 'CHANGED' ? await readStackServices(deps, clusterId, name) : [];
-  return withDigests(deps, clusterId, stack, { when, credentials, current });
+  return { ...(await withDigests(deps, clusterId, stack, { when, credentials, current })), versionSource };
 };

@@ -1,9 +1,10 @@
 // Which networks, secrets and configs a deployment may use when its key is limited to stacks.
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import type { StackStep } from './plan.ts';
+import type { VersionContent } from '../../swarm/versions/version.ts';
 import { getReferencedIds } from './references.ts';
 import { getStackLabel, type StackState } from './stack-state.ts';
+import type { StackStep } from './step.ts';
 
 type SwarmObject = { id: string; name: string; labels: Readonly<Record<string, string>> };
 
@@ -24,10 +25,21 @@ const filterObjects = (state: StackState, keep: (object: SwarmObject) => boolean
 export const filterOwnedObjects = (state: StackState, stacks: readonly string[] | null): StackState =>
   stacks === null ? state : filterObjects(state, (object) => isOwned(stacks, object));
 
-/** The objects that the caller may attach: its own, and those that the services of this stack already use. */
-export const filterUsableObjects = (state: StackState, stacks: readonly string[] | null): StackState => {
+/**
+ * The objects that the caller may attach: its own, and those that the services of this stack already use.
+ * @param restored the version to which a rollback returns, whose objects may be used again.
+ */
+export const filterUsableObjects = (
+  state: StackState,
+  stacks: readonly string[] | null,
+  restored?: VersionContent,
+): StackState => {
   if (stacks === null) return state;
-  const used = new Set(state.services.flatMap(({ spec }) => getReferencedIds(spec)));
+  const restoredObjects = restored ? [...restored.networks, ...restored.secrets, ...restored.configs] : [];
+  const used = new Set([
+    ...state.services.flatMap(({ spec }) => getReferencedIds(spec)),
+    ...restoredObjects.map(({ id }) => id),
+  ]);
   return filterObjects(state, (object) => isOwned(stacks, object) || used.has(object.id));
 };
 

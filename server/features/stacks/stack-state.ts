@@ -4,7 +4,9 @@
 import * as z from 'zod';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
+import type { Json } from '../../../shared/json.ts';
 import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts';
+import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import { namespaceLabel } from '../../../stack-file/conversion.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
@@ -25,9 +27,11 @@ const serviceSchema = z
     version: Version.Index,
     name: Spec.Name,
     stack: Spec.Labels?.[namespaceLabel] ?? null,
-    spec: Spec,
-    previous: PreviousSpec ?? null,
-    isPaused: /paused$/.test(UpdateStatus?.State ?? ''),
+    /** Without the temporary constraints and replicas that Skep adds while it moves tasks. */
+    spec: stripTemporaryChanges(Spec) as typeof Spec,
+    engineSpec: Spec,
+    previous: PreviousSpec ? stripTemporaryChanges(PreviousSpec) : null,
+    updateState: UpdateStatus?.State ?? null,
     runningTasks: ServiceStatus?.RunningTasks ?? 0,
     isInHostNetwork: Privileged?.includes(hostNetworkDescription) ?? false,
   }));
@@ -41,6 +45,10 @@ export type StackState = {
   secrets: SecretOrConfig[];
   configs: SecretOrConfig[];
 };
+
+/** Docker's name of the mode, such as `ReplicatedJob`. */
+export const getSpecMode = ({ Mode }: Json): string => Object.keys(Object(Mode))[0] ?? '';
+export const isJobSpec = (spec: Json): boolean => getSpecMode(spec).endsWith('Job');
 
 export const getStackLabel = ({ labels }: { labels: Readonly<Record<string, string>> }): string | null =>
   labels[namespaceLabel] ?? null;

@@ -12,7 +12,7 @@ import { planNetworkUndo } from './networks.ts';
 import { planNodeUndo } from './nodes.ts';
 import type { ServiceUndoDeps } from './service-versions.ts';
 import { planServiceUndo } from './services.ts';
-import { planStackUndo } from './stacks.ts';
+import { isStackOperation, planStackUndo } from './stacks.ts';
 import { type DescribeLaterChange, groupNodeSteps, mergeUndoSteps, type UndoSteps } from './undo-steps.ts';
 
 export type UndoDeps = ServiceUndoDeps & {
@@ -73,7 +73,7 @@ export const createUndoPlanner = ({ db, change, services, versions }: UndoDeps) 
   };
 
   return async (operation: Operation, findOperation: (id: string) => Promise<Operation | null>) => {
-    if (operation.action === 'deployStack') return planStackUndo(db, operation);
+    if (isStackOperation(operation)) return planStackUndo({ db, versions }, operation);
     const objects = await collectChangedObjects(operation, findOperation);
     const results: UndoSteps[] = [];
     // The last change is reverted first.

@@ -7,7 +7,7 @@ import type { ChangedObject } from './changed-objects.ts';
 
 export type ServiceUndoDeps = {
   services: Pick<ReadServices, 'one'>;
-  versions: Pick<VersionStore, 'list' | 'readContent'>;
+  versions: Pick<VersionStore, 'list' | 'readContent' | 'isEnabled'>;
 };
 
 /**

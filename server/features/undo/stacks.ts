@@ -1,33 +1,71 @@
-// Plans the undo of a whole stack deployment. Only the last one can be undone, because Docker keeps one
-// previous version of a service.
+// Plans the undo of a stack's deployment, rollback or removal, as a rollback to the version before it.
 import type { Operation } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
-import { Failure } from '../../platform/failure.ts';
-import { findLastDeployment } from '../stacks/last-deployment.ts';
+import type { VersionStore } from '../../swarm/versions/store.ts';
+import type { DeployPlan } from '../stacks/deployment.ts';
+import { findLatestChange, readStackHistory } from '../stacks/history.ts';
+import { findLastDeployment } from '../stacks/previous-specs.ts';
+import { isServiceStep } from '../stacks/step.ts';
 import type { UndoSteps } from './undo-steps.ts';
 
-export const planStackUndo = async (db: Database, { id, clusterId, plan }: Operation): Promise<UndoSteps> => {
-  const { stack } = plan as { stack: string };
-  const cannotUndo = (reason: string): UndoSteps => ({ restores: [], left: [reason], since: [] });
-  try {
-    const last = await findLastDeployment(db, clusterId ?? '', stack);
-    if (last.id !== id) return cannotUndo(`${stack} was deployed again later`);
-    const updatedServices = last.done.filter(({ kind, did }) => kind === 'SERVICE' && did === 'UPDATE');
-    return {
-      restores: [
-        {
-          mutation: 'rollbackStack',
-          input: { cluster: clusterId, stack },
-          kind: 'SERVICE',
-          things: updatedServices.map((service) => ({ id: service.id, name: service.name })),
-          text: `${stack} is as it was before this deployment`,
-        },
-      ],
-      left: [],
-      since: [],
-    };
-  } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    return cannotUndo(error.message);
+const nouns: Readonly<Record<string, string>> = {
+  deployStack: 'deployment',
+  rollbackStack: 'rollback',
+  removeStack: 'removal',
+};
+
+export const isStackOperation = ({ action }: Operation): boolean => action in nouns;
+
+const cannotUndo = (reason: string): UndoSteps => ({ restores: [], left: [reason], since: [] });
+
+export const planStackUndo = async (
+  { db, versions }: { db: Database; versions: Pick<VersionStore, 'list' | 'readContent' | 'isEnabled'> },
+  { id, action, clusterId, plan, targets }: Operation,
+): Promise<UndoSteps> => {
+  const { stack, fromVersion, done = [] } = (plan ?? {}) as Partial<DeployPlan>;
+  if (stack === undefined || clusterId === null) return cannotUndo('no version of the stack is stored');
+  const isDeployment = action === 'deployStack';
+  const services = (isDeployment ? done : targets).filter(isServiceStep);
+  if (services.length === 0) return cannotUndo(`it changed no service of ${stack}`);
+  const toSteps = (to: number | null, text: string, since: string[] = []): UndoSteps => ({
+    restores: [
+      {
+        mutation: 'rollbackStack',
+        input: { cluster: clusterId, stack, ...(to !== null && { to }) },
+        kind: 'SERVICE',
+        things: services.map((service) => ({ id: service.id ?? '', name: service.name })),
+        text,
+      },
+    ],
+    left: [],
+    since,
+  });
+  const restoredText = `${stack} is as it was before this ${nouns[action]}`;
+
+  if (fromVersion == null) {
+    if (!isDeployment) return cannotUndo(`no earlier version of ${stack} is stored`);
+    if (fromVersion === null && versions.isEnabled)
+      return cannotUndo(`${stack} has no earlier version; to remove it: skep stack rm ${stack}`);
+    // Without versions, Docker's previous specs can restore only the last deployment.
+    const { deployment } = await findLastDeployment(db, clusterId, stack, { services: [] });
+    return deployment?.id === id
+      ? toSteps(null, restoredText)
+      : cannotUndo(`${stack} was deployed again later`);
   }
+  const history = await readStackHistory(versions, clusterId, stack);
+  const own = history.versions.filter(
+    (version) => version.operationId === id && version.cause !== 'OBSERVED',
+  );
+  const [last, first] = [own[0], own.at(-1)];
+  if (!last || !first) return cannotUndo(`its version of ${stack} is no longer stored`);
+  const latest = await findLatestChange(history);
+  return toSteps(
+    fromVersion,
+    fromVersion === first.number - 1
+      ? restoredText
+      : `${stack} runs version ${fromVersion}, the last good one before this ${nouns[action]}`,
+    latest && latest.number > last.number
+      ? [`${latest.actor.name} changed ${stack} again later, in version ${latest.number}`]
+      : [],
+  );
 };

@@ -48,6 +48,10 @@ export const GuardEnum = builder.enumType('Guard', {
       description:
         'Enough managers can come back: start or unlock their engines, whose agents are connected.',
     },
+    SERVICE_NOT_STORED: {
+      description:
+        'A rollback cannot restore a service that the deployment removed, because no version has it.',
+    },
     CHANGED_SINCE: {
       description: 'After the operation that you undo, others changed the same values.',
     },

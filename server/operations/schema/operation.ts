@@ -64,7 +64,7 @@ const GuardResult = builder.objectRef<Guard>('GuardResult').implement({
   }),
 });
 
-const WarningRef = builder.objectRef<Warning>('Warning').implement({
+export const WarningRef = builder.objectRef<Warning>('Warning').implement({
   fields: (t) => ({
     code: t.exposeString('code', {
       description: 'Does not change between versions. More values may be added.',

@@ -9,6 +9,8 @@ import { emptyRegistryAuth } from './credentials.ts';
 
 export type RegistryImage = ResultOf<'ReadImage'>;
 
+const missingImagePattern = /manifest unknown|name unknown|manifest for .* not found/i;
+
 type FormatCause = (registry: string, hasLogin: boolean) => string;
 /** The patterns match errors of engines 20.10 to 28.5 and of registries. The first match wins. */
 const causes: readonly (readonly [RegExp, FormatCause])[] = [
@@ -16,10 +18,7 @@ const causes: readonly (readonly [RegExp, FormatCause])[] = [
     /toomanyrequests|rate limit/i,
     (registry) => `${registry} limits pulls. Save a login: ${sh`skep registry add ${registry}`}`,
   ],
-  [
-    /manifest unknown|name unknown|manifest for .* not found/i,
-    (registry) => `${registry} has no such image. Check its name and tag`,
-  ],
+  [missingImagePattern, (registry) => `${registry} has no such image. Check its name and tag`],
   [
     /unauthorized|denied|authentication required|no basic auth|forbidden/i,
     (registry, hasLogin) =>
@@ -61,23 +60,30 @@ export const unresolvedWarning = (image: string, reason: string): string =>
     ? `the platforms of ${image} are unknown, so its tasks may start on nodes that cannot run it: ${reason}`
     : `no digest of ${image}, so nodes may run different versions: ${reason}`;
 
-/**
- * Returns an image's digest and platforms, or a message with the reason for the failure and the next step.
- */
-export const readImage = async (
+/** `reason` has the next step. `isMissing` means that the registry answered that it has no such image. */
+export type UnresolvedImage = { reason: string; isMissing: boolean };
+
+/** Returns an image's digest and platforms, or why they are unknown. */
+export const lookUpImage = async (
   deps: ManagerDeps,
   clusterId: string,
   image: string,
   registryAuth: string | null,
-): Promise<RegistryImage | string> => {
+): Promise<RegistryImage | UnresolvedImage> => {
   try {
     return await queryManager(deps, clusterId, { kind: 'ReadImage', image, registryAuth });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return explainRegistryError(
-      getImageRegistry(image),
-      error,
-      registryAuth !== null && registryAuth !== emptyRegistryAuth,
-    );
+    const hasLogin = registryAuth !== null && registryAuth !== emptyRegistryAuth;
+    return {
+      reason: explainRegistryError(getImageRegistry(image), error, hasLogin),
+      isMissing: missingImagePattern.test(error.message),
+    };
   }
+};
+
+/** Like `lookUpImage`, but returns only the reason of a failure. */
+export const readImage = async (...args: Parameters<typeof lookUpImage>): Promise<RegistryImage | string> => {
+  const result = await lookUpImage(...args);
+  return 'reason' in result ? result.reason : result;
 };

@@ -12,6 +12,7 @@ import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager } from '../clusters/managers/query-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
+import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { createNameFilter, listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { createCommands } from '../secrets/create-object.ts';
 import {
@@ -114,9 +115,15 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
     if (plan.services.length > 0)
       findSuitableManagers(deps.managers, cluster, ['UpdateService', ...plan.allowances]);
     const message = `${formatNames(notUpdated)} is not updated and still uses ${old.name}`;
+    const stacks = [...new Set(services.flatMap((service) => getStackName(service) ?? []))];
     return {
       warnings: [
         ...warnOfMixedEngines(cluster),
+        ...stacks.map((stack) => ({
+          code: 'STACK_FILE_OUTDATED',
+          message: `the next deployment of ${stack} reverts this rotation, unless its stack file has the new ${singular}`,
+          target: null,
+        })),
         ...(notUpdated.length > 0 ? [{ code: 'STILL_USED', message, target: old.id }] : []),
       ],
     };

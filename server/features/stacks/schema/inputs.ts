@@ -36,12 +36,17 @@ const contentFields = (t: InputFields) => ({
   files: t.field({
     type: [StackFileInput],
     required: true,
-    description: 'Stack files in YAML. Later ones change earlier ones, as with docker. Not stored.',
+    description:
+      'Stack files in YAML. Later ones change earlier ones, as with docker. Stored encrypted in the version.',
   }),
-  attachments: t.field({ type: [StackAttachmentInput], description: 'Not stored.' }),
+  attachments: t.field({
+    type: [StackAttachmentInput],
+    description: 'Stored encrypted in the version, except the files of secrets.',
+  }),
   variables: t.field({
     type: [StackVariableInput],
-    description: 'Variables that the files may use, such as `TAG` for `$TAG`. Not stored.',
+    description:
+      'Variables that the files may use, such as `TAG` for `$TAG`. Stored encrypted in the version.',
   }),
   credentials: t.field({ type: [RegistryCredentialsInput], description: 'For private registries.' }),
   resolveImage: t.field({ type: ResolveImageEnum, description: 'Default ALWAYS.' }),
@@ -55,11 +60,22 @@ export const sourceFields = (t: InputFields) => ({
   prune: t.boolean({
     description: 'Remove services of the stack that the files no longer have. Default false.',
   }),
+  rerunJobs: t.boolean({
+    description: 'Also run the jobs that are unchanged and have completed. Default false.',
+  }),
+  reuseAttachments: t.boolean({
+    description:
+      'Attachments may be left out: a secret or config then keeps its value, and an env_file comes from the last stored version. Default false.',
+  }),
+  baseVersion: t.int({
+    description:
+      'The newest version that the caller knows, or 0 for none. If there is another one: OUTDATED_VERSION.',
+  }),
 });
 
 export const PlanStackInput = builder.inputType('PlanStackInput', { fields: sourceFields });
 
 export const FleetStackInput = builder.inputType('FleetStackInput', {
-  description: 'The files of a stack that a fleet document names. Not stored.',
+  description: 'The files of a stack that a fleet document names.',
   fields: contentFields,
 });

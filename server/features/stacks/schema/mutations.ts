@@ -1,11 +1,12 @@
 // GraphQL mutations for stacks.
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
+import { RegistryCredentialsInput } from '../../../swarm/registries/schema/registry-credentials.ts';
 import { sourceFields } from './inputs.ts';
 
 operationMutation('deployStack', {
   permission: 'service:write',
   description:
-    'Deploys stack files by the rules of `docker stack deploy`, also over a stack that docker deployed. Creates networks, secrets and configs, then deploys all services at once and waits until their tasks run. If a network, secret or config fails, no service begins (NOT_BEGUN). A secret or config with another value gets a new name, such as `shop_key-v2`. The old one is removed when no service has it in its current or previous specification. Unchanged services keep their tasks. Warning STACK_FILE: what docker ignores, with the line. Warning CHANGED_BY_OTHERS: what others changed in a service during the deployment, and whether the deployment replaced it. Codes: BAD_USER_INPUT and INVALID_ARGUMENT with the line. Networks, secrets and configs also need the permissions network:write, secret:write and config:write. Bind mounts and the like need service:privileged, as with createService. If the server restarts, what was not sent yet ends with INTERRUPTED; run it again. Deployments of one stack run one after the other.',
+    'Deploys stack files by the rules of `docker stack deploy`, also over a stack that docker deployed. Creates networks, secrets and configs, then deploys all services at once and waits until their tasks have stayed up for the monitor time and jobs have completed. A job runs if it is new, changed or failed last time. Stores a version; `stackReport` has the plan. If a network, secret or config fails, no service begins (NOT_BEGUN). A secret or config with another value gets a new name, such as `shop_key-v2`. The old one is removed when no service has it in its current or previous specification, and a rollback does not need it. Unchanged services keep their tasks. Warning STACK_FILE: what docker ignores, with the line. Warning CHANGED_BY_OTHERS: what others changed in a service during the deployment, and whether the deployment replaced it. Warnings OVERWRITES_CHANGES and ROTATION_REVERTED: earlier changes outside the files that it reverts. Codes: BAD_USER_INPUT and INVALID_ARGUMENT with the line. Networks, secrets and configs also need the permissions network:write, secret:write and config:write. Bind mounts and the like need service:privileged, as with createService. If the server restarts, what was not sent yet ends with INTERRUPTED; run it again. Deployments of one stack run one after the other.',
   fields: (t) => ({
     ...sourceFields(t),
     detach: t.boolean({
@@ -14,7 +15,7 @@ operationMutation('deployStack', {
     }),
     rollbackOnFailure: t.boolean({
       description:
-        'If a service does not start, restore what this deployment changed: services get their previous specification from Docker, with its environment. Restored targets are SKIPPED with ROLLED_BACK. Warning NOT_RESTORED: what stays, and why. Not with `detach`. Default false.',
+        'If a service does not start, restore the state before this deployment, or the last good version if that state had failed too. Jobs are left alone. Restored targets are SKIPPED with ROLLED_BACK. Warning NOT_RESTORED: what stays, and why. Not with `detach`. Default false.',
     }),
     deadlineSeconds: t.int({
       description: 'Limit for the whole operation, counted from `startedAt`: 1 to 86,400. Default 600.',
@@ -24,16 +25,25 @@ operationMutation('deployStack', {
 operationMutation('removeStack', {
   permission: 'service:write',
   description:
-    'Removes the services, secrets, configs and networks of a stack. Volumes stay. Waits until the networks are free. Needs the same permissions as deployStack. NOT_FOUND: the stack has nothing.',
-  fields: (t) => ({ cluster: t.id({ required: true }), stack: t.string({ required: true }) }),
+    'Removes the services, secrets, configs and networks of a stack. Volumes stay. Waits until the containers have ended and the networks are free. `rollbackStack` restores it, unless it had secrets. Needs the same permissions as deployStack. NOT_FOUND: the stack has nothing.',
+  fields: (t) => ({
+    cluster: t.id({ required: true }),
+    stack: t.string({ required: true }),
+    detach: t.boolean({
+      description: 'Do not wait for the containers, except to remove their networks. Default false.',
+    }),
+    deadlineSeconds: t.int({ description: 'Limit for the containers to end: 1 to 86,400. Default 600.' }),
+  }),
 });
 operationMutation('rollbackStack', {
   permission: 'service:write',
   description:
-    'Takes the last deployment of a stack back: its services get their previous specification from Docker, with its environment, and what the deployment created is removed. Waits until the tasks run. NO_PREVIOUS_SPEC: there is no earlier version, or Skep did not deploy the stack. Guard CHANGED_SINCE: a service was changed after the deployment. Warning NOT_RESTORED: what stays, and why. Needs the same permissions as deployStack.',
+    'Deploys an earlier version of a stack, by default the last good one before the latest deployment that changed something. Removes the services that it lacks, leaves jobs alone, and waits until the tasks run. Without a stored version, it uses Docker’s previous specifications. `stackReport` has the plan. NO_PREVIOUS_SPEC: there is no such version, a secret that it needs is gone, nothing would change, or the last change was a rollback and `to` is missing. Guard CHANGED_SINCE: it would revert changes made outside the stack file. Guard SERVICE_NOT_STORED: a removed service cannot be restored. Warnings: ROTATION_REVERTED, JOB_NOT_ROLLED_BACK, VERSION_NOT_GOOD, NOT_RESTORED. Needs the same permissions as deployStack.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     stack: t.string({ required: true }),
+    to: t.int({ description: 'The number of the version.' }),
+    credentials: t.field({ type: [RegistryCredentialsInput], description: 'For private registries.' }),
     deadlineSeconds: t.int({
       description: 'Limit for the whole operation, counted from `startedAt`: 1 to 86,400. Default 600.',
     }),

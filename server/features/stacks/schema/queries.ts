@@ -4,16 +4,15 @@ import { builder, withPermission } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
-import { getHostAccessGrants } from '../../../swarm/services/privileged.ts';
-import { findMissingPermissions, getWritableKinds } from '../checks.ts';
-import { planStack } from '../plan-stack.ts';
-import { loadStack, stackNameSchema, stackSourceFields } from '../source.ts';
+import { findMissingPermissions, getCallerRights } from '../checks.ts';
+import { planDeployment } from '../plan-deployment.ts';
+import { deployOptionFields, loadStack, stackNameSchema, stackSourceFields } from '../source.ts';
 import { groupByStack } from '../stacks.ts';
 import { PlanStackInput } from './inputs.ts';
 import { StackRef } from './stack.ts';
 import { StackPlanRef } from './stack-plan.ts';
 
-const sourceSchema = z.object({ ...stackSourceFields, stack: stackNameSchema });
+const sourceSchema = z.object({ ...stackSourceFields, ...deployOptionFields, stack: stackNameSchema });
 
 builder.queryFields((t) => ({
   stacks: t.field({
@@ -62,15 +61,9 @@ builder.queryFields((t) => ({
           parsed.error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
       const deps = { ...context, authorize: principals.authorize };
-      const stack = await loadStack(deps, found.id, parsed.data.stack, parsed.data);
-      const hasPermission = (permission: string): boolean =>
-        principals.authorize(requester.actor, permission, found.id);
-      const plan = await planStack(deps, found.id, stack, {
-        prune: input.prune ?? false,
-        mayWrite: getWritableKinds(hasPermission),
-        stackScope,
-        ...getHostAccessGrants(deps, requester, found.id),
-      });
+      const source = await loadStack(deps, found.id, parsed.data.stack, parsed.data);
+      const { hasPermission, ...rights } = getCallerRights(deps, requester, found.id);
+      const plan = await planDeployment(deps, found.id, source, { ...parsed.data, ...rights });
       for (const step of plan.steps)
         for (const permission of findMissingPermissions([step], hasPermission))
           step.problems.push(`${step.name} needs the permission ${permission}; ask an admin`);

@@ -3,8 +3,10 @@
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';
 import { builder } from '../../../graphql/builder.ts';
-import type { StackStep } from '../plan.ts';
-import type { StackPlan } from '../plan-stack.ts';
+import { OperationRef, WarningRef } from '../../../operations/schema/operation.ts';
+import type { DeploymentPlan } from '../plan-deployment.ts';
+import { getStackReport, type StackReport } from '../report.ts';
+import { createStep, isWriting, type StepReason, type StepSummary, stepReasons } from '../step.ts';
 
 const StackStepKindEnum = builder.enumType('StackStepKind', {
   description: 'More values may be added.',
@@ -14,9 +16,15 @@ const StackStepActionEnum = builder.enumType('StackStepAction', {
   values: {
     CREATE: {},
     UPDATE: {},
-    KEEP: { description: 'Nothing differs.' },
+    KEEP: { description: 'Nothing differs, and no task starts or ends.' },
     REMOVE: {},
   } as const,
+});
+
+const StackStepReasonEnum = builder.enumType('StackStepReason', {
+  description:
+    'Why a service is written although nothing differs, and why a job runs or does not. More values may be added.',
+  values: Object.keys(stepReasons) as StepReason[],
 });
 
 const StackRemarkRef = builder.objectRef<Diagnostic>('StackRemark').implement({
@@ -29,12 +37,23 @@ const StackRemarkRef = builder.objectRef<Diagnostic>('StackRemark').implement({
   }),
 });
 
-const StackStepRef = builder.objectRef<StackStep>('StackStep').implement({
+const StackStepRef = builder.objectRef<StepSummary>('StackStep').implement({
   fields: (t) => ({
     kind: t.expose('kind', { type: StackStepKindEnum }),
     name: t.exposeString('name'),
     id: t.exposeID('id', { nullable: true, description: 'Null if it does not exist yet.' }),
     action: t.expose('does', { type: StackStepActionEnum }),
+    writes: t.boolean({
+      description: 'Whether anything is sent to Docker, if only credentials.',
+      resolve: isWriting,
+    }),
+    reason: t.expose('reason', { type: StackStepReasonEnum, nullable: true }),
+    note: t.string({
+      nullable: true,
+      description: '`reason` as a text.',
+      resolve: ({ reason }) => reason && stepReasons[reason],
+    }),
+    image: t.exposeString('image', { nullable: true, description: 'The image of a service afterwards.' }),
     file: t.string({
       nullable: true,
       description: 'Null if no file has it.',
@@ -45,13 +64,18 @@ const StackStepRef = builder.objectRef<StackStep>('StackStep').implement({
       type: [ChangeRef],
       description: 'Old and new values in Docker’s words. Environment variables have their names only.',
     }),
+    overwrites: t.expose('overwrites', {
+      type: [ChangeRef],
+      description: 'Changes made outside the stack file since the last version, which this step reverts.',
+    }),
+    stops: t.exposeInt('stops', { description: 'How many of `restarts` end without a replacement.' }),
     restarts: t.exposeInt('restarts', { description: 'How many running tasks are replaced or ended.' }),
     problems: t.exposeStringList('problems', { description: 'Why the deployment would be refused.' }),
     waits: t.exposeString('waits', { nullable: true, description: 'Why not all of its tasks would start.' }),
   }),
 });
 
-export const StackPlanRef = builder.objectRef<StackPlan>('StackPlan').implement({
+export const StackPlanRef = builder.objectRef<DeploymentPlan>('StackPlan').implement({
   description: 'A stack compared with the cluster, read live.',
   fields: (t) => ({
     steps: t.expose('steps', {
@@ -63,5 +87,44 @@ export const StackPlanRef = builder.objectRef<StackPlan>('StackPlan').implement(
       description: 'What Docker ignores, or reads otherwise than it looks.',
       resolve: ({ stack }) => stack.warnings,
     }),
+    clusterWarnings: t.expose('warnings', {
+      type: [WarningRef],
+      description:
+        'What the deployment reverts or leaves out: OVERWRITES_CHANGES, ROTATION_REVERTED, SERVICES_KEEP_CREDENTIALS.',
+    }),
+    baseVersion: t.int({
+      description:
+        'The newest version of the stack, or 0. Pass it to deployStack to deploy only what you planned.',
+      resolve: ({ history }) => history.versions[0]?.number ?? 0,
+    }),
   }),
 });
+
+const StackReportRef = builder.objectRef<StackReport>('StackReport').implement({
+  description: 'The plan of a deployment or rollback, and its versions.',
+  fields: (t) => ({
+    version: t.exposeInt('version', {
+      nullable: true,
+      description: 'The version that was deployed. Null in a dry run, or if none is stored.',
+    }),
+    restoredVersion: t.exposeInt('restoredVersion', {
+      nullable: true,
+      description:
+        'The target of a rollback, also of `rollbackOnFailure`. Null without one, or if it is no stored version.',
+    }),
+    steps: t.field({
+      type: [StackStepRef],
+      description: 'The plan. Only a dry run has its changes, overwrites and lines.',
+      resolve: ({ steps }) => steps.map((step) => ({ ...createStep(step.kind, step.name, null), ...step })),
+    }),
+  }),
+});
+
+builder.objectField(OperationRef, 'stackReport', (t) =>
+  t.field({
+    type: StackReportRef,
+    nullable: true,
+    description: 'For deployStack and rollbackStack, once they have passed their checks.',
+    resolve: getStackReport,
+  }),
+);

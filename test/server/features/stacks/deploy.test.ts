@@ -394,10 +394,12 @@ describe('a stack', () => {
     expect(failed.map(({ name, failure }: any) => [name, failure.code])).toEqual([
       ['busy_gone', 'SERVICE_NOT_FOUND'],
     ]);
-    // Docker's previous version of this one is that of the deployment.
     expect(await perform('rollbackStack', { cluster, stack: 'busy' })).toMatchObject({
       state: 'REFUSED',
-      guards: [{ guard: 'CHANGED_SINCE', message: expect.stringMatching(/^busy_early /) }],
+      guards: ['early', 'gone', 'kept'].map((name) => ({
+        guard: 'CHANGED_SINCE',
+        message: expect.stringMatching(`^busy_${name} `),
+      })),
     });
     expect(await perform('removeStack', { cluster, stack: 'busy' })).toMatchObject({ state: 'SUCCEEDED' });
   });

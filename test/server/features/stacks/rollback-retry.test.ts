@@ -61,10 +61,11 @@ it('restores only the remaining services after a partial rollback', async () => 
   expect(await admin('rollbackStack', input)).toMatchObject({ failure: { code: 'PARTIAL' } });
   expect(await readImages()).toEqual(['bb:2', 'bb:1']);
 
-  expect(await admin('rollbackStack', input)).toMatchObject({
-    state: 'SUCCEEDED',
-    targets: [{ name: 'shop_web' }],
-  });
+  const { state, steps } = await admin('rollbackStack', input);
+  expect(state).toBe('SUCCEEDED');
+  expect(steps.filter((step: any) => step.name === 'send' && step.state === 'SUCCEEDED')).toMatchObject([
+    { target: ID },
+  ]);
   expect(await readImages()).toEqual(['bb:1', 'bb:1']);
   expect(await admin('rollbackStack', input)).toMatchObject({
     state: 'REFUSED',

@@ -13,8 +13,8 @@ import {
   type SecretOrConfigKind,
 } from '../../swarm/secrets/secret-or-config.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { withLocation } from './plan.ts';
 import { getStackLabel, type StackState } from './stack-state.ts';
+import { withLocation } from './step.ts';
 
 export const fileKinds = {
   SECRET: { listKey: 'secrets', typeName: 'Secret', compare: 'CompareSecret' },
@@ -36,7 +36,7 @@ const isVersionOf = (base: string, stack: string, { name, ...object }: SecretOrC
     name.startsWith(`${base}-v`) &&
     /^\d{1,9}$/.test(name.slice(base.length + 2)));
 
-const getFileReferences = (spec: Json, kind: SecretOrConfigKind): readonly Json[] => {
+export const getFileReferences = (spec: Json, kind: SecretOrConfigKind): readonly Json[] => {
   const found = getAtPath(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].typeName}s`);
   return Array.isArray(found) ? found : [];
 };
@@ -108,6 +108,7 @@ const resolveVersion = async (
 ): Promise<DesiredSecretOrConfig> => {
   const [preferred, ...others] = findVersions(kind, file, stack, current);
   if (!preferred) return file;
+  if (file.missingFile !== undefined) return asVersion({ ...file, data: null }, preferred.name);
   if (file.data === null || !context.mayWrite[kind]) return asVersion(file, preferred.name);
   for (const object of [preferred, ...others])
     if (await hasSameValue(context, kind, object, file.data)) return asVersion(file, object.name);

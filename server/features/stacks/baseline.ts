@@ -1,0 +1,65 @@
+// The state of a stack before a change: whether it must be saved, and to which state a failure returns.
+import type { Run } from '../../operations/action.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
+import { hasConverged } from '../../swarm/services/converge.ts';
+import { emptyContent, isGoodVersion, type VersionContent } from '../../swarm/versions/version.ts';
+import type { StacksDeps } from './checks.ts';
+import { type Drift, findLastGood, type StackHistory } from './history.ts';
+import type { StackState } from './stack-state.ts';
+import { toCurrentContent } from './version-content.ts';
+
+export type Baseline = {
+  /** The current state, if it is to be saved or marked as good before the first write. */
+  observed: { content: VersionContent; isRunning: boolean; isStored: boolean } | null;
+  /** The state to return to. `number` is null if no version has it. */
+  restore: { number: number | null; content: VersionContent };
+};
+
+/** @param verify whether to read the tasks of a state that is not known to be good. */
+export const planBaseline = async (
+  deps: StacksDeps,
+  history: StackHistory,
+  current: StackState,
+  drift: Drift,
+  { isOverwritten, verify }: { isOverwritten: boolean; verify: boolean },
+): Promise<Baseline> => {
+  if (current.services.length === 0)
+    return { observed: null, restore: { number: null, content: emptyContent } };
+  const { clusterId, name } = history.subject;
+  const [newest] = history.versions;
+  const isNewestGood = newest !== undefined && isGoodVersion(newest);
+  const content = await toCurrentContent(name, current, drift.newest);
+  if (isNewestGood && drift.isNewest) return { observed: null, restore: { number: newest.number, content } };
+
+  // What a failed deployment wrote only in part is no state to return to, even if it runs.
+  const isPartial = !drift.isNewest && drift.services.size === 0;
+  const unverified = current.services.filter((service) => !isNewestGood || drift.services.has(service.name));
+  const checkService = async ({ id }: { id: string }): Promise<boolean> => {
+    const read = await deps.services.one(clusterId, id).catch(ignoreFailure);
+    return read !== null && hasConverged(deps.clock, read);
+  };
+  const isRunning =
+    verify && isOverwritten && !isPartial && (await Promise.all(unverified.map(checkService))).every(Boolean);
+  // A version that failed keeps its outcome. If it runs by now, the running state is a version of its own.
+  const isStored = drift.isNewest && (!isRunning || newest?.outcome === 'UNVERIFIED');
+  const isSaved = isOverwritten && !isPartial && (isRunning || !isStored);
+  const observed = isSaved ? { content, isRunning, isStored } : null;
+
+  const lastGood = isRunning || isNewestGood ? null : findLastGood(history);
+  const lastGoodContent = await history.read(lastGood);
+  if (lastGood && lastGoodContent)
+    return { observed, restore: { number: lastGood.number, content: lastGoodContent } };
+  const nextNumber = isSaved && deps.versions.isEnabled ? (newest?.number ?? 0) + 1 : null;
+  return { observed, restore: { number: isStored ? (newest?.number ?? null) : nextNumber, content } };
+};
+
+export const saveBaseline = async (
+  { versions }: StacksDeps,
+  run: Run,
+  { subject }: StackHistory,
+  { observed }: Baseline,
+): Promise<void> => {
+  if (!observed) return;
+  const { content, isRunning, isStored } = observed;
+  await versions.saveObserved(subject, run.operation, content, { isRunning, matches: () => isStored });
+};

@@ -1,0 +1,27 @@
+// Executes a planned rollback and records it as a version.
+import type { ExecutionOptions } from './deployment.ts';
+import { executeSteps, toVersionOutcome } from './execute-steps.ts';
+import type { RollbackTarget } from './plan-rollback.ts';
+import type { StackPlan } from './plan-stack.ts';
+import { toPlannedContent, toResolvedContent } from './version-content.ts';
+
+/** @returns the number of the new version, or null if none is stored. */
+export const executeRollback = async (
+  options: Omit<ExecutionOptions, 'done' | 'restoreAttempt'>,
+  planned: StackPlan,
+  target: RollbackTarget,
+  restoreAttempt: number,
+): Promise<number | null> => {
+  const { deps, run, plan, targets } = options;
+  const subject = { clusterId: plan.clusterId, kind: 'STACK' as const, name: plan.stack };
+  const content = await toPlannedContent(plan.stack, planned, target.content, null);
+  const version = await deps.versions.begin(subject, run.operation, {
+    cause: content.services.length === 0 ? 'REMOVE' : 'ROLLBACK',
+    content,
+    restoredFrom: target.number,
+  });
+  await executeSteps({ ...options, done: [], restoreAttempt }, planned);
+  const resolved = toResolvedContent(content, targets, new Map());
+  await deps.versions.finish(version, toVersionOutcome(targets, false), resolved);
+  return version?.number ?? null;
+};

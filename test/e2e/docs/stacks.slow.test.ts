@@ -1,0 +1,69 @@
+// The pipeline of docs/stacks.md, and what `skep stack` prints, on SIMULATED engines.
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/manual-shell.ts';
+import {
+  crashingService,
+  job,
+  type StackSystem,
+  service,
+  startStackSystem,
+} from '../../support/stack-system.ts';
+
+let lab: StackSystem;
+let shell: ManualShell;
+
+beforeAll(async () => {
+  lab = await startStackSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 } });
+  shell = createManualShell(lab.system);
+});
+afterAll(() => lab?.system.stop());
+
+const [, pipeline] = at(readBashExamples('docs/stacks.md'), 0);
+const runPipeline = (web: object, migration: string) => {
+  shell.save('stack.yml', JSON.stringify({ services: { web: { ...web, image: 'known:$TAG' } } }));
+  shell.save(
+    'migrate.yml',
+    JSON.stringify({ services: { migrate: job(migration, { image: 'known:$TAG' }) } }),
+  );
+  return shell.paste(pipeline);
+};
+
+it('migrates and deploys, stops at a failed migration, and rolls a failed release back', async () => {
+  const first = await runPipeline(service('1'), 'exit 0');
+  expect(first.code, first.output).toBe(0);
+  expect(first.output).toMatch(
+    /^service shop-migrate_migrate created \(known:1.4.2@sha256:\w{12}; the job runs: it is new\)$/m,
+  );
+  expect(first.output).toContain('Deployed shop as version 1.');
+
+  expect(await runPipeline(service('2'), 'exit 1')).toMatchObject({
+    code: 1,
+    output: expect.stringContaining('JOB_FAILED'),
+  });
+  expect(await lab.listReleases('shop_web')).toEqual(['1']);
+
+  const { code, output } = await runPipeline(crashingService('3'), 'exit 0');
+  expect(code).toBe(1);
+  expect(output).toMatch(/non-zero exit \(1\)/);
+  expect(output).toContain('shop was rolled back to version 1');
+  expect(await lab.listReleases('shop_web')).toEqual(['1']);
+});
+
+it('prints the plan of a rollback, and what a deployment and a rollback did to each service', async () => {
+  await lab.deploy('print', { web: service('1'), old: service('1'), same: service('1') });
+  shell.save('next.yml', JSON.stringify({ services: { web: service('2'), same: service('1') } }));
+  const { code, output } = await shell.paste(`
+    skep stack deploy -c next.yml --resolve-image never --prune print
+    skep stack rollback print --dry-run
+    skep stack rollback print --with-registry-auth`);
+  expect(code, output).toBe(0);
+  for (const line of [
+    /^service print_same unchanged\nservice print_web updated \(bb:1\)\nservice print_old removed$/m,
+    /^update +service +print_web +Env.V; 1 task to restart$/m,
+    /^Target: version 1$/m,
+    /^service print_old created \(bb:1\)$/m,
+    /^Rolled print back to version 1.$/m,
+  ])
+    expect(output).toMatch(line);
+});

@@ -1,0 +1,54 @@
+// Without stored versions, a rollback is built from Docker's previous specs.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  crashingService,
+  type StackSystem,
+  service,
+  startStackSystem,
+} from '../../../support/stack-system.ts';
+
+describe.concurrent('a stack on a server that stores no versions', () => {
+  let lab: StackSystem;
+  beforeAll(async () => {
+    lab = await startStackSystem({ env: { SKEP_MAX_VERSIONS: '0' } });
+  });
+  afterAll(() => lab?.system.stop());
+
+  it('rolls back only what the last deployment changed, once', async () => {
+    await lab.deploy('once', { web: service('1'), api: service('1') });
+    await lab.deploy('once', { web: service('1'), api: service('2') });
+    await lab.deploy('once', { web: service('2'), api: service('2'), more: service('2') });
+    expect(await lab.rollBack('once')).toMatchObject({ failure: null });
+    expect(await lab.listServices('once')).toEqual(['once_api', 'once_web']);
+    expect([await lab.listReleases('once_web'), await lab.listReleases('once_api')]).toEqual([['1'], ['2']]);
+    expect(await lab.rollBack('once')).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'NO_PREVIOUS_SPEC' },
+    });
+  });
+
+  it('is refused if a retry has replaced the previous spec', async () => {
+    const input = { credentials: [{ registry: 'docker.io', auth: 'e30=' }] };
+    for (const release of ['1', '2', '2']) await lab.deploy('same', { web: service(release) }, input);
+    expect((await lab.rollBack('same')).failure.message).toMatch(/^nothing would change/);
+  });
+
+  it('restores a pruned service after a failure, and later removes its successor only with an override', async () => {
+    await lab.deploy('prune', { front: service('1'), api: service('1') });
+    const broken = {
+      edge: crashingService('2', { restart_policy: { condition: 'none' } }),
+      api: service('1'),
+    };
+    await lab.tryDeploy('prune', broken, { prune: true, rollbackOnFailure: true });
+    expect(await lab.listServices('prune')).toEqual(['prune_api', 'prune_front']);
+    await lab.deploy('prune', { edge: service('2'), api: service('2') }, { prune: true });
+    expect(await lab.rollBack('prune')).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'SERVICE_NOT_STORED' },
+    });
+    expect(await lab.rollBack('prune', { override: ['SERVICE_NOT_STORED'], reason: 'test' })).toMatchObject({
+      failure: null,
+    });
+    expect(await lab.listServices('prune')).toEqual(['prune_api']);
+  });
+});
