@@ -9,6 +9,7 @@ import { fanOut } from './measures/fan-out.ts';
 import { largeFleet } from './measures/large-fleet.ts';
 import { mutationMeasure } from './measures/mutation.ts';
 import { nodes } from './measures/nodes.ts';
+import { patching } from './measures/patching.ts';
 import { serviceLogs } from './measures/service-logs.ts';
 import { services } from './measures/services.ts';
 import { stackDeploy } from './measures/stack-deploy.ts';
@@ -31,4 +32,5 @@ export const measures: readonly Measure[] = [
   stackDeploy,
   stackLimits,
   consoleFilter,
+  patching,
 ];

@@ -27,6 +27,7 @@ export const createService = async (
     template = {},
     mode,
     endpoint,
+    updateConfig,
   }: {
     name: string;
     command?: readonly string[];
@@ -35,6 +36,7 @@ export const createService = async (
     template?: object;
     mode?: object;
     endpoint?: object;
+    updateConfig?: object;
   },
 ): Promise<string> => {
   const { ID } = await callDocker<{ ID: string }>(manager, 'POST', '/services/create', {
@@ -46,6 +48,7 @@ export const createService = async (
     },
     Mode: mode ?? { Replicated: { Replicas: replicas } },
     ...(endpoint ? { EndpointSpec: endpoint } : {}),
+    ...(updateConfig ? { UpdateConfig: updateConfig } : {}),
   });
   return ID;
 };
