@@ -34,6 +34,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   proceedMaintenance: 'maintenance proceed',
   promoteNodes: 'node promote',
   pruneHosts: 'host prune',
+  rebalanceCluster: 'cluster rebalance',
   recoverCluster: 'cluster recover',
   redeliver: 'webhook redeliver',
   releaseHost: 'host release',

@@ -17,6 +17,7 @@ import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
 import { noClusterHint, resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
+import { addRebalance } from './rebalance.ts';
 
 /**
  * Having few managers is a valid choice, so AT_RISK alone is not shown as a problem, unlike a service without
@@ -160,5 +161,6 @@ export const addCluster = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
+  addRebalance(runtime, cluster);
   addClusterRecovery(runtime, cluster);
 };

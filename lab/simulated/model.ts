@@ -94,6 +94,8 @@ export type Service = {
   /** The slots whose displaced tasks the update is replacing, and when it may start on the next ones. */
   readonly movingSlots: Set<number>;
   nextMoveAtMs: number;
+  /** The slots of a replicated service. Undefined until it is first scheduled. */
+  slots?: ReadonlySet<number>;
   /** Incremented by each write, which runs a job again. Undefined if the service is not a job. */
   jobIteration: number | undefined;
 };

@@ -20,6 +20,7 @@ import {
 import { hasAddressFor } from './network-routes.ts';
 import { canPull } from './registry.ts';
 import { getServiceSlots, groupTasksByService, isGlobal, isUpToDate } from './service-update.ts';
+import { resizeSlots } from './slots.ts';
 
 const START_MS = 700;
 const GRACEFUL_STOP_MS = 400;
@@ -251,10 +252,10 @@ const getRestartDelayMs = (service: Service, history: readonly Task[]): number |
 };
 
 const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: readonly Task[]): void => {
-  const { total } = getServiceSlots(service);
+  service.slots = resizeSlots([...(service.slots ?? [])], getServiceSlots(service).total, tasks);
   for (const task of tasks)
-    if (task.slot > total && task.desiredState === 'running') stopTask(world, cluster, task);
-  for (let slot = 1; slot <= total; slot += 1) {
+    if (!service.slots.has(task.slot) && task.desiredState === 'running') stopTask(world, cluster, task);
+  for (const slot of service.slots) {
     const history = tasks.filter((task) => task.slot === slot);
     const [running, surplus] = history.filter((task) => task.desiredState === 'running');
     if (running && surplus && !isDisplaced(cluster, service, running)) stopTask(world, cluster, surplus);

@@ -20,6 +20,7 @@ import {
 } from '../features/maintenance/control.ts';
 import type { MaintenanceDeps } from '../features/maintenance/deps.ts';
 import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
+import { rebalanceClusterAction } from '../features/rebalance/rebalance.ts';
 import type { StacksDeps } from '../features/stacks/checks.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
 import { removeStackAction } from '../features/stacks/remove.ts';
@@ -190,6 +191,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     proceedMaintenanceAction(deps),
     pauseMaintenanceAction(deps),
     resumeMaintenanceAction(deps),
+    rebalanceClusterAction(deps),
     createWebhookAction(deps),
     updateWebhookAction(deps),
     rotateWebhookSecretAction(deps),

@@ -9,7 +9,7 @@ const nodeLabelPrefix = 'node.labels.';
 const engineLabelPrefix = 'engine.labels.';
 
 /** Returns the attribute that a constraint's key refers to, or undefined for an unknown key. */
-const getAttribute = (node: NodeObservation, key: string): string | undefined => {
+export const getAttribute = (node: NodeObservation, key: string): string | undefined => {
   const lower = key.toLowerCase();
   // A label's name is case-sensitive, but its prefix is not.
   if (lower.startsWith(nodeLabelPrefix)) return node.labels[key.slice(nodeLabelPrefix.length)] ?? '';

@@ -328,6 +328,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     createService: ({ cluster }) => ({ cluster, name: 'x', image: 'x' }),
     removeService: ({ cluster }) => ({ cluster, service: 'x' }),
     rollbackService: ({ cluster }) => ({ cluster, service: 'x' }),
+    rebalanceCluster: ({ cluster }) => ({ cluster }),
     scaleService: ({ cluster }) => ({ cluster, services: [{ service: 'x', replicas: 1 }] }),
     updateService: ({ cluster }) => ({ cluster, service: 'x', image: 'x' }),
     deployStack: ({ cluster }) => ({

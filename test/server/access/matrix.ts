@@ -162,6 +162,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'service:write',
       selection: `rollbackService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
     },
+    rebalanceCluster: {
+      permission: 'service:write',
+      selection: `rebalanceCluster(input: { cluster: "nosuch", ${dryRun} }) ${operation}`,
+    },
     scaleService: {
       permission: 'service:write',
       selection: `scaleService(input: { cluster: "nosuch", services: [{ service: "x", replicas: 1 }], ${dryRun} }) ${operation}`,

@@ -837,6 +837,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'MIXED_ENGINES',
     'NO_SUITABLE_MANAGER',
   ],
+  rebalanceCluster: ['EXTRA_REPLICA', 'NOT_REBALANCED', 'REPLACEMENT_FAILED'],
   scaleService: ['NOT_CONVERGED', 'MIXED_ENGINES', 'NO_SUITABLE_MANAGER'],
   rollbackService: [
     'NO_PREVIOUS_SPEC',

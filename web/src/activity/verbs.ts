@@ -38,6 +38,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   proceedMaintenance: ['continue', 'continuing', 'continued', 'the maintenance'],
   promoteNodes: ['promote', 'promoting', 'promoted', '{} to manager'],
   pruneHosts: ['clean up', 'cleaning up', 'cleaned up'],
+  rebalanceCluster: ['rebalance', 'rebalancing', 'rebalanced'],
   recoverCluster: ['recover', 'recovering', 'recovered'],
   redeliver: ['resend', 'resending', 'resent', 'a webhook message'],
   releaseHost: ['release', 'releasing', 'released', '{} from quarantine'],

@@ -17,6 +17,7 @@ import { Table } from '../ui/table.tsx';
 import { Tabs } from '../ui/tabs.tsx';
 import { formatPublishedPorts, getServiceUrgency, serviceColumns } from './columns.tsx';
 import { CreateServiceDialog } from './create-dialog.tsx';
+import { RebalanceDialog } from './rebalance-dialog.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceActionName } from './service-actions.ts';
 import { useServiceMenu } from './service-menu.ts';
@@ -105,13 +106,23 @@ export default () => {
       title="Services"
       text={summarizeServices(rows)}
       actions={
-        <Button
-          icon="plus"
-          disabledReason={permissionError}
-          onClick={() => openDialog((close) => <CreateServiceDialog cluster={cluster.id} onClose={close} />)}
-        >
-          Create service
-        </Button>
+        <>
+          <Button
+            disabledReason={permissionError}
+            onClick={() => openDialog((close) => <RebalanceDialog cluster={cluster} onClose={close} />)}
+          >
+            Rebalance
+          </Button>
+          <Button
+            icon="plus"
+            disabledReason={permissionError}
+            onClick={() =>
+              openDialog((close) => <CreateServiceDialog cluster={cluster.id} onClose={close} />)
+            }
+          >
+            Create service
+          </Button>
+        </>
       }
     >
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
