@@ -25,6 +25,7 @@ const LimitationRef = builder.objectRef<ExportLimitation>('StackExportLimitation
 });
 
 const StackExportRef = builder.objectRef<StackExport>('StackExport').implement({
+  description: 'A running stack as a stack file.',
   fields: (t) => ({
     content: t.exposeString('content', {
       description: 'The stack file, with environment values. It refers to secrets as external.',
