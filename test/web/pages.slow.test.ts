@@ -108,6 +108,7 @@ describe.skipIf(browserSkipReason)(
         [`/services/${cluster}/web?tab=history`, 'web'],
         ['/stacks', 'Stacks'],
         [`/stacks/${cluster}/shop`, 'shop'],
+        [`/stacks/${cluster}/shop?tab=history`, 'shop'],
         [`/deploy/${cluster}?name=shop`, 'Deploy shop'],
         ['/networks', 'Networks'],
         [`/networks/${cluster}/${front.id}`, 'front'],

@@ -72,7 +72,7 @@ export const deployAndRollBack = async (device: InputDevice, stack: string): Pro
   await getPlanStep('CREATE').waitFor();
   await deploy();
   await page.getByText('3 tasks are running.').waitFor();
-  await device.press(page.getByRole('link', { name: 'Deploy again' }));
+  await device.press(page.getByRole('link', { name: 'Edit', exact: true }));
   await device.type(editor, createStackFile(stack, 2));
   await getPlanStep('UPDATE').waitFor();
   await deploy();

@@ -304,6 +304,7 @@ describe('a key for one stack', () => {
       'networks',
       'network',
       'logs',
+      'exportStack',
       'operation',
       'operations',
     ];

@@ -9,14 +9,15 @@ import { useLiveQuery } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
 import { usePermission } from '../session/viewer.tsx';
-import { describeRunningTasks, formatJobProgress, getImageVersion } from '../stacks/state.ts';
+import { describeRunningTasks, formatJobProgress, getShortImage } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatList } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
-import { Page } from '../ui/page.tsx';
+import { Page, Section } from '../ui/page.tsx';
 import { Tabs } from '../ui/tabs.tsx';
+import { ServiceVersions } from '../versions/service-versions.tsx';
 import { ServiceConfiguration } from './configuration.tsx';
 import { EditServiceDialog } from './edit-dialog.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
@@ -27,12 +28,12 @@ import { ServiceProgress } from './service-progress.tsx';
 import { ServiceTasks } from './service-tasks.tsx';
 import { ServicesUnavailable } from './services-unavailable.tsx';
 
-/** Returns text such as `6 tasks are running, version 2.42.0, on port 443.` */
+/** Returns text such as `6 tasks are running, image web:2.42.0, on port 443.` */
 const describeService = (service: ServiceSummary): string => {
   const ports = service.ports.flatMap(({ published }) => published ?? []).map(String);
   const portsText = ports.length > 0 ? `, on port ${formatList(ports)}` : '';
   const modeText = service.mode === 'GLOBAL' ? ' One for each node.' : '';
-  return `${formatJobProgress(service) ?? describeRunningTasks([service])}, version ${getImageVersion(service.image)}${portsText}.${modeText}`;
+  return `${formatJobProgress(service) ?? describeRunningTasks([service])}, image ${getShortImage(service.image ?? '–')}${portsText}.${modeText}`;
 };
 
 const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
@@ -91,7 +92,18 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
             title: 'Configuration',
             content: () => <ServiceConfiguration cluster={cluster} id={id} />,
           },
-          { id: 'history', title: 'History', content: () => <ServiceHistory cluster={cluster} id={id} /> },
+          {
+            id: 'history',
+            title: 'History',
+            content: () => (
+              <>
+                <ServiceVersions cluster={cluster} name={name} stack={stack} />
+                <Section title="Activity">
+                  <ServiceHistory cluster={cluster} id={id} />
+                </Section>
+              </>
+            ),
+          },
         ]}
       />
     </Page>

@@ -1,10 +1,12 @@
-// Shows a deployment's plan: the changes to each service, network, secret and config, and what would fail to
-// start.
-import type { PlanStackQuery } from '../../generated/documents.ts';
-import { formatEnum, formatJsonValue, plural } from '../ui/format.ts';
+// Shows a deployment's plan: the changes to each service, network, secret and config, what it overwrites, and
+// what would fail to start.
+import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/documents.ts';
+import { capitalize } from '../activity/verbs.ts';
+import { formatEnum, plural } from '../ui/format.ts';
+import { FieldDiff } from '../versions/diff.tsx';
 
 export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
-type Step = StackPlan['steps'][number];
+type Step = StackStepFieldsFragment;
 
 const actionLabels = {
   CREATE: ['New', 'busy'],
@@ -13,20 +15,23 @@ const actionLabels = {
   KEEP: ['Unchanged', 'quiet'],
 } as const;
 
-const StepDiff = ({ changes }: { changes: Step['changes'] }) => (
-  <pre className="diff">
-    {changes.flatMap(({ path, old, new: next }) => [
-      old !== null && <span key={`- ${path}`} className="old">{`- ${path}: ${formatJsonValue(old)}`}</span>,
-      next !== null && <span key={`+ ${path}`} className="new">{`+ ${path}: ${formatJsonValue(next)}`}</span>,
-    ])}
-  </pre>
-);
+/** A longer plan starts with its steps folded. */
+const maxOpenSteps = 5;
 
-const StepView = ({ step }: { step: Step }) => {
-  const { kind, name, action, changes, restarts, waits, problems } = step;
+const describeTasks = ({ restarts, stops }: Step): string =>
+  [
+    restarts > stops && `Restarts ${plural(restarts - stops, 'task')}.`,
+    stops > 0 && `Stops ${plural(stops, 'task')}.`,
+    restarts === 0 && 'No running task is affected.',
+  ]
+    .filter(Boolean)
+    .join(' ');
+
+const StepView = ({ step, isOpen }: { step: Step; isOpen: boolean }) => {
+  const { kind, name, action, changes, note } = step;
   const [text, className] = actionLabels[action];
   return (
-    <details className="open" data-step={name} data-action={action}>
+    <details className="open" open={isOpen} data-step={name} data-action={action}>
       <summary>
         <span>
           <b>{name}</b> {kind !== 'SERVICE' && <span className="quiet">{formatEnum(kind)}</span>}
@@ -34,44 +39,91 @@ const StepView = ({ step }: { step: Step }) => {
         <span className={className}>{text}</span>
       </summary>
       <div>
-        {changes.length > 0 && action === 'UPDATE' && <StepDiff changes={changes} />}
+        {changes.length > 0 && <FieldDiff changes={changes} />}
         <p className="note">
-          {restarts > 0
-            ? `${plural(restarts, 'running task')} ${restarts === 1 ? 'is' : 'are'} replaced or ended.`
-            : 'No running task is touched.'}
+          {note && `${capitalize(note)}. `}
+          {describeTasks(step)}
         </p>
-        {[...problems, ...(waits ? [waits] : [])].map((problem) => (
-          <p key={problem} className="bad">
-            {problem}
-          </p>
-        ))}
       </div>
     </details>
   );
 };
 
-export const StackPlanView = ({ plan: { steps, warnings } }: { plan: StackPlan }) => {
-  const changed = steps.filter(({ action }) => action !== 'KEEP');
-  const unchangedNames = steps.filter(({ action }) => action === 'KEEP').map(({ name }) => name);
-  const blocked = steps.filter(({ problems, waits }) => problems.length > 0 || waits);
+/** An unchanged service is listed if there is something to say about it, such as whether its job runs. */
+const isListed = ({ action, note }: Step): boolean => action !== 'KEEP' || note !== null;
+
+export const summarizeSteps = (steps: readonly Step[]): string =>
+  (['CREATE', 'UPDATE', 'REMOVE'] as const)
+    .map(
+      (action) => [steps.filter((step) => step.action === action).length, actionLabels[action][0]] as const,
+    )
+    .flatMap(([count, label]) => (count > 0 ? [`${count} ${label.toLowerCase()}`] : []))
+    .join(', ') || (steps.some(({ writes }) => writes) ? '' : 'No changes');
+
+export const PlanSteps = ({ steps }: { steps: readonly Step[] }) => {
+  const listed = steps.filter(isListed);
+  const unchangedNames = steps.filter((step) => !isListed(step)).map(({ name }) => name);
   return (
     <>
-      {changed.map((step) => (
-        <StepView key={`${step.kind} ${step.name}`} step={step} />
+      {listed.map((step) => (
+        <StepView
+          key={`${step.kind} ${step.name}`}
+          step={step}
+          isOpen={
+            listed.length <= maxOpenSteps &&
+            (step.changes.length > 0 || step.restarts > 0 || step.note !== null)
+          }
+        />
       ))}
       {unchangedNames.length > 0 && <p className="note">Unchanged: {unchangedNames.join(', ')}.</p>}
-      {blocked.map(({ name, line, problems, waits }) => (
-        <div key={name} className="warning bad" role="alert">
-          <b>{problems.length > 0 ? `${name} cannot be deployed` : `${name} will not start`}</b>
-          <p>
-            {line && `Line ${line}: `}
-            {[...problems, waits].filter(Boolean).join('; ')}
-          </p>
-        </div>
-      ))}
+    </>
+  );
+};
+
+/** @param hasSeveralFiles whether a line number needs the name of its file. */
+export const StackPlanView = ({
+  plan: { steps, warnings, clusterWarnings },
+  hasSeveralFiles,
+}: {
+  plan: StackPlan;
+  hasSeveralFiles: boolean;
+}) => {
+  const formatLine = (file: string | null, line: number | null): string =>
+    line === null ? '' : `${hasSeveralFiles ? `${file}, line` : 'Line'} ${line}: `;
+  return (
+    <>
+      <PlanSteps steps={steps} />
+      {steps
+        .filter(({ overwrites }) => overwrites.length > 0)
+        .map(({ name, overwrites }) => (
+          <div key={name} className="warning" data-overwrites={name}>
+            <b>{name} was changed outside the file</b>
+            <p>Deploying reverts this. To keep it, add it to the file.</p>
+            <FieldDiff changes={overwrites} />
+          </div>
+        ))}
+      {steps
+        .filter(({ problems, waits }) => problems.length > 0 || waits)
+        .map(({ kind, name, file, line, problems, waits }) => (
+          <div key={`${kind} ${name}`} className="warning bad" role="alert">
+            <b>{problems.length > 0 ? `${name} cannot be deployed` : `${name} will not start`}</b>
+            <p>
+              {formatLine(file, line)}
+              {[...problems, waits].filter(Boolean).join('; ')}
+            </p>
+          </div>
+        ))}
+      {clusterWarnings
+        .filter(({ code }) => code !== 'OVERWRITES_CHANGES')
+        .map(({ code, message }) => (
+          <div key={message} className="warning" data-code={code}>
+            {message}
+          </div>
+        ))}
       {warnings.map(({ file, line, path, message }) => (
         <div key={`${file} ${line} ${path} ${message}`} className="warning">
-          Line {line}: {path && <code>{path}</code>} {message}
+          {formatLine(file, line)}
+          {path && <code>{path}</code>} {message}
         </div>
       ))}
     </>

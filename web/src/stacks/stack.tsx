@@ -1,4 +1,4 @@
-// The page of a stack: its problems, its services and their combined logs.
+// The page of a stack: its problems, its services, their combined logs, and its history.
 import { RemoveStackDocument, RollbackStackDocument } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -16,7 +16,9 @@ import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Table } from '../ui/table.tsx';
 import { Tabs } from '../ui/tabs.tsx';
-import { describeRunningTasks } from './state.ts';
+import { StackHistory } from './history.tsx';
+import { RollbackStackDialog } from './rollback-dialog.tsx';
+import { describeRunningTasks, getEditorPath } from './state.ts';
 
 const path = [{ title: 'Stacks', href: '/stacks' }];
 
@@ -40,6 +42,9 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
     return (
       <Page title="Stack not found" breadcrumbs={path} text="It was removed, or you cannot see it.">
         <ErrorList errors={errors} onRetry={reload} />
+        <Section title="History">
+          <StackHistory cluster={cluster} name={name} />
+        </Section>
       </Page>
     );
   const problems = services.flatMap(({ problem }) => problem ?? []);
@@ -47,7 +52,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
   const rollbackAction = createAction(request, RollbackStackDocument, input, {
     title: 'Roll back',
     subject: name,
-    meaning: 'Its services get back the specification from before the last deployment.',
+    meaning: 'Deploys the last good version again.',
     permission: 'service:write',
   });
   const removeAction = createAction(request, RemoveStackDocument, input, {
@@ -66,19 +71,22 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       text={`${describeRunningTasks(services)}.`}
       actions={
         <>
-          <LinkButton href={`/deploy/${cluster}?${new URLSearchParams({ name })}`} variant="main" icon="edit">
-            Deploy again
+          <LinkButton href={getEditorPath(cluster, name)} variant="main" icon="edit">
+            Edit
           </LinkButton>
           <Menu
             label="More actions"
             items={[
               {
                 title: 'Roll back…',
-                text: 'To before the last deployment',
+                text: 'To the last good version',
                 disabledReason: running
                   ? 'Wait until the change in progress ends, or stop it'
                   : () => findActionRefusal(rollbackAction),
-                onChoose: createClickHandler(rollbackAction),
+                onChoose: () =>
+                  openDialog((close) => (
+                    <RollbackStackDialog cluster={cluster} name={name} onClose={close} />
+                  )),
               },
               null,
               { title: 'Remove the stack…', isRisky: true, onChoose: createClickHandler(removeAction) },
@@ -111,6 +119,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
             ),
           },
           { id: 'logs', title: 'Logs', content: () => <Logs cluster={cluster} stack={name} /> },
+          { id: 'history', title: 'History', content: () => <StackHistory cluster={cluster} name={name} /> },
         ]}
       />
     </Page>

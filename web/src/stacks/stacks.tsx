@@ -14,7 +14,7 @@ import { Page } from '../ui/page.tsx';
 import { State, type StateName, urgencyRanks } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
-import { formatTaskCounts, getServiceState, type ListedService } from './state.ts';
+import { formatTaskCounts, getEditorPath, getServiceState, type ListedService } from './state.ts';
 
 type StackRow = {
   id: string;
@@ -113,6 +113,15 @@ const columns: readonly Column<StackRow>[] = [
       </span>
     ),
     sortValue: ({ changedAt }) => -Date.parse(changedAt),
+    breakpoint: 'm',
+  },
+  {
+    title: 'File',
+    cell: ({ id, services }) => (
+      <Link href={getEditorPath(services[0]?.clusterId ?? '', id)} aria-label={`Edit ${id}`}>
+        Edit
+      </Link>
+    ),
     breakpoint: 'm',
   },
 ];

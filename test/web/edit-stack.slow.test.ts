@@ -1,0 +1,226 @@
+// Edits a stack that was deployed elsewhere, in a browser that has never seen it.
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of stack files look like that.
+import type { Locator } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../support/at.ts';
+import { browserSkipReason, findViolations } from '../support/browser.ts';
+import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
+import { callDocker } from '../support/docker.ts';
+import { createEngineApi, type EngineApi } from '../support/engine-api.ts';
+import { gracefulCommand } from '../support/services.ts';
+import { until } from '../support/until.ts';
+
+const stackFile = `services:
+  web:
+    image: bb:1
+    entrypoint: ${JSON.stringify(gracefulCommand)}
+    env_file: web.env
+    environment:
+      MODE: \${MODE:-test}
+      PASSED:
+    secrets: [key]
+    configs: [site]
+    deploy:
+      update_config: {monitor: 10ms}
+      replicas: 1
+  migrate:
+    image: bb:1
+    command: echo done
+    deploy: {mode: global-job}
+secrets:
+  key: {file: ./key.txt}
+configs:
+  site: {file: ./conf/app.conf}
+`;
+
+describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipReason ?? ''}`, () => {
+  let fixture: ConsoleFixture;
+  let engine: EngineApi;
+  let editor: Locator;
+  let dialog: Locator;
+
+  const deployElsewhere = async (content: string, reason: string): Promise<void> => {
+    const operation = await fixture.perform('deployStack', {
+      cluster: fixture.cluster,
+      stack: 'shop',
+      folder: '/home/op/shop',
+      files: [{ name: 'shop.yml', content }],
+      attachments: [
+        { path: '/home/op/shop/key.txt', content: 'secret-value' },
+        { path: '/home/op/shop/conf/app.conf', content: 'listen 80' },
+        { path: '/home/op/shop/web.env', content: 'FROM_FILE=1' },
+      ],
+      variables: [
+        { name: 'MODE', value: 'live' },
+        { name: 'PASSED', value: 'through' },
+      ],
+      resolveImage: 'NEVER',
+      reason,
+    });
+    expect(operation).toMatchObject({ state: 'SUCCEEDED', failure: null });
+  };
+  const readSpec = async (name = 'shop_web'): Promise<any> => (await engine.get(`/services/${name}`)).Spec;
+  const openEditor = (stack = 'shop'): Promise<void> =>
+    fixture.goto(`/deploy/${fixture.cluster}?name=${stack}`);
+  const findStep = (name: string): Locator => fixture.page.locator(`[data-step="${name}"]`);
+
+  const setReplicas = async (count: number, service = 'shop_web'): Promise<void> => {
+    const { keyboard } = fixture.page;
+    await editor.getByText('replicas').first().click();
+    await keyboard.press('End');
+    await keyboard.press('Backspace');
+    await keyboard.type(String(count));
+    await findStep(service).getByText(`+ Replicas: ${count}`).waitFor();
+  };
+  const deploy = async (reason: string): Promise<void> => {
+    await fixture.page.getByRole('button', { name: 'Deploy', exact: true }).click();
+    await confirmAction(dialog, 'Deploy', reason);
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+  };
+  const expectAccessible = async (): Promise<void> => expect(await findViolations(fixture.page)).toEqual([]);
+
+  beforeAll(async () => {
+    fixture = await startConsoleFixture({ hosts: 1 });
+    engine = createEngineApi(at(fixture.system.members, 0).host);
+    editor = fixture.page.getByRole('textbox', { name: 'Stack file' });
+    dialog = fixture.page.getByRole('dialog');
+    await deployElsewhere(stackFile, 'first release');
+  });
+  afterAll(() => fixture?.stop());
+
+  it('takes four clicks and no upload to change one line, and changes nothing else', async () => {
+    const { page } = fixture;
+    const before = await readSpec();
+    await fixture.goto('/');
+    // As when a text field gets the focus, placing the cursor in the editor does not count.
+    await page.evaluate(
+      `globalThis.clicks = 0; addEventListener('click', ({ target }) => { if (!target.closest('.cm-content')) clicks += 1; }, true)`,
+    );
+    await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Stacks' }).click();
+    await page.getByRole('link', { name: 'Edit shop' }).click();
+    await setReplicas(2);
+    await findStep('shop_web').getByText('No running task is affected.').waitFor();
+    expect(await page.getByRole('textbox', { name: 'MODE' }).inputValue()).toBe('live');
+    for (const path of ['key.txt', 'conf/app.conf', 'web.env'])
+      await page.locator(`[data-reference="${path}"]`).getByText('Unchanged').waitFor();
+    await expectAccessible();
+    await deploy('more visitors');
+    expect(await page.evaluate('clicks')).toBe(4);
+    const { Mode, TaskTemplate } = await readSpec();
+    expect(Mode.Replicated.Replicas).toBe(2);
+    const { Secrets, Configs } = before.TaskTemplate.ContainerSpec;
+    const Env = ['FROM_FILE=1', 'MODE=live', 'PASSED=through'];
+    expect(TaskTemplate.ContainerSpec).toMatchObject({ Secrets, Configs, Env });
+  });
+
+  it('warns of a variable that falls back, takes a file by its name, and runs a job again', async () => {
+    const { page } = fixture;
+    await openEditor();
+    await page.getByText(/The files of version 2/).waitFor();
+    await page.getByRole('textbox', { name: 'MODE' }).fill('');
+    await page.getByText('Not set, so the default applies: test. It had a value before.').waitFor();
+    await page.getByRole('textbox', { name: 'MODE' }).fill('live');
+    await page
+      .getByLabel('Add files')
+      .setInputFiles({ name: 'app.conf', mimeType: 'text/plain', buffer: Buffer.from('listen 81') });
+    await page.getByLabel('Run completed jobs again').check();
+    await findStep('shop_migrate').getByText('The job runs again').waitFor();
+    const { JobStatus } = await engine.get('/services/shop_migrate');
+    await deploy('another port');
+    const [{ ConfigName }] = (await readSpec()).TaskTemplate.ContainerSpec.Configs;
+    expect(atob((await engine.get(`/configs/${ConfigName}`)).Spec.Data)).toBe('listen 81');
+    expect((await engine.get('/services/shop_migrate')).JobStatus).not.toEqual(JobStatus);
+  });
+
+  it('stops an edit that another deployment has overtaken, also after a reload, and offers ways on', async () => {
+    const { page } = fixture;
+    await openEditor();
+    await setReplicas(3);
+    await deployElsewhere(stackFile.replace('PASSED:', 'ADDED: by-pipeline'), 'release 2');
+    await page.getByText('shop changed while you were editing').waitFor();
+    await page.reload();
+    await page.getByRole('button', { name: 'Show changes' }).click();
+    await dialog
+      .locator('[data-difference="shop.yml"]')
+      .getByText(/\+ +ADDED: by-pipeline/)
+      .waitFor();
+    await expectAccessible();
+    await dialog.getByRole('button', { name: 'Close' }).click();
+    const button = page.getByRole('button', { name: 'Deploy', exact: true });
+    expect(await button.getAttribute('title')).toBe('First choose between version 4 and your files');
+    await page.getByRole('button', { name: 'Keep my files' }).click();
+    await deploy('mine after all');
+    expect((await readSpec()).Mode.Replicated.Replicas).toBe(3);
+  });
+
+  it('lists the versions, and rolls back to a chosen one after showing its plan', async () => {
+    const { page } = fixture;
+    await page.getByRole('tab', { name: 'History' }).click();
+    await page.getByRole('row', { name: /^1 Succeeded Deployed .*first release bb:1/ }).waitFor();
+    await chooseAction(page, 'Actions for version 2', 'Roll back');
+    await dialog.locator('[data-step="shop_web"]').getByText('+ Replicas: 2').waitFor();
+    await expectAccessible();
+    await confirmAction(dialog, 'Roll back', 'too many');
+    await page.getByRole('row', { name: /^6 Succeeded Rolled back to version 2/ }).waitFor();
+    expect((await readSpec()).Mode.Replicated.Replicas).toBe(2);
+  });
+
+  it('shows a change made outside the file, and the versions of that service', async () => {
+    const { page, perform, cluster } = fixture;
+    const scaled = await perform('scaleService', {
+      cluster,
+      services: [{ service: 'shop_web', replicas: 4 }],
+    });
+    expect(scaled).toMatchObject({ state: 'SUCCEEDED' });
+    await openEditor();
+    await page.locator('[data-overwrites="shop_web"]').getByText('+ Replicas: 4').waitFor();
+    await fixture.goto(`/services/${cluster}/shop_web?tab=history`);
+    await page.getByRole('row', { name: /^2 Succeeded Scaled/ }).waitFor();
+    await chooseAction(page, 'Actions for version 1', 'Roll back');
+    await confirmAction(dialog, 'Roll back', 'as before');
+    await until(async () => (await readSpec()).Mode.Replicated.Replicas === 2, 'the service is rolled back');
+  });
+
+  it('asks again for a variable that is the value of a secret, instead of deploying it empty', async () => {
+    const { page, perform, cluster } = fixture;
+    const content =
+      'services: {db: {image: "bb:1", environment: {PASS: $PASS}, deploy: {replicas: 0}}}\nsecrets: {pass: {file: pass.txt}}';
+    await perform('deployStack', {
+      cluster,
+      stack: 'vault',
+      files: [{ name: 'stack.yml', content }],
+      attachments: [{ path: 'pass.txt', content: 'same-value' }],
+      variables: [{ name: 'PASS', value: 'same-value' }],
+      resolveImage: 'NEVER',
+    });
+    await openEditor('vault');
+    await page.getByTitle('Enter PASS first').waitFor();
+    await page.getByRole('textbox', { name: 'PASS' }).fill('same-value');
+    await page.getByText('No changes').waitFor();
+  });
+
+  it('opens an export of a stack that Skep did not deploy', async () => {
+    const { page, system } = fixture;
+    const { host } = at(system.members, 0);
+    const Labels = { 'com.docker.stack.namespace': 'blog' };
+    await callDocker(host, 'POST', '/networks/create', { Name: 'blog_default', Driver: 'overlay', Labels });
+    await callDocker(host, 'POST', '/services/create', {
+      Name: 'blog_web',
+      Labels: { ...Labels, 'com.docker.stack.image': 'bb:1' },
+      TaskTemplate: {
+        ContainerSpec: { Image: 'bb:1', Command: gracefulCommand, Env: ['HASH=$2y$10'], Labels },
+        Networks: [{ Target: 'blog_default', Aliases: ['web'] }],
+      },
+      Mode: { Replicated: { Replicas: 1 } },
+    });
+    await openEditor('blog');
+    await page.getByText(/Skep has no files for this stack/).waitFor();
+    await page.getByText('No changes').waitFor();
+    await setReplicas(2, 'blog_web');
+    await deploy('taken over');
+    const { Mode, TaskTemplate } = await readSpec('blog_web');
+    expect([Mode.Replicated.Replicas, TaskTemplate.ContainerSpec.Env]).toEqual([2, ['HASH=$2y$10']]);
+    expect(fixture.faults).toEqual([]);
+  });
+});

@@ -1,0 +1,92 @@
+// Tells the user of the stack editor where its files came from, and whether they are outdated.
+import { Link } from 'wouter';
+import { formatActor } from '../activity/describe-changes.ts';
+import { capitalize } from '../activity/verbs.ts';
+import { Button } from '../ui/button.tsx';
+import { useDialog } from '../ui/dialog.tsx';
+import { formatDateTime } from '../ui/format.ts';
+import { Banner } from '../ui/notice.tsx';
+import { VersionDiffDialog } from '../versions/diff-dialog.tsx';
+import type { Version } from '../versions/version-table.tsx';
+import type { OpenedStack } from './open-stack.ts';
+import { getEditorPath } from './state.ts';
+
+const exportCauses = {
+  REQUESTED: 'Exported from the running services.',
+  NO_FILES: 'Skep has no files for this stack, so it exported the running services.',
+  REDACTED:
+    'The stored files contain a config, which needs the permission config:reveal, so Skep exported the running services.',
+};
+
+export const OriginText = ({ cluster, opened }: { cluster: string; opened: OpenedStack }) => {
+  const { origin, source, versions } = opened;
+  if (origin.kind === 'EMPTY')
+    return 'Change the file or a variable: the plan follows. Nothing happens until you deploy.';
+  if (origin.kind === 'EXPORT') return `${exportCauses[origin.cause]} Secrets and configs stay as they are.`;
+  const { number, actor, createdAt, outcome } = origin.version;
+  return (
+    <>
+      The files of version {number} ({formatActor(actor)}, {formatDateTime(createdAt)})
+      {outcome === 'FAILED' && ', which failed'}.{' '}
+      {number !== versions[0]?.number && 'Secrets and configs keep their current values. '}
+      <Link href={getEditorPath(cluster, source.name, 'running')}>Export the running services instead</Link>
+    </>
+  );
+};
+
+export const ExportLimitations = ({ opened: { origin } }: { opened: OpenedStack }) =>
+  origin.kind === 'EXPORT' &&
+  origin.limitations.length > 0 && (
+    <Banner is="warn" title="The file differs from the running stack">
+      {origin.limitations.map((message) => `${capitalize(message)}.`).join(' ')}
+    </Banner>
+  );
+
+/** @param versions newest first. The first one is newer than `baseVersion`. */
+export const OutdatedBanner = ({
+  cluster,
+  name,
+  baseVersion,
+  versions,
+  onDiscard,
+  onKeep,
+}: {
+  cluster: string;
+  name: string;
+  baseVersion: number;
+  versions: readonly Version[];
+  onDiscard: () => void;
+  onKeep: () => void;
+}) => {
+  const openDialog = useDialog();
+  const numbers = versions.map(({ number }) => number);
+  const { number, actor, reason } = versions[0] as Version;
+  const from = numbers.includes(baseVersion) ? baseVersion : numbers.at(-1);
+  const showChanges = (): void =>
+    openDialog((close) => (
+      <VersionDiffDialog
+        subject={{ cluster, kind: 'STACK', name }}
+        numbers={numbers}
+        from={from ?? number}
+        to={number}
+        onClose={close}
+      />
+    ));
+  return (
+    <Banner
+      is="warn"
+      title={`${name} changed while you were editing`}
+      actions={
+        <>
+          {from !== number && <Button onClick={showChanges}>Show changes</Button>}
+          <Button onClick={onDiscard}>Open version {number}</Button>
+          <Button onClick={onKeep}>Keep my files</Button>
+        </>
+      }
+    >
+      Version {number} is by {formatActor(actor)}
+      {reason && ` (${reason})`}. Opening it discards your edits. Deploying your files reverts its changes,
+      unless you add them.
+    </Banner>
+  );
+};

@@ -1,0 +1,42 @@
+// The versions of a stack. Each can be compared, restored, or opened in the editor.
+import { useDialog } from '../ui/dialog.tsx';
+import { ErrorList, Loading } from '../ui/notice.tsx';
+import { VersionTable } from '../versions/version-table.tsx';
+import { RollbackStackDialog } from './rollback-dialog.tsx';
+import { getEditorPath } from './state.ts';
+import { useStackVersions } from './use-versions.ts';
+
+export const StackHistory = ({ cluster, name }: { cluster: string; name: string }) => {
+  const openDialog = useDialog();
+  const { versions, errors, loading, reload } = useStackVersions(cluster, name);
+  if (loading) return <Loading what="its history" />;
+  return (
+    <>
+      <ErrorList errors={errors} onRetry={reload} />
+      {versions.length === 0 ? (
+        errors.length === 0 && (
+          <p className="quiet">No versions are stored. Skep stores one with each deployment.</p>
+        )
+      ) : (
+        <VersionTable
+          subject={{ cluster, kind: 'STACK', name }}
+          versions={versions}
+          getMenuItems={({ number, cause }) => [
+            {
+              title: 'Roll back to it…',
+              onChoose: () =>
+                openDialog((close) => (
+                  <RollbackStackDialog cluster={cluster} name={name} to={number} onClose={close} />
+                )),
+            },
+            {
+              title: 'Edit its files',
+              disabledReason: cause === 'OBSERVED' ? 'It was not deployed through Skep' : null,
+              onChoose: getEditorPath(cluster, name, number),
+            },
+          ]}
+        />
+      )}
+    </>
+  );
+};

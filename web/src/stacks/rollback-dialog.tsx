@@ -1,0 +1,47 @@
+// The dialog that rolls a stack back. It shows the plan from the dry run.
+import { useState } from 'react';
+import { RollbackStackDocument, type RollbackStackMutation } from '../../generated/documents.ts';
+import type { Action } from '../actions/action.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import { useRequest } from '../live/live.tsx';
+import { PlanSteps } from './plan.tsx';
+
+/** @param to the version. By default, the server chooses the last good one. */
+export const RollbackStackDialog = ({
+  cluster,
+  name,
+  to = null,
+  onClose,
+}: {
+  cluster: string;
+  name: string;
+  to?: number | null;
+  onClose: () => void;
+}) => {
+  const request = useRequest();
+  const [report, setReport] = useState<RollbackStackMutation['act']['stackReport']>(null);
+  const target = to ?? report?.restoredVersion ?? null;
+  const action: Action = {
+    title: 'Roll back',
+    subject: target === null ? name : `${name} to version ${target}`,
+    meaning: 'Deploys the earlier version again. Jobs are left alone.',
+    permission: 'service:write',
+    key: JSON.stringify([cluster, name, to]),
+    run: async (args) => {
+      // Naming the version that was shown keeps a deployment in the meantime from changing the target.
+      const input = { cluster, stack: name, to: args.dryRun ? to : target, ...args };
+      const { act } = await request(RollbackStackDocument, { input });
+      if (args.dryRun) setReport(act.stackReport);
+      return act;
+    },
+  };
+  return (
+    <ActionDialog action={action} onClose={onClose}>
+      {report && (
+        <div>
+          <PlanSteps steps={report.steps} />
+        </div>
+      )}
+    </ActionDialog>
+  );
+};
