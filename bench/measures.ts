@@ -6,6 +6,7 @@ import { consoleFilter } from './measures/console-filter.ts';
 import { deathToProblem } from './measures/death-to-problem.ts';
 import { engineToSubscriber } from './measures/engine-to-subscriber.ts';
 import { fanOut } from './measures/fan-out.ts';
+import { hostLimit } from './measures/host-limit.ts';
 import { largeFleet } from './measures/large-fleet.ts';
 import { mutationMeasure } from './measures/mutation.ts';
 import { nodes } from './measures/nodes.ts';
@@ -24,6 +25,7 @@ export const measures: readonly Measure[] = [
   mutationMeasure,
   largeFleet,
   storm,
+  hostLimit,
   nodes,
   fanOut,
   services,

@@ -74,6 +74,7 @@ const inRealTime = [
   'server/hosts/agents/connection-log.ts',
   'server/hosts/agents/commands.ts',
   'server/hosts/agents/socket.ts',
+  'server/hosts/agents/handshake-queue.ts',
   'server/hosts/preflight/probe-ports.ts',
   'server/hosts/agents/audit-witnesses.ts',
   'server/features/maintenance/hooks.ts',

@@ -13,6 +13,7 @@ export const recordedActions: Readonly<Record<string, string>> = {
   clusterDiscovered: 'An agent reported a swarm that Skep did not know.',
   caRotated: 'A root CA rotation completed after its operation had ended.',
   enrolHost: 'An agent connected for the first time.',
+  attachAgent: 'An agent was refused.',
   quarantineHost: 'A host’s agent was rejected as a possible copy.',
   firstStart: 'The server created its first key.',
   signIn: 'A user signed in, or failed to.',

@@ -1,5 +1,5 @@
 // Collects individual requests and processes them in batches.
-import { setTimeout as delay } from 'node:timers/promises';
+import { setTimeout as delay, setImmediate } from 'node:timers/promises';
 
 type PendingRequest<Input, Result> = {
   input: Input;
@@ -29,6 +29,8 @@ export const createBatcher = <Input, Result>(
     isScheduled = true;
     const waitMs = endedMs + minIntervalMs - performance.now();
     if (waitMs > 0 && waiting.length < maxBatchSize) await delay(waitMs);
+    // Full batches need no pause to grow, but a long run of them must not block other callers.
+    else if (waitMs > 0) await setImmediate();
     let taken: PendingRequest<Input, Result>[] | null = null;
     const take = (): readonly Input[] => {
       taken = waiting.splice(0, maxBatchSize);

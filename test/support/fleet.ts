@@ -9,7 +9,7 @@ import { openSqlite } from '../../server/platform/database/open-sqlite.ts';
 /** An enrolled host, with its agent's key and report. */
 export type FleetHost = { host: string; engineId: string; privateKey: KeyObject; report: object };
 
-const createReport = (name: string, number: number, engineId: string): object => ({
+const createReport = (name: string, number: number, engineId: string, nodeId: string | null): object => ({
   agentVersion: '0.1.0',
   hostname: name,
   bootId: `boot-${name}`,
@@ -37,8 +37,8 @@ const createReport = (name: string, number: number, engineId: string): object =>
   },
   engineFailure: null,
   swarm: {
-    localState: 'INACTIVE',
-    nodeId: null,
+    localState: nodeId === null ? 'INACTIVE' : 'ACTIVE',
+    nodeId,
     nodeAddress: null,
     controlAvailable: false,
     clusterId: null,
@@ -51,11 +51,12 @@ const createReport = (name: string, number: number, engineId: string): object =>
 /**
  * Inserts enrolled hosts into the database of a stopped server, because enrolling them one by one is slow and
  * not under test. Each host last reported a minute ago, unless `reported` is false.
+ * @param nodeIds the hosts report that they are these workers.
  */
 export const seedFleet = (
   databaseFile: string,
   count: number,
-  { reported = true }: { reported?: boolean } = {},
+  { reported = true, nodeIds = [] }: { reported?: boolean; nodeIds?: readonly string[] } = {},
 ): FleetHost[] => {
   const database = openSqlite(databaseFile);
   const insert = database.prepare(
@@ -67,7 +68,7 @@ export const seedFleet = (
     const name = `fleet-${String(number).padStart(5, '0')}`;
     const engineId = `engine-${name}`;
     const host = `host_${randomBytes(8).toString('hex')}`;
-    const report = createReport(name, number, engineId);
+    const report = createReport(name, number, engineId, nodeIds[number] ?? null);
     return { name, host, engineId, privateKey, publicKey, report };
   });
   database.exec('BEGIN');

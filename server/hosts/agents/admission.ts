@@ -5,7 +5,7 @@ import { createSocketAdmission, type SocketLimits } from '../../access/socket-ad
 
 /**
  * There is no separate limit per address, because the agents of a site share one. `unidentified` counts
- * sockets that have not attached yet; all agents connect at once after a server start. `unattachedBytes`: a
+ * sockets that have not proved their key yet. `unattachedBytes`: a
  * greeting and a proof need about 2,000.
  */
 export const agentLimits: SocketLimits & { unattachedBytes: number; operations: number } = {
@@ -38,8 +38,9 @@ export const createAgentAdmission = (limits = agentLimits) => {
       rawSocket.on('data', countBytes);
       stopCounting.set(socket, () => void rawSocket.off('data', countBytes));
     },
+    /** The agent has proved its key, so it no longer counts as unidentified. */
+    identified: admission.identified,
     attached: (socket: WebSocket): void => {
-      admission.identified(socket);
       stopCounting.get(socket)?.();
       stopCounting.delete(socket);
     },

@@ -80,6 +80,7 @@ export type OpenAgentSession = (
   socket: WebSocket,
   rawSocket: Socket,
   sourceAddress: string | null,
+  onProven: () => void,
 ) => AgentSession;
 
 export type AgentSessionDeps = {
@@ -145,7 +146,7 @@ export const createAgentSessionFactory = ({
         .catch((error: unknown) => log.warn({ err: error, host: host.id }, 'a disconnect was not stored'));
   };
 
-  return (socket, rawSocket, sourceAddress) => {
+  return (socket, rawSocket, sourceAddress, onProven) => {
     let opening: HandshakeContext | null = null;
     let connection: AgentConnection | null = null;
 
@@ -168,6 +169,9 @@ export const createAgentSessionFactory = ({
           'the host is unknown or revoked, or the signature is not from its key',
           'enrol it again',
         );
+      // The checks that follow can wait seconds for an earlier connection, which must not hold up other agents.
+      admission.identified(socket);
+      onProven();
       const recall = await restoreDetector.compare(host, claim.head);
       const newConnection = createAgentConnection(host.id, claim.bootId, toAgentSocket(socket));
       await identityRule.admit(host.id, claim, newConnection).catch((error: unknown) => {

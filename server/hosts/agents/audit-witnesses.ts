@@ -10,6 +10,7 @@ import type { HeadSigner } from '../../audit/heads.ts';
 import type { Testimony } from '../../audit/verify.ts';
 import { createBatcher } from '../../platform/batcher.ts';
 import { uuidv7 } from '../../platform/ids.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { createWakeSignal, type WakeSignal } from '../../platform/wake-signal.ts';
 import type { Hosts } from '../registry.ts';
 import type { AgentConnection } from './agent-connections.ts';
@@ -77,6 +78,9 @@ export const createWitnesses = async ({
     newest.delete(hostId);
     contradictions.delete(hostId);
   });
+
+  // Sending a head to thousands of agents at once would block all other callers.
+  heads.onSigned(() => void mapInSlices([...streams.values()], ({ wakeSignal }) => wakeSignal.wake()));
 
   const isOurs = createIsOurHead(identity);
 
@@ -154,7 +158,6 @@ export const createWitnesses = async ({
       wakeSignal: WakeSignal;
     };
     streams.set(connection.hostId, stream);
-    const unsubscribe = heads.onSigned(stream.wakeSignal.wake);
     let lastPushedSeq = 0;
     let pushAtMs = 0;
     try {
@@ -171,7 +174,6 @@ export const createWitnesses = async ({
         else await stream.wakeSignal.wait(isNew ? remainingMs : idleMs, connection.ended);
       }
     } finally {
-      unsubscribe();
       if (streams.get(connection.hostId) === stream) streams.delete(connection.hostId);
     }
   }

@@ -11,6 +11,7 @@ import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { createTimeSlicedQueue } from '../../platform/time-sliced-queue.ts';
 import { agentLimits, createAgentAdmission } from './admission.ts';
 import { type AgentSessionDeps, createAgentSessionFactory } from './agent-session.ts';
+import { createHandshakeQueue, type Handshake } from './handshake-queue.ts';
 import { type AgentTransport, type MaskError, serveAgent } from './messages.ts';
 import { createOlderAgentServer, olderProtocol } from './older-agents/graphql-server.ts';
 
@@ -37,6 +38,7 @@ export const createAgentEndpoint = ({
   const { log } = deps;
   const admission = createAgentAdmission();
   const openSession = createAgentSessionFactory({ ...deps, admission });
+  const handshakes = createHandshakeQueue();
   const keepAlive = createKeepAlive(heartbeatSeconds * 1_000);
   const taskQueue = createTimeSlicedQueue(maxSliceMs, (error) =>
     log.error({ err: error }, 'a message of an agent was not taken'),
@@ -62,7 +64,11 @@ export const createAgentEndpoint = ({
   };
   const serveOlderAgent = createOlderAgentServer(maskError, forOlderAgents);
 
-  const createTransport = (socket: WebSocket, onError: (error: unknown) => void): AgentTransport => ({
+  const createTransport = (
+    socket: WebSocket,
+    handshake: Handshake,
+    onError: (error: unknown) => void,
+  ): AgentTransport => ({
     send: (text) => {
       if (socket.readyState === socket.OPEN) socket.send(text);
     },
@@ -78,6 +84,7 @@ export const createAgentEndpoint = ({
       };
       socket.on('message', (data) => {
         queued += 1;
+        handshake.pendingMessages += 1;
         applyBackpressure();
         taskQueue.add(() => {
           queued -= 1;
@@ -87,6 +94,7 @@ export const createAgentEndpoint = ({
             .catch(onError)
             .finally(() => {
               inFlight -= 1;
+              handshake.pendingMessages -= 1;
               applyBackpressure();
             });
         });
@@ -94,13 +102,13 @@ export const createAgentEndpoint = ({
     },
   });
 
-  const onConnection = (socket: WebSocket, request: IncomingMessage): void => {
+  const onConnection = (socket: WebSocket, request: IncomingMessage, handshake: Handshake): void => {
     const onError = (error: unknown): void => {
       log.warn({ err: error }, 'a socket of an agent failed');
       socket.close(1011, 'Internal server error');
     };
-    const session = openSession(socket, request.socket, getSourceAddress(request));
-    const transport = createTransport(socket, onError);
+    const session = openSession(socket, request.socket, getSourceAddress(request), handshake.end);
+    const transport = createTransport(socket, handshake, onError);
     const onClose =
       socket.protocol === protocolName
         ? serveAgent(transport, session, maskError)
@@ -120,16 +128,18 @@ export const createAgentEndpoint = ({
       // The socket has no other error listener until its task runs.
       socket.on('error', ignoreError);
       taskQueue.notifyNewConnection();
-      taskQueue.add(() => {
+      const accept = (handshake: Handshake): void => {
         socket.off('error', ignoreError);
-        if (socket.destroyed) return;
+        if (socket.destroyed) return handshake.end();
+        socket.once('close', handshake.end);
         const status = admission.getRejectionStatus(source);
         if (status !== null) return refuseUpgrade(socket, status);
         sockets.handleUpgrade(request, socket, head, (connection) => {
           admission.opened(connection, socket, source);
-          onConnection(connection, request);
+          onConnection(connection, request, handshake);
         });
-      });
+      };
+      handshakes.add((handshake) => taskQueue.add(() => accept(handshake)));
     },
     close: (): Promise<void> => {
       keepAlive.stop();

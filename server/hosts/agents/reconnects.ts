@@ -32,9 +32,14 @@ export const createReconnects = ({
 }) => {
   /** Ids of the hosts that have connected before, but not to this process. Empty after the grace period. */
   const pending = new Set(hosts.list().flatMap(({ id, status }) => (status === 'DISCONNECTED' ? id : [])));
-  const waiters: (() => void)[] = [];
-  const wakeWaiters = (): void => {
-    for (const wake of waiters.splice(0)) wake();
+  const waiters = new Map<() => void, (host: Host) => boolean>();
+  /** A woken waiter checks all pending hosts, so the connection of a host wakes only those that need it. */
+  const wakeWaiters = (connected: Host | null = null): void => {
+    for (const [wake, isNeeded] of waiters) {
+      if (connected && !isNeeded(connected)) continue;
+      waiters.delete(wake);
+      wake();
+    }
   };
   const stop = (): void => {
     pending.clear();
@@ -42,7 +47,7 @@ export const createReconnects = ({
   };
   clock.after(isTakeover ? takeoverGraceMs : restartGraceMs, stop);
   agentConnections.onOpen(({ hostId }) => {
-    if (pending.delete(hostId)) wakeWaiters();
+    if (pending.delete(hostId)) wakeWaiters(hosts.find(hostId));
   });
 
   const isPending = (isNeeded: (host: Host) => boolean): boolean => {
@@ -58,7 +63,8 @@ export const createReconnects = ({
     isPending,
     /** Resolves when no matching agent is expected any more, or earlier if `isEnough` returns true. */
     waitFor: async (isNeeded: (host: Host) => boolean, isEnough = (): boolean => false): Promise<void> => {
-      while (isPending(isNeeded) && !isEnough()) await new Promise<void>((wake) => waiters.push(wake));
+      while (isPending(isNeeded) && !isEnough())
+        await new Promise<void>((wake) => waiters.set(wake, isNeeded));
     },
     /** Ends the grace period. */
     stop,

@@ -74,17 +74,20 @@ const columns = [
   ...['previousHash', 'hash'],
 ] as const;
 
+/** The ids that the records are about. */
+type Subjects = { nodes: readonly string[]; clusters: readonly string[] };
+
 /** Yields pairs of INTENT and OUTCOME records. Each pair targets one to three nodes. */
-function* generateRecords(count: number) {
+function* generateRecords(count: number, subjects: Subjects) {
   const randomBelow = createRandom();
   let previousHash = chainStart;
   for (let first = 1; first <= count; first += 2) {
     const actor = randomSkewed(randomBelow, seeded.actors.length);
     const targets = Array.from({ length: 1 + randomSkewed(randomBelow, 3) }, () =>
-      randomBelow(seeded.nodes.length),
+      randomBelow(subjects.nodes.length),
     )
       .filter((node, index, all) => all.indexOf(node) === index)
-      .map((node) => ({ kind: 'NODE', id: seeded.nodes[node], name: `worker-${node}` }));
+      .map((node) => ({ kind: 'NODE', id: subjects.nodes[node], name: `worker-${node}` }));
     const nodes = targets.map(({ id }) => id);
     const failed = randomBelow(20) === 0;
     const common = {
@@ -92,7 +95,7 @@ function* generateRecords(count: number) {
       actorKind: 'API_KEY',
       actorId: seeded.actors[actor],
       actorName: `somebody ${actor}`,
-      clusterId: seeded.clusters[randomSkewed(randomBelow, seeded.clusters.length)],
+      clusterId: subjects.clusters[randomSkewed(randomBelow, subjects.clusters.length)],
       targetsJson: JSON.stringify(targets),
       reason: randomBelow(3) === 0 ? `change ${randomBelow(10_000)}` : null,
       inputJson: JSON.stringify({ nodes, set: [{ key: 'zone', value: `z${randomBelow(9)}` }] }),
@@ -106,7 +109,11 @@ function* generateRecords(count: number) {
       hint: 'look again',
       retryable: true,
     };
-    const changes = nodes.map((node) => ({ path: `${node}.labels.zone`, old: null, new: 'z1' }));
+    const changes = nodes.map((node) =>
+      common.action === 'drainNodes'
+        ? { path: `${node}.availability`, old: 'ACTIVE', new: 'DRAIN' }
+        : { path: `${node}.labels.zone`, old: null, new: 'z1' },
+    );
     const phases = [
       { phase: 'INTENT', outcome: null, changesJson: '[]', failureJson: null, durationMs: null },
       {
@@ -128,7 +135,11 @@ function* generateRecords(count: number) {
 }
 
 /** @param folder the server's data folder. It must exist and be empty. */
-export const writeAuditLog = async (folder: string, count: number): Promise<void> => {
+export const writeAuditLog = async (
+  folder: string,
+  count: number,
+  subjects: Subjects = seeded,
+): Promise<void> => {
   const file = join(folder, 'skep.db');
   await applyMigrations({ file, folder: migrations });
   const db = openSqlite(file);
@@ -150,7 +161,7 @@ export const writeAuditLog = async (folder: string, count: number): Promise<void
   );
   const insertTarget = db.prepare('INSERT INTO "AuditTarget" ("seq", "kind", "targetId") VALUES (?, ?, ?)');
   db.exec('BEGIN');
-  for (const { row, nodes } of generateRecords(count)) {
+  for (const { row, nodes } of generateRecords(count, subjects)) {
     // The timestamp has the format that Prisma's adapter writes.
     const values = { ...row, at: formatTimestamp(row.at) };
     insertRecord.run(...columns.map((column) => values[column] ?? null));

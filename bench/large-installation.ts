@@ -1,0 +1,110 @@
+// Creates the data folder of a large installation: a long audit log about the nodes of one cluster. Writing and
+// indexing a million records takes minutes, so the result is cached in bench/.data.
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { startServer } from '../lab/processes.ts';
+import { openSqlite } from '../server/platform/database/open-sqlite.ts';
+import { formatTimestamp } from '../server/platform/database/sqlite-queries.ts';
+import type { ObservedNode } from '../server/swarm/clusters/cluster.ts';
+import { writeAuditLog } from '../test/server/audit/write-audit-log.ts';
+import { type FleetHost, seedFleet } from '../test/support/fleet.ts';
+import { until } from '../test/support/until.ts';
+import type { MeasureContext } from './measure.ts';
+
+export type InstallationSize = { hosts: number; records: number };
+
+const cacheFolder = fileURLToPath(new URL('./.data', import.meta.url));
+const migrationsFolder = fileURLToPath(new URL('../prisma/migrations', import.meta.url));
+const clusterId = 'c'.repeat(25);
+
+const listNodeIds = (count: number): string[] =>
+  Array.from({ length: count }, (_, index) => `node${String(index).padStart(21, '0')}`);
+
+/** @returns a folder with `data` and `admin-key`. */
+const getCachedAuditLog = async (
+  { log }: MeasureContext,
+  { hosts, records }: InstallationSize,
+): Promise<string> => {
+  const prefix = `audit-${records}-${hosts}-`;
+  const migration = readdirSync(migrationsFolder).findLast((name) => /^\d/.test(name));
+  const dir = join(cacheFolder, `${prefix}${migration}`);
+  // The key is written last, so it also marks the folder as complete.
+  if (existsSync(join(dir, 'admin-key'))) return dir;
+  mkdirSync(cacheFolder, { recursive: true });
+  for (const name of readdirSync(cacheFolder))
+    if (name.startsWith(prefix)) rmSync(join(cacheFolder, name), { recursive: true });
+  mkdirSync(join(dir, 'data'), { recursive: true, mode: 0o700 });
+  log(`writing ${records} audit records into ${dir}, once`);
+  await writeAuditLog(join(dir, 'data'), records, { nodes: listNodeIds(hosts), clusters: [clusterId] });
+  const server = await startServer({ dir });
+  try {
+    const startedAt = performance.now();
+    const isIndexed = () => readFileSync(server.logPath, 'utf8').includes('the audit log is indexed');
+    await until(isIndexed, 'the audit log is indexed', 1_800_000);
+    log(`the server indexed them in ${((performance.now() - startedAt) / 1_000).toFixed(1)} s`);
+  } finally {
+    await server.stop();
+  }
+  writeFileSync(join(dir, 'admin-key'), server.adminKey, { mode: 0o600 });
+  return dir;
+};
+
+const createNode = (
+  id: string,
+  index: number,
+  hostId: string,
+  at: string,
+): Omit<ObservedNode, 'unexplained'> => ({
+  id,
+  hostname: `worker-${index}`,
+  role: 'WORKER',
+  observedRole: 'WORKER',
+  managerStatus: null,
+  availability: 'DRAIN',
+  status: { state: 'READY', message: '', address: `10.0.${index >> 8}.${index & 255}` },
+  labels: { zone: 'z1' },
+  engineLabels: {},
+  platform: { os: 'linux', architecture: 'x86_64' },
+  resources: { cpus: 8, memoryBytes: 34_359_738_368 },
+  engineVersion: '28.5.1',
+  plugins: [{ type: 'Volume', name: 'local' }],
+  tlsInfo: null,
+  joinedAt: at,
+  updatedAt: at,
+  version: 10,
+  downSince: null,
+  hostId,
+});
+
+/** Writes the data folder into `dir`. Every host is a drained worker; no manager has an agent. */
+export const createLargeInstallation = async (
+  context: MeasureContext,
+  dir: string,
+  size: InstallationSize,
+): Promise<{ adminKey: string; hosts: FleetHost[] }> => {
+  const cached = await getCachedAuditLog(context, size);
+  cpSync(join(cached, 'data'), join(dir, 'data'), { recursive: true });
+  const file = join(dir, 'data/skep.db');
+  const nodeIds = listNodeIds(size.hosts);
+  const hosts = seedFleet(file, size.hosts, { nodeIds });
+  const database = openSqlite(file);
+  const now = new Date();
+  const at = formatTimestamp(now);
+  const insertNode = database.prepare(
+    'INSERT INTO Node (clusterId, id, observationJson, firstSeenAt) VALUES (?, ?, ?, ?)',
+  );
+  const setMembership = database.prepare('UPDATE Host SET membershipId = ?, clusterId = ? WHERE id = ?');
+  database.exec('BEGIN');
+  database
+    .prepare('INSERT INTO Cluster (id, name, adoptedAt, createdAt, observedAt) VALUES (?, ?, ?, ?, ?)')
+    .run(clusterId, 'large', at, at, at);
+  for (const [index, { host }] of hosts.entries()) {
+    const id = nodeIds[index] ?? '';
+    insertNode.run(clusterId, id, JSON.stringify(createNode(id, index, host, now.toISOString())), at);
+    setMembership.run(id, clusterId, host);
+  }
+  database.exec('COMMIT');
+  database.close();
+  return { adminKey: readFileSync(join(cached, 'admin-key'), 'utf8'), hosts };
+};
