@@ -108,9 +108,7 @@ export const startDemoSystem = async ({
     NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${exitWithParentUrl}`,
   };
   const server = await lifetime.manage(
-    // `development` enables GraphiQL.
-    () =>
-      startServer({ dir, port, env: { ...exitWithParentEnv, SKEP_SOCKET: socket, NODE_ENV: 'development' } }),
+    () => startServer({ dir, port, env: { ...exitWithParentEnv, SKEP_SOCKET: socket } }),
     stopProcess,
   );
   // The server prints the key only on the first start with a new database, so --keep reads it from this file.

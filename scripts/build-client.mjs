@@ -23,6 +23,7 @@ const manifest = {
   exports: {
     '.': toExport('client'),
     './documents': toExport('documents'),
+    './config': toExport('config'),
     './schema.graphql': './schema.graphql',
     './package.json': './package.json',
   },
@@ -49,6 +50,7 @@ const buildTypes = async () => {
       copyDeclaration(join(dirname(name), path));
   };
   copyDeclaration('client');
+  copyDeclaration('config');
   copyDeclaration('generated/documents');
   rmSync(temporary, { recursive: true });
 };
@@ -56,7 +58,11 @@ const buildTypes = async () => {
 /** `generateDocuments` must have run first. */
 export const buildClient = async () => {
   await build({
-    entryPoints: { client: 'client/client.ts', documents: 'client/generated/documents.ts' },
+    entryPoints: {
+      client: 'client/client.ts',
+      config: 'client/config.ts',
+      documents: 'client/generated/documents.ts',
+    },
     outdir: outputFolder,
     bundle: true,
     platform: 'neutral',

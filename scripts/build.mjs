@@ -21,6 +21,7 @@ await generateDocuments();
 const bundles = await Promise.all([buildServer(), buildAuditVerifier(), buildAgent(), buildCli()]);
 writeFilesAtomically([
   ...bundles.flat(),
+  { path: 'dist/schema.graphql', contents: readFileSync('schema.graphql') },
   // The server serves these two files to hosts that install an agent.
   { path: 'dist/install-agent.sh', contents: readFileSync('packages/install/agent.sh') },
   { path: 'dist/skep-agent.service', contents: readFileSync('packages/systemd/skep-agent.service') },

@@ -48,7 +48,7 @@ const getFieldType = (type, name) =>
  *
  * @param {import('graphql').GraphQLSchema} schema
  */
-const findEntities = (schema) => {
+export const findEntities = (schema) => {
   /** @type {Set<unknown>} */
   const entities = new Set();
   for (const field of getFields(schema.getQueryType())) {
@@ -85,7 +85,8 @@ const createSelector = (entities) => {
       const fieldType = getNamedType(field.type);
       if (
         field.args.length > 0 ||
-        field.deprecationReason ||
+        // Programs written against earlier releases read these ids from the results.
+        (field.deprecationReason && field.name !== 'id') ||
         excludedFields.has(`${type.name}.${field.name}`)
       )
         return [];

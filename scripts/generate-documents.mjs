@@ -6,6 +6,7 @@ import { codegen } from '@graphql-codegen/core';
 import * as typedDocumentNode from '@graphql-codegen/typed-document-node';
 import * as typescriptOperations from '@graphql-codegen/typescript-operations';
 import { buildASTSchema, parse } from 'graphql';
+import { printCacheTypes } from './cache-types.mjs';
 import {
   createDefaultDocuments,
   parseDefaultDocuments,
@@ -77,6 +78,7 @@ const generateClientDocuments = async (schemas) => {
   });
   const text = `import { ready } from '../ready.ts';\n${types}\n${printDefaultDocuments(defaults)}`;
   writeGenerated(file, 'schema.graphql', text);
+  writeGenerated('client/generated/cache-types.ts', 'schema.graphql', printCacheTypes(schemas.schemaAst));
 };
 
 /** @throws Error with the file and position if a document does not match schema.graphql. */

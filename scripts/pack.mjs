@@ -41,6 +41,7 @@ const programs = [
       'migrations',
       'prebuilds',
       'web',
+      'schema.graphql',
       'agent.cjs',
       'install-agent.sh',
       'skep-agent.service',

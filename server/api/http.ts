@@ -1,7 +1,14 @@
 // Serves GraphQL over HTTP and SSE with GraphQL Yoga. https://graphql.github.io/graphql-over-http/
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { DocumentNode, ExecutionArgs, GraphQLError } from 'graphql';
+import {
+  type DocumentNode,
+  type ExecutionArgs,
+  type ExecutionResult,
+  execute,
+  type GraphQLError,
+  subscribe,
+} from 'graphql';
 import { createYoga, type Plugin } from 'graphql-yoga';
 import type { Context } from '../graphql/context.ts';
 import type { AdmitRequest } from './admit-document.ts';
@@ -23,6 +30,25 @@ const securityHeaders = {
   'referrer-policy': 'no-referrer',
 } as const;
 const denyAllPolicy = "default-src 'none'; frame-ancestors 'none'";
+
+/** An error without a path is about the request, such as an invalid variable, and nothing was executed. */
+const withRequestErrorStatus = <Result extends ExecutionResult | AsyncIterable<unknown>>(
+  result: Result,
+): Result => {
+  if ('errors' in result && !('data' in result))
+    for (const error of result.errors ?? []) if (!error.path) error.extensions.http = { status: 400 };
+  return result;
+};
+
+/**
+ * Yoga's own executor takes every object with the key `then` for a promise, such as a result with that alias. The
+ * executor of graphql does not, and WebSockets use it too.
+ */
+const useGraphqlExecutor: Plugin = {
+  onExecute: ({ setExecuteFn }) => setExecuteFn(async (args) => withRequestErrorStatus(await execute(args))),
+  onSubscribe: ({ setSubscribeFn }) =>
+    setSubscribeFn(async (args) => withRequestErrorStatus(await subscribe(args))),
+};
 
 /**
  * A plugin that makes Yoga use the request body that was already read, and Skep's own rules for documents.
@@ -59,7 +85,6 @@ const useParsedRequest = (
   return plugin;
 };
 
-/** @param development enables GraphiQL. It must be false in production. */
 export const createHttpEndpoint = ({
   deps,
   readCredentials,
@@ -68,9 +93,8 @@ export const createHttpEndpoint = ({
   admit,
   origins,
   slowReaders,
-  development,
   log,
-}: TransportDeps & { development: boolean }): HttpEndpoint => {
+}: TransportDeps): HttpEndpoint => {
   const mask = createMaskError(log, deps.counts.error);
   const respondFromCache = createResponseCache({ schema, deps, readDocument, admit });
   const yoga = createYoga<ServerContext, Context>({
@@ -80,10 +104,10 @@ export const createHttpEndpoint = ({
       if ('error' in graphql) throw graphql.error;
       return { ...deps, ...graphql.caller };
     },
-    plugins: [useParsedRequest(readDocument, admit, mask)],
+    plugins: [useGraphqlExecutor, useParsedRequest(readDocument, admit, mask)],
     // `isDev` exposes unexpected errors to clients. By default it depends on NODE_ENV.
     maskedErrors: { isDev: false, maskError: mask },
-    graphiql: development,
+    graphiql: false,
     landingPage: false,
     cors: false,
     multipart: false,
@@ -119,8 +143,11 @@ export const createHttpEndpoint = ({
     // Otherwise nginx holds server-sent events back until its buffer is full.
     if (/text\/event-stream|multipart\/mixed/i.test(request.headers.accept ?? ''))
       response.setHeader('x-accel-buffering', 'no');
-    const isGraphiql = development && request.method === 'GET';
-    if (!isGraphiql) response.setHeader('content-security-policy', denyAllPolicy);
+    response.setHeader('content-security-policy', denyAllPolicy);
+    if (request.method === 'GET' && request.headers.accept?.includes('text/html')) {
+      response.writeHead(302, { location: '/graphiql' }).end();
+      return;
+    }
     if (origins.handleCors(request, response)) return;
     deps.requests
       .during(request.headers, () => handleRequest(request, response))

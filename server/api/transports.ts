@@ -120,7 +120,7 @@ export const createTransports = ({
             ['/session/oidc/end', oidc.end],
           ] as const)
         : []),
-      ['/graphql', createHttpEndpoint({ ...transportDeps, development: config.development })],
+      ['/graphql', createHttpEndpoint(transportDeps)],
       [
         '/session',
         createSessionEndpoint({

@@ -166,7 +166,7 @@ const environment = z.object({
   SKEP_FAILPOINTS: z.string().optional(),
   /** For tests: speed of the clock. */
   SKEP_CLOCK_SPEED: z.string().optional(),
-  /** `development`: serve GraphiQL at `/graphql`. */
+  /** Deprecated, no effect: GraphiQL is always at `/graphiql`. */
   NODE_ENV: z.string().optional(),
 });
 
@@ -195,7 +195,6 @@ export type Config = Omit<NamedSettings, 'tls' | 'metrics' | 'agentUrl'> & {
   oidc: OidcConfig | null;
   otlpUrl: string | null;
   metrics: boolean;
-  development: boolean;
 };
 
 const toFieldName = (name: string): string =>
@@ -254,7 +253,6 @@ export const readConfig = (env: NodeJS.ProcessEnv): Config => {
     tls,
     otlpUrl: data.OTEL_EXPORTER_OTLP_ENDPOINT ?? null,
     metrics: data.SKEP_METRICS === 'yes',
-    development: data.NODE_ENV === 'development',
   };
 };
 

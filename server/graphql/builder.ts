@@ -55,9 +55,12 @@ export const builder = new SchemaBuilder<{
     cursorType: 'String',
     nodeQueryOptions: false,
     nodesQueryOptions: false,
-    pageInfoTypeOptions: projectionFields({
-      itself: ['startCursor', 'endCursor', 'hasNextPage', 'hasPreviousPage'],
-    }),
+    pageInfoTypeOptions: {
+      description: 'The position of a page in its list. Pass `endCursor` as `after` to get the next page.',
+      ...projectionFields({ itself: ['startCursor', 'endCursor', 'hasNextPage', 'hasPreviousPage'] }),
+    },
+    defaultConnectionTypeOptions: { description: 'One page of a list.' },
+    defaultEdgeTypeOptions: { description: 'One item of a page, with its cursor.' },
     edgesFieldOptions: { nullable: false },
     nodeFieldOptions: { nullable: false },
   },
@@ -78,7 +81,7 @@ builder.scalarType('NodeRef', {
   },
 });
 
-builder.queryType({});
+builder.queryType({ description: 'Each field names the permission that it needs.' });
 builder.mutationType({
   description:
     'Each mutation takes one input and returns an operation. A request can contain only one mutation.',
@@ -93,6 +96,13 @@ builder.subscriptionType({
  */
 export const withPermission = (permission: Permission, description: string) =>
   ({ authScopes: { permission }, description: `${description} Permission: ${permission}.` }) as const;
+
+/**
+ * Returns the options of a released `id` field that holds the id of another object. Normalized caches take every `id`
+ * as the identity of its object, and would merge unrelated objects.
+ */
+export const deprecateId = (replacement: string) =>
+  ({ deprecationReason: `Use \`${replacement}\`. This id does not identify the object itself.` }) as const;
 
 /** Converts a map from enum value to description into the `values` option of an enum type. */
 export const toEnumValues = <Name extends string>(descriptions: Readonly<Record<Name, string>>) =>

@@ -34,7 +34,7 @@ describe('the predefined documents', () => {
     const text = texts.get(name) ?? '';
     expect(text).toMatch(/\.\.\.OperationParts/);
     expect(text).toMatch(
-      /fragment OperationParts on Operation \{.* failure \{ code hint message retryable \}/,
+      /fragment OperationParts on Operation \{.* failure \{ code hint message retryable\b/,
     );
     expect(text).toMatch(/fragment OperationParts on Operation \{.* id .* requestId .* state /);
   });

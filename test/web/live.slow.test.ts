@@ -1,5 +1,5 @@
 // The console updates itself, misses no change across a lost connection, and greys out data that is stale.
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, WebSocketRoute } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import {
@@ -87,6 +87,29 @@ describe.skipIf(browserSkipReason)(
       const lines = await during.allTextContents();
       expect(new Set(lines).size).toBe(lines.length);
       expect(await page.getByText('Not connected since').count()).toBe(0);
+    });
+
+    it('subscribes again after a close code that graphql-ws does not retry, and shows who drained a node', async () => {
+      const { page: other, context } = await openBrowserSession(browser);
+      const sockets: WebSocketRoute[] = [];
+      await other.routeWebSocket(/graphql$/, (socket) => {
+        socket.connectToServer();
+        sockets.push(socket);
+      });
+      await signIn(other, `http://127.0.0.1:${relay.port}/nodes/${worker}`, system.server.adminKey);
+      for (const code of [4500, 4429, 1011]) {
+        await other.locator('.side [data-connection=live]').waitFor();
+        const count = sockets.length;
+        await sockets.at(-1)?.close({ code });
+        await until(() => sockets.length > count, 'the console has reconnected');
+        await label('closed', String(code));
+        await other.getByText(`closed=${code}`, { exact: true }).waitFor();
+      }
+      const perform = createPerform(system.server.url, system.server.adminKey);
+      await perform('drainNodes', { nodes: [worker], reason: 'new disk' });
+      await other.getByText(/^Drained by .*new disk/).waitFor();
+      await perform('setNodeAvailability', { nodes: [worker], availability: 'ACTIVE' });
+      await context.close();
     });
 
     it('resumes after a server restart', async () => {

@@ -26,6 +26,7 @@ const Keys = lazy(() => import('./settings/keys.tsx'));
 const Webhooks = lazy(() => import('./settings/webhooks.tsx'));
 const Registries = lazy(() => import('./settings/registries.tsx'));
 const Readiness = lazy(() => import('./readiness/readiness.tsx'));
+const Graphiql = lazy(() => import('./graphiql/graphiql.tsx'));
 const Fleet = lazy(() => import('./fleet/fleet.tsx'));
 const Maintenance = lazy(() => import('./maintenance/maintenance.tsx'));
 
@@ -83,6 +84,7 @@ export const Routes = () => (
       <Route path="/settings/webhooks" component={Webhooks} />
       <Route path="/settings/registries" component={Registries} />
       <Route path="/readiness" component={Readiness} />
+      <Route path="/graphiql" component={Graphiql} />
       <Route path="/fleet" component={Fleet} />
       <Route path="/maintenance" component={Maintenance} />
       <Route path="/activity" component={Activity} />

@@ -1,7 +1,7 @@
 // The GraphQL types for API keys and the viewer.
 
 import { ActorKindEnum } from '../../audit/schema/enums.ts';
-import { builder } from '../../graphql/builder.ts';
+import { builder, deprecateId } from '../../graphql/builder.ts';
 import type { ApiKey } from '../api-keys.ts';
 import { type Permission, permissions, roleNames, roles } from '../permissions.ts';
 import type { Principal } from '../principals.ts';
@@ -55,7 +55,8 @@ export const Viewer = builder.objectRef<Principal>('Viewer').implement({
   description: 'Who sends this request: an API key, or a person who signed in.',
   fields: (t) => ({
     kind: t.expose('kind', { type: ActorKindEnum }),
-    id: t.exposeID('id'),
+    id: t.exposeID('id', deprecateId('actorId')),
+    actorId: t.exposeID('id'),
     name: t.exposeString('name'),
     role: t.expose('role', { type: RoleEnum }),
     permissions: t.stringList({ resolve: (key, _, { principals }) => [...principals.getPermissions(key)] }),

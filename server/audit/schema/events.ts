@@ -7,6 +7,7 @@ import { AuditFilter, matchesAuditFilter } from './filter.ts';
 import { AuditRecordRef } from './record.ts';
 
 const AuditEvent = builder.objectRef<{ cursor: string; record: Row }>('AuditEvent').implement({
+  description: 'A new audit record.',
   fields: (t) => ({
     cursor: t.exposeString('cursor'),
     record: t.expose('record', { type: AuditRecordRef }),

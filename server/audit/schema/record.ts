@@ -1,7 +1,7 @@
 // The GraphQL types for an audit record and its actor, targets, changes and failure.
 
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
-import { builder } from '../../graphql/builder.ts';
+import { builder, deprecateId } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
 import { validatePageSize } from '../../graphql/pagination.ts';
@@ -16,7 +16,8 @@ export const ActorRef = builder.objectRef<Actor>('Actor').implement({
   description: 'Who acted.',
   fields: (t) => ({
     kind: t.expose('kind', { type: ActorKindEnum }),
-    id: t.exposeID('id'),
+    id: t.exposeID('id', deprecateId('actorId')),
+    actorId: t.exposeID('id'),
     name: t.exposeString('name', { description: 'The name at that time.' }),
   }),
 });
@@ -46,7 +47,8 @@ const AuditTargetRef = builder.objectRef<AuditTarget>('AuditTarget').implement({
       description:
         'NODE, HOST, CLUSTER, JOIN_TOKEN, API_KEY, ENROLMENT, OPERATION … More values may be added.',
     }),
-    id: t.exposeID('id', { nullable: true, description: 'Null if the named object was not found.' }),
+    id: t.exposeID('id', { nullable: true, ...deprecateId('targetId') }),
+    targetId: t.exposeID('id', { nullable: true, description: 'Null if the named object was not found.' }),
     name: t.exposeString('name'),
   }),
 });

@@ -29,6 +29,7 @@ export const VerificationRef = builder.objectRef<FullVerification>('AuditVerific
     checked: t.exposeInt('checked', { description: 'Number of valid records.' }),
     head: t.field({
       type: builder.objectRef<{ seq: number; hash: string }>('AuditHead').implement({
+        description: 'The last record of the audit log that was checked.',
         fields: (f) => ({ seq: f.exposeInt('seq'), hash: f.exposeString('hash') }),
       }),
       nullable: true,

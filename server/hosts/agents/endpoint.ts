@@ -128,7 +128,7 @@ export const createAgentEndpoint = ({
       // The socket has no other error listener until its task runs.
       socket.on('error', ignoreError);
       taskQueue.notifyNewConnection();
-      const accept = (handshake: Handshake): void => {
+      const accept = (handshake: Handshake) => {
         socket.off('error', ignoreError);
         if (socket.destroyed) return handshake.end();
         socket.once('close', handshake.end);

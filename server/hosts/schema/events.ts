@@ -10,6 +10,7 @@ import { HostRef } from './host.ts';
 const HostEvent = builder
   .objectRef<ChangeEvent & { subjectId: string; of: HostScalars }>('HostEvent')
   .implement({
+    description: 'A host was enrolled, changed or forgotten.',
     interfaces: [ChangeEventRef],
     fields: (t) => ({
       hostId: t.exposeID('subjectId'),

@@ -32,6 +32,7 @@ const EngineRef = builder.objectRef<Engine>('Engine').implement({
 
 type Address = HostReport['addresses'][number];
 const AddressRef = builder.objectRef<Address>('HostAddress').implement({
+  description: 'An IP address of a host.',
   fields: (t) => ({
     interface: t.exposeString('interface'),
     address: t.exposeString('address'),

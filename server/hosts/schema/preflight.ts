@@ -6,6 +6,7 @@ import { getReadiness } from '../preflight/readiness.ts';
 import { ReadinessRef } from './readiness.ts';
 
 const PreflightHostInput = builder.inputType('PreflightHostInput', {
+  description: 'A host to check, with the addresses that it would use.',
   fields: (t) => ({
     host: t.id({ required: true }),
     advertiseAddr: t.string({

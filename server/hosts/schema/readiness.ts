@@ -1,6 +1,6 @@
 // The GraphQL types for preflight results: hosts, the links between them, and findings.
 
-import { builder, withPermission } from '../../graphql/builder.ts';
+import { builder, deprecateId, withPermission } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { OperationRef } from '../../operations/schema/operation.ts';
 import { probeResults } from '../preflight/probe-ports.ts';
@@ -31,6 +31,7 @@ const FindingSeverityEnum = builder.enumType('FindingSeverity', {
 });
 
 const ReadinessFinding = builder.objectRef<Finding>('ReadinessFinding').implement({
+  description: 'One result of checking whether hosts can form a swarm.',
   fields: (t) => ({
     severity: t.expose('severity', { type: FindingSeverityEnum }),
     code: t.exposeString('code', {
@@ -62,7 +63,8 @@ const currentHostField = {
 const ReadinessHost = builder.objectRef<ReadyHost & { findings: Finding[] }>('ReadinessHost').implement({
   description: 'A host at the time of the check.',
   fields: (t) => ({
-    id: t.exposeID('id', { nullable: true }),
+    id: t.exposeID('id', { nullable: true, ...deprecateId('hostId') }),
+    hostId: t.exposeID('id', { nullable: true }),
     name: t.exposeString('name'),
     host: t.field(currentHostField),
     address: t.exposeString('address', {
@@ -87,7 +89,8 @@ const ReadinessHost = builder.objectRef<ReadyHost & { findings: Finding[] }>('Re
 const ReadinessEnd = builder.objectRef<ReadyHost>('ReadinessEnd').implement({
   description: 'One end of a link.',
   fields: (t) => ({
-    id: t.exposeID('id', { nullable: true }),
+    id: t.exposeID('id', { nullable: true, ...deprecateId('hostId') }),
+    hostId: t.exposeID('id', { nullable: true }),
     name: t.exposeString('name'),
     host: t.field(currentHostField),
   }),

@@ -69,5 +69,6 @@ export const GuardEnum = builder.enumType('Guard', {
 });
 
 export const EventKindEnum = builder.enumType('EventKind', {
+  description: 'Whether the object was added, changed or removed.',
   values: ['ADDED', 'UPDATED', 'REMOVED'] as const,
 });

@@ -11,6 +11,7 @@ const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('Mutat
 });
 
 export const NextStepRef = builder.objectRef<NextStep>('NextStep').implement({
+  description: 'What to do about a problem or a failure.',
   fields: (t) => ({
     text: t.exposeString('text'),
     command: t.exposeString('command', {

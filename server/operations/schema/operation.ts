@@ -2,7 +2,7 @@
 
 import { redact } from '../../../shared/redact.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
-import { builder, withPermission } from '../../graphql/builder.ts';
+import { builder, deprecateId, withPermission } from '../../graphql/builder.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
@@ -15,7 +15,8 @@ export const OperationTargetRef = builder.objectRef<Target>('OperationTarget').i
       description:
         'NODE, HOST, CLUSTER, JOIN_TOKEN, API_KEY, ENROLMENT, OPERATION … More values may be added.',
     }),
-    id: t.exposeID('id', { nullable: true }),
+    id: t.exposeID('id', { nullable: true, ...deprecateId('targetId') }),
+    targetId: t.exposeID('id', { nullable: true }),
     name: t.exposeString('name'),
     state: t.expose('state', { type: TargetStateEnum }),
     failure: t.expose('failure', { type: FailureRef, nullable: true }),
@@ -27,6 +28,7 @@ const parseOlderStepOperationId = ({ detail }: Step): string | null =>
   /^operation (\S+)$/.exec(detail ?? '')?.[1] ?? null;
 
 const StepRef = builder.objectRef<Step>('OperationStep').implement({
+  description: 'One step of an operation.',
   fields: (t) => ({
     name: t.exposeString('name'),
     target: t.exposeID('target', { nullable: true, description: 'Id of the target. Null: all targets.' }),
@@ -65,6 +67,7 @@ const GuardResult = builder.objectRef<Guard>('GuardResult').implement({
 });
 
 export const WarningRef = builder.objectRef<Warning>('Warning').implement({
+  description: 'Something to know about a change that does not prevent it.',
   fields: (t) => ({
     code: t.exposeString('code', {
       description: 'Does not change between versions. More values may be added.',
@@ -75,6 +78,7 @@ export const WarningRef = builder.objectRef<Warning>('Warning').implement({
 });
 
 const ProgressRef = builder.objectRef<Progress>('Progress').implement({
+  description: 'How much of an operation is done.',
   fields: (t) => ({ done: t.exposeInt('done'), total: t.exposeInt('total'), unit: t.exposeString('unit') }),
 });
 

@@ -34,9 +34,17 @@ export const createReadHints = ({
   let pending = createPendingReads();
   const nodeStates = new Map<string, string>();
 
+  const markedNodes = new Set<string | null>();
+  /** Agents reconnect in batches of hundreds, so one pass over the tasks serves all nodes of a batch. */
   const markNodeTasks = (nodeId: string): void => {
+    if (markedNodes.size === 0) queueMicrotask(flushMarkedNodes);
+    markedNodes.add(nodeId);
+  };
+  const flushMarkedNodes = (): void => {
     for (const task of state.tasks(clusterId))
-      if (task.nodeId === nodeId && task.serviceId) pending.taskServices.add(task.serviceId);
+      if (markedNodes.has(task.nodeId) && task.serviceId) pending.taskServices.add(task.serviceId);
+    markedNodes.clear();
+    wakeIfPending();
   };
   const wakeIfPending = (): void => {
     if (pending.kinds.size + pending.services.size + pending.taskServices.size > 0) wakeSignal.wake();

@@ -7,7 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startPostgres } from '../../../lab/postgres.ts';
 import { startServer } from '../../../lab/processes.ts';
+import { at } from '../../support/at.ts';
+import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../../support/browser.ts';
+import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
+import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -89,6 +93,11 @@ describe('each package', () => {
     expect(unit).toBe(readFileSync(join(root, `packages/systemd/${name}.service`), 'utf8'));
   });
 
+  it.each(['skep-server', '@skep/client'])('%s has the schema', (name) => {
+    const schema = readFileSync(join(whereIs(name), 'node_modules', name, 'schema.graphql'), 'utf8');
+    expect(schema).toBe(readFileSync(join(root, 'schema.graphql'), 'utf8'));
+  });
+
   it('skep-agent refuses to start without a server, and names what is missing', () => {
     const { status, stderr } = run(whereIs('skep-agent'), 'skep-agent');
     expect(status).toBe(2);
@@ -122,6 +131,51 @@ describe('server and agents that npm installed, on SIMULATED engines', () => {
     expect(verifyAudit.ok).toBe(true);
     const page = await fetch(new URL('/', system.server.url));
     expect(await page.text()).toContain('<title>Skep</title>');
+  });
+
+  it.skipIf(browserSkipReason)('GraphiQL runs its examples without a request to another server', async () => {
+    const browser = await openBrowser();
+    onTestFinished(() => browser.close());
+    const { page, faults } = await openBrowserSession(browser);
+    const hosts = new Set<string>();
+    page.on(
+      'request',
+      (request) => request.url().startsWith('data:') || hosts.add(new URL(request.url()).host),
+    );
+    let isSubscribed = false;
+    page.on('websocket', (socket) => {
+      hosts.add(new URL(socket.url()).host);
+      socket.on('framesent', ({ payload }) => {
+        isSubscribed ||= payload.includes('WatchNodes');
+      });
+    });
+    // A browser that opens the address of the API is asked to sign in, and then sees GraphiQL.
+    await signIn(page, system.server.url, system.server.adminKey);
+    const result = page.getByRole('region', { name: 'Result Window' });
+    const runExample = async (name: string): Promise<void> => {
+      await page.locator('.graphiql-tab-button', { hasText: name }).click();
+      await page.getByRole('region', { name: 'Query Editor' }).getByText(name).waitFor();
+      await page.locator('.graphiql-execute-button').click();
+    };
+    const { hostname } = at(system.members, 1).host;
+    await runExample('ListNodes');
+    await result.getByText(hostname).waitFor();
+
+    await runExample('WatchNodes');
+    await until(() => isSubscribed, 'the subscription is sent');
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    await perform('drainNodes', { nodes: [hostname], reason: 'new disk' });
+    await result.getByText('DRAIN').waitFor();
+
+    await runExample('WhoChangedNodes');
+    await result.getByText('new disk').waitFor();
+    await page.getByRole('button', { name: 'Show Documentation Explorer' }).click();
+    await page.getByRole('link', { name: 'Subscription', exact: true }).waitFor();
+    expect([...hosts]).toEqual([new URL(system.server.url).host]);
+    expect(faults).toEqual([]);
+    expect(
+      await page.evaluate(() => Object.keys(localStorage).filter((key) => !key.startsWith('skep'))),
+    ).toEqual([]);
   });
 
   it('the server starts with PostgreSQL too', async () => {

@@ -11,6 +11,8 @@ export type MatrixEntry = {
 };
 
 const dryRun = 'dryRun: true';
+/** An unknown id matches nothing, whereas an unknown name is an error. */
+const unknownId = '0'.repeat(25);
 const nodes = 'nodes: ["nosuch"], cluster: "nosuch"';
 const operation = '{ state failure { code } }';
 const stackFiles = 'files: [{ name: "a.yml", content: "services: {web: {image: x}}" }]';
@@ -28,9 +30,9 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     hosts: { permission: 'host:read', selection: 'hosts { totalCount }' },
     host: { permission: 'host:read', selection: 'host(id: "nosuch") { id }' },
     rejectedAgents: { permission: 'host:read', selection: 'rejectedAgents { hostname }' },
-    secrets: { permission: 'cluster:read', selection: 'secrets(cluster: "nosuch") { totalCount }' },
-    configs: { permission: 'cluster:read', selection: 'configs(cluster: "nosuch") { totalCount }' },
-    networks: { permission: 'cluster:read', selection: 'networks(cluster: "nosuch") { totalCount }' },
+    secrets: { permission: 'cluster:read', selection: `secrets(cluster: "${unknownId}") { totalCount }` },
+    configs: { permission: 'cluster:read', selection: `configs(cluster: "${unknownId}") { totalCount }` },
+    networks: { permission: 'cluster:read', selection: `networks(cluster: "${unknownId}") { totalCount }` },
     network: { permission: 'cluster:read', selection: 'network(id: "nosuch", cluster: "nosuch") { id }' },
     registryCredentials: { permission: 'cluster:read', selection: 'registryCredentials { registry }' },
     operations: { permission: 'operation:read', selection: 'operations { edges { node { id } } }' },
@@ -38,30 +40,30 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     auditLog: { permission: 'audit:read', selection: 'auditLog(first: 1) { edges { node { seq } } }' },
     verifyAudit: { permission: 'audit:read', selection: 'verifyAudit { ok }' },
     auditHead: { permission: 'audit:read', selection: 'auditHead { seq }' },
-    services: { permission: 'cluster:read', selection: 'services(cluster: "nosuch") { totalCount }' },
+    services: { permission: 'cluster:read', selection: `services(cluster: "${unknownId}") { totalCount }` },
     service: { permission: 'cluster:read', selection: 'service(id: "nosuch", cluster: "nosuch") { id }' },
-    logs: { permission: 'log:read', selection: 'logs(cluster: "nosuch", service: "x") { before }' },
+    logs: { permission: 'log:read', selection: `logs(cluster: "${unknownId}", service: "x") { before }` },
     problems: { permission: 'cluster:read', selection: 'problems { id }' },
-    stacks: { permission: 'cluster:read', selection: 'stacks(cluster: "nosuch") { name }' },
+    stacks: { permission: 'cluster:read', selection: `stacks(cluster: "${unknownId}") { name }` },
     stackVersions: {
       permission: 'cluster:read',
-      selection: 'stackVersions(cluster: "nosuch", stack: "x") { number }',
+      selection: `stackVersions(cluster: "${unknownId}", stack: "x") { number }`,
     },
     serviceVersions: {
       permission: 'cluster:read',
-      selection: 'serviceVersions(cluster: "nosuch", service: "x") { number }',
+      selection: `serviceVersions(cluster: "${unknownId}", service: "x") { number }`,
     },
     versionContent: {
       permission: 'service:write',
-      selection: 'versionContent(cluster: "nosuch", kind: STACK, name: "x", number: 1) { folder }',
+      selection: `versionContent(cluster: "${unknownId}", kind: STACK, name: "x", number: 1) { folder }`,
     },
     versionDiff: {
       permission: 'service:write',
-      selection: 'versionDiff(cluster: "nosuch", kind: STACK, name: "x", from: 1, to: 2) { name }',
+      selection: `versionDiff(cluster: "${unknownId}", kind: STACK, name: "x", from: 1, to: 2) { name }`,
     },
     planStack: {
       permission: 'service:write',
-      selection: `planStack(input: { cluster: "nosuch", stack: "x", ${stackFiles} }) { steps { name } }`,
+      selection: `planStack(input: { cluster: "${unknownId}", stack: "x", ${stackFiles} }) { steps { name } }`,
     },
     planFleet: {
       permission: 'cluster:read',
@@ -381,7 +383,7 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     configChanged: { permission: 'cluster:read', selection: 'configChanged(after: $after) { cursor }' },
     logLines: {
       permission: 'log:read',
-      selection: 'logLines(cluster: "nosuch", service: "x", after: $after) { cursor }',
+      selection: `logLines(cluster: "${unknownId}", service: "x", after: $after) { cursor }`,
     },
     problemChanged: { permission: 'cluster:read', selection: 'problemChanged(after: $after) { cursor }' },
     driftChanged: { permission: 'cluster:read', selection: 'driftChanged(after: $after) { cursor }' },

@@ -205,9 +205,9 @@ it('every response forbids caching, MIME sniffing, framing and referrers', async
   }
 });
 
-it('there is no HTML page, tracing or debugging', async () => {
-  const page = await send(server, { method: 'GET', headers: { accept: 'text/html' }, key: null });
-  expect({ status: page.status, text: page.text }).toEqual({ status: 406, text: '' });
+it('there is no HTML page, tracing or debugging, and a browser is sent to the console', async () => {
+  const page = await fetch(server.url, { headers: { accept: 'text/html' }, redirect: 'manual' });
+  expect([page.status, page.headers.get('location'), await page.text()]).toEqual([302, '/graphiql', '']);
   const traced = await send(server, {
     body: typename,
     headers: { 'x-apollo-tracing': '1', 'apollo-query-plan-experimental': '1', 'x-debug': '1' },
@@ -261,4 +261,11 @@ describe('pages of other origins', () => {
 
 it('the log has no stack trace from any of this', () => {
   expect(readFileSync(server.logPath, 'utf8')).not.toMatch(/"level":"(error|fatal)"/);
+});
+
+describe('an alias named then', () => {
+  it('is not taken for the method of a promise', async () => {
+    const { text } = await send(server, { body: json({ query: '{ then: viewer { then: role } }' }) });
+    expect(text).toBe('{"data":{"then":{"then":"ADMIN"}}}');
+  });
 });

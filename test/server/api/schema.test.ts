@@ -33,6 +33,13 @@ describe('the printed schemas', () => {
     expect(silent).toEqual([]);
   });
 
+  it('describe every type', () => {
+    const schema = buildSchema(readFileSync(join(checkout, 'schema.graphql'), 'utf8'));
+    expect(
+      Object.values(schema.getTypeMap()).flatMap(({ name, description }) => (description ? [] : name)),
+    ).toEqual([]);
+  });
+
   it('have no Node interface, because Node is a swarm node', () => {
     expect(readFileSync(join(checkout, 'schema.graphql'), 'utf8')).not.toMatch(/interface Node/);
   });

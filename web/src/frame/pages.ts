@@ -30,6 +30,7 @@ export const pageGroups: readonly (readonly PageLink[])[] = [
   ],
   [
     { href: '/activity', title: 'Activity', icon: 'activity', shortcut: 'a' },
+    { href: '/graphiql', title: 'API', icon: 'shell' },
     { href: '/settings', title: 'Settings', icon: 'settings' },
   ],
 ];

@@ -20,6 +20,8 @@ export const claimBrowserStorage = (userId: string): void => {
   }
 };
 
+export const hasBrowserStorageOwner = (): boolean => localStorage.getItem(ownerKey) !== null;
+
 const removeSkepKeys = (storage: Storage): void => {
   for (const key of Object.keys(storage)) if (key.startsWith('skep')) storage.removeItem(key);
 };

@@ -1,5 +1,5 @@
 // GraphQL types for a fleet plan, its differences and its steps.
-import { builder } from '../../../graphql/builder.ts';
+import { builder, deprecateId } from '../../../graphql/builder.ts';
 import type { Difference, FleetPlan, FleetStep, UndeclaredObject } from '../fleet-plan.ts';
 import { FleetKindEnum } from './enums.ts';
 
@@ -7,7 +7,8 @@ export const FleetDifferenceRef = builder.objectRef<Difference>('FleetDifference
   description: 'A difference between a cluster and its fleet document.',
   fields: (t) => ({
     kind: t.expose('kind', { type: FleetKindEnum }),
-    id: t.exposeID('id', { nullable: true, description: 'Null if it does not exist yet.' }),
+    id: t.exposeID('id', { nullable: true, ...deprecateId('objectId') }),
+    objectId: t.exposeID('id', { nullable: true, description: 'Null if it does not exist yet.' }),
     name: t.exposeString('name', { description: 'For a node: its host’s name.' }),
     path: t.exposeString('path', {
       description: '`role`, `labels.zone`, `image` … Empty if the whole object is missing.',
@@ -53,7 +54,8 @@ const FleetUndeclaredRef = builder.objectRef<UndeclaredObject>('FleetUndeclared'
   description: 'An object that the fleet document does not mention. Skep does not change it.',
   fields: (t) => ({
     kind: t.expose('kind', { type: FleetKindEnum }),
-    id: t.exposeID('id'),
+    id: t.exposeID('id', deprecateId('objectId')),
+    objectId: t.exposeID('id'),
     name: t.exposeString('name', { description: 'For a node: its hostname.' }),
   }),
 });

@@ -1,5 +1,5 @@
 // GraphQL types for log lines, and the arguments that select whose logs are read.
-import { builder, type FieldArgBuilder } from '../../../graphql/builder.ts';
+import { builder, deprecateId, type FieldArgBuilder } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { findCluster, listClustersInScope } from '../../../swarm/clusters/find.ts';
@@ -16,7 +16,8 @@ const StreamEnum = builder.enumType('LogStream', {
 const LogTaskRef = builder.objectRef<PlacedTask>('LogTask').implement({
   description: 'The task that wrote a line.',
   fields: (t) => ({
-    id: t.exposeID('id'),
+    id: t.exposeID('id', deprecateId('taskId')),
+    taskId: t.exposeID('id'),
     serviceId: t.exposeID('serviceId'),
     service: t.exposeString('service', { description: 'Name of its service.' }),
     slot: t.exposeInt('slot', { nullable: true, description: 'Null for global services.' }),

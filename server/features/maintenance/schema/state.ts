@@ -1,5 +1,5 @@
 // GraphQL types for the progress of a rolling maintenance, which its operation stores per node.
-import { builder, withPermission } from '../../../graphql/builder.ts';
+import { builder, deprecateId, withPermission } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { AvailabilityEnum } from '../../../swarm/nodes/schema/enums.ts';
 import { getMaintenancePlan } from '../control.ts';
@@ -9,7 +9,8 @@ import { MaintenancePhaseEnum } from './enums.ts';
 const MaintenanceNode = builder.objectRef<NodeMaintenance & { id: string }>('MaintenanceNode').implement({
   description: 'A node whose maintenance has begun. The operation’s `targets` show its result.',
   fields: (t) => ({
-    id: t.exposeID('id', { description: 'Id of the node.' }),
+    id: t.exposeID('id', { ...deprecateId('nodeId') }),
+    nodeId: t.exposeID('id', { description: 'Id of the node.' }),
     phase: t.expose('phase', { type: MaintenancePhaseEnum, description: 'The current or last phase.' }),
     earlier: t.expose('earlier', {
       type: AvailabilityEnum,

@@ -1,5 +1,5 @@
 // GraphQL types for a problem, with its cause and next step.
-import { builder, toEnumValues } from '../../../graphql/builder.ts';
+import { builder, deprecateId, toEnumValues } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
 import { type Problem, type ProblemSubject, problemKinds, severities } from '../problem.ts';
 
@@ -9,12 +9,15 @@ export const SeverityEnum = builder.enumType('ProblemSeverity', {
   values: severities,
 });
 const KindEnum = builder.enumType('ProblemKind', {
+  description: 'What is wrong. More values may be added.',
   values: toEnumValues(problemKinds),
 });
 const SubjectRef = builder.objectRef<ProblemSubject>('ProblemSubject').implement({
+  description: 'The object that has a problem.',
   fields: (t) => ({
     kind: t.exposeString('kind', { description: 'CLUSTER, SERVICE, NODE, HOST or SERVER.' }),
-    id: t.exposeID('id'),
+    id: t.exposeID('id', deprecateId('subjectId')),
+    subjectId: t.exposeID('id'),
     name: t.exposeString('name'),
   }),
 });

@@ -5,6 +5,7 @@ import { RegistryCredentialsInput } from '../../../swarm/registries/schema/regis
 import { ValueEncodingEnum } from '../../../swarm/secrets/schema/enums.ts';
 
 const StackFileInput = builder.inputType('StackFileInput', {
+  description: 'A stack file, or a file that it references.',
   fields: (t) => ({
     name: t.string({ required: true, description: 'For messages, such as `stack.yml`.' }),
     content: t.string({ required: true }),
@@ -19,6 +20,7 @@ const StackAttachmentInput = builder.inputType('StackAttachmentInput', {
   }),
 });
 const StackVariableInput = builder.inputType('StackVariableInput', {
+  description: 'A variable for interpolation in stack files.',
   fields: (t) => ({ name: t.string({ required: true }), value: t.string({ required: true }) }),
 });
 
@@ -73,7 +75,10 @@ export const sourceFields = (t: InputFields) => ({
   }),
 });
 
-export const PlanStackInput = builder.inputType('PlanStackInput', { fields: sourceFields });
+export const PlanStackInput = builder.inputType('PlanStackInput', {
+  description: 'The input of `planStack`.',
+  fields: sourceFields,
+});
 
 export const FleetStackInput = builder.inputType('FleetStackInput', {
   description: 'The files of a stack that a fleet document names.',

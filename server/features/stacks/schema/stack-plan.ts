@@ -2,7 +2,7 @@
 
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';
-import { builder } from '../../../graphql/builder.ts';
+import { builder, deprecateId } from '../../../graphql/builder.ts';
 import { OperationRef, WarningRef } from '../../../operations/schema/operation.ts';
 import type { DeploymentPlan } from '../plan-deployment.ts';
 import { getStackReport, type StackReport } from '../report.ts';
@@ -13,6 +13,7 @@ const StackStepKindEnum = builder.enumType('StackStepKind', {
   values: ['NETWORK', 'SECRET', 'CONFIG', 'SERVICE'] as const,
 });
 const StackStepActionEnum = builder.enumType('StackStepAction', {
+  description: 'What a step of a stack plan does.',
   values: {
     CREATE: {},
     UPDATE: {},
@@ -38,10 +39,12 @@ const StackRemarkRef = builder.objectRef<Diagnostic>('StackRemark').implement({
 });
 
 const StackStepRef = builder.objectRef<StepSummary>('StackStep').implement({
+  description: 'One step of a stack plan.',
   fields: (t) => ({
     kind: t.expose('kind', { type: StackStepKindEnum }),
     name: t.exposeString('name'),
-    id: t.exposeID('id', { nullable: true, description: 'Null if it does not exist yet.' }),
+    id: t.exposeID('id', { nullable: true, ...deprecateId('objectId') }),
+    objectId: t.exposeID('id', { nullable: true, description: 'Null if it does not exist yet.' }),
     action: t.expose('does', { type: StackStepActionEnum }),
     writes: t.boolean({
       description: 'Whether anything is sent to Docker, if only credentials.',

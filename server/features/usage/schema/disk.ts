@@ -15,6 +15,7 @@ const DiskPartRef = builder.objectRef<DiskCategory>('DiskPart').implement({
   }),
 });
 const HostVolumeRef = builder.objectRef<HostDisk['volumes']['named'][number]>('HostVolume').implement({
+  description: 'A volume on a host.',
   fields: (t) => ({
     name: t.exposeString('name'),
     bytes: t.exposeFloat('bytes', { nullable: true, description: 'Null: its driver cannot tell.' }),
@@ -47,6 +48,7 @@ builder.objectField(HostRef, 'disk', (t) =>
 );
 
 const PrunedImageRef = builder.objectRef<HostPrune['images'][number]>('PrunedImage').implement({
+  description: 'An image that pruning removes.',
   fields: (t) => ({
     name: t.exposeString('name', { description: 'Its id, if it has no name.' }),
     bytes: t.exposeFloat('bytes', {

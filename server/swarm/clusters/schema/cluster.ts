@@ -14,6 +14,7 @@ import { UnlockKeyRef } from './unlock-key.ts';
 import { WatcherRef } from './watcher.ts';
 
 const CountsRef = builder.objectRef<Cluster>('ClusterCounts').implement({
+  description: 'Numbers of a cluster’s nodes, by role and state.',
   ...projectionFields({ itself: ['nodes', 'ready', 'managers', 'active'] }),
   fields: (t) => ({
     nodes: t.int({ resolve: ({ nodes }) => nodes.size }),

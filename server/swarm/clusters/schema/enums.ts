@@ -4,7 +4,10 @@ import type { clusterStates } from '../cluster.ts';
 import { reminderCodes } from '../health/reminders.ts';
 import { memberships } from '../observe/host-membership.ts';
 
-export const NodeRoleEnum = builder.enumType('NodeRole', { values: ['MANAGER', 'WORKER'] as const });
+export const NodeRoleEnum = builder.enumType('NodeRole', {
+  description: 'Whether a node manages the swarm or only runs tasks.',
+  values: ['MANAGER', 'WORKER'] as const,
+});
 export const ClusterStateEnum = builder.enumType('ClusterState', {
   description: 'More values may be added.',
   values: {

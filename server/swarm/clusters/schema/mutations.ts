@@ -51,6 +51,7 @@ operationMutation('forgetCluster', {
   fields: (t) => ({ cluster: t.id({ required: true }) }),
 });
 const ExternalCaInput = builder.inputType('ExternalCaInput', {
+  description: 'An external CA that signs the certificates of nodes.',
   fields: (t) => ({
     url: t.string({ required: true }),
     protocol: t.string({ description: 'Only cfssl, the default.' }),

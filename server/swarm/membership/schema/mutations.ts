@@ -7,6 +7,7 @@ import { AvailabilityEnum } from '../../nodes/schema/enums.ts';
 import { LabelInput, nodesFields } from '../../nodes/schema/inputs.ts';
 
 const JoinHostInput = builder.inputType('JoinHostInput', {
+  description: 'A host to join, with its addresses.',
   fields: (t) => ({
     host: t.id({ required: true }),
     advertiseAddr: t.string({

@@ -4,6 +4,7 @@ import { operationMutation } from '../../../operations/schema/operation-mutation
 import { LabelInput } from '../../nodes/schema/inputs.ts';
 
 const NetworkSubnetInput = builder.inputType('NetworkSubnetInput', {
+  description: 'An address range for a new network.',
   fields: (t) => ({
     subnet: t.string({ required: true, description: 'As a CIDR, such as 10.20.0.0/24.' }),
     gateway: t.string({ description: 'An address in the subnet. Default: the first.' }),

@@ -1,7 +1,7 @@
 // The Network type and its nested types.
 
 import type { AttachedService, Network, Subnet } from '../../../../protocol/results/networks.ts';
-import { builder, withPermission } from '../../../graphql/builder.ts';
+import { builder, deprecateId, withPermission } from '../../../graphql/builder.ts';
 import { totalCountField } from '../../../graphql/pagination.ts';
 import { getHostClusterId } from '../../../hosts/host.ts';
 import { getKernelFeatureState } from '../../../hosts/kernel.ts';
@@ -16,6 +16,7 @@ import { listAttachedServices } from '../network.ts';
 export type NetworkView = Network & { clusterId: string; services: readonly AttachedService[] };
 
 const SubnetRef = builder.objectRef<Subnet>('NetworkSubnet').implement({
+  description: 'An address range of a network.',
   fields: (t) => ({
     subnet: t.exposeString('subnet', { description: 'In CIDR notation.' }),
     gateway: t.exposeString('gateway', { nullable: true }),
@@ -71,7 +72,8 @@ const NetworkServiceRef = builder
   .implement({
     description: 'A service attached to a network.',
     fields: (t) => ({
-      id: t.id({ resolve: ({ service }) => service.id }),
+      id: t.id({ ...deprecateId('serviceId'), resolve: ({ service }) => service.id }),
+      serviceId: t.id({ resolve: ({ service }) => service.id }),
       name: t.string({ resolve: ({ service }) => service.name }),
       virtualIp: t.string({
         nullable: true,

@@ -11,5 +11,6 @@ export const NodeStateEnum = builder.enumType('NodeState', {
   values: ['UNKNOWN', 'DOWN', 'READY', 'DISCONNECTED'] as const,
 });
 export const ReachabilityEnum = builder.enumType('Reachability', {
+  description: 'Whether the other managers reach a manager.',
   values: ['UNKNOWN', 'UNREACHABLE', 'REACHABLE'] as const,
 });

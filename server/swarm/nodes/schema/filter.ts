@@ -6,6 +6,7 @@ import type { nodeOrderFields } from '../list.ts';
 import { AvailabilityEnum, NodeStateEnum, ReachabilityEnum } from './enums.ts';
 
 const LabelFilter = builder.inputType('LabelFilter', {
+  description: 'Matches a label by its key, and optionally its value.',
   fields: (t) => ({
     key: t.string({ required: true }),
     value: t.string({ description: 'Null: any value.' }),
@@ -25,9 +26,11 @@ export const NodeFilterInput = builder.inputType('NodeFilter', {
   }),
 });
 export const NodeOrderInput = builder.inputType('NodeOrder', {
+  description: 'How to sort nodes.',
   fields: (t) => ({
     field: t.field({
       type: builder.enumType('NodeOrderField', {
+        description: 'What to sort nodes by.',
         values: [
           'HOSTNAME',
           'ID',
@@ -41,7 +44,10 @@ export const NodeOrderInput = builder.inputType('NodeOrder', {
       required: true,
     }),
     direction: t.field({
-      type: builder.enumType('Direction', { values: ['ASC', 'DESC'] as const }),
+      type: builder.enumType('Direction', {
+        description: 'A sort order: ascending or descending.',
+        values: ['ASC', 'DESC'] as const,
+      }),
       required: true,
     }),
   }),

@@ -3,6 +3,7 @@ import { builder } from '../../../graphql/builder.ts';
 import type { InputFields } from '../../../operations/schema/operation-mutation.ts';
 
 export const LabelInput = builder.inputType('LabelInput', {
+  description: 'A label to set.',
   fields: (t) => ({
     key: t.string({
       required: true,

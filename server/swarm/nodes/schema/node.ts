@@ -13,6 +13,7 @@ import { AvailabilityEnum, NodeStateEnum, ReachabilityEnum } from './enums.ts';
 import { TaskRef } from './task.ts';
 
 export const LabelRef = builder.objectRef<{ key: string; value: string }>('Label').implement({
+  description: 'A key and its value.',
   ...projectionFields({ itself: ['key', 'value'] }),
   fields: (t) => ({
     key: t.exposeString('key'),
@@ -34,6 +35,7 @@ const ManagerStatusRef = builder
     }),
   });
 const NodeStatusRef = builder.objectRef<NodeView['status']>('NodeStatus').implement({
+  description: 'Whether the managers hear from a node.',
   ...projectionFields({ itself: ['state', 'message', 'address'] }),
   fields: (t) => ({
     state: t.expose('state', { type: NodeStateEnum }),
@@ -42,14 +44,17 @@ const NodeStatusRef = builder.objectRef<NodeView['status']>('NodeStatus').implem
   }),
 });
 const PlatformRef = builder.objectRef<NodeView['platform']>('Platform').implement({
+  description: 'The operating system and CPU architecture of a node.',
   ...projectionFields({ itself: ['os', 'architecture'] }),
   fields: (t) => ({ os: t.exposeString('os'), architecture: t.exposeString('architecture') }),
 });
 const ResourcesRef = builder.objectRef<NodeView['resources']>('Resources').implement({
+  description: 'The CPUs and memory of a node.',
   ...projectionFields({ itself: ['cpus', 'memoryBytes'] }),
   fields: (t) => ({ cpus: t.exposeFloat('cpus'), memoryBytes: t.exposeFloat('memoryBytes') }),
 });
 const PluginRef = builder.objectRef<NodeView['plugins'][number]>('Plugin').implement({
+  description: 'A plugin of a node’s engine.',
   ...projectionFields({ itself: ['type', 'name'] }),
   fields: (t) => ({
     type: t.exposeString('type', { description: 'Network, Volume, Log, Authorization.' }),

@@ -1,6 +1,6 @@
 // Subscriptions for networks, secrets and configs that were added, removed or relabelled.
 
-import { builder } from '../../../graphql/builder.ts';
+import { builder, deprecateId } from '../../../graphql/builder.ts';
 import {
   addChangeSubscription,
   type ChangeEvent,
@@ -16,7 +16,8 @@ const addObjectSubscription = (name: 'Network' | 'Secret' | 'Config', descriptio
     interfaces: [ChangeEventRef],
     description,
     fields: (t) => ({
-      id: t.id({ description: `Id of the ${noun}.`, resolve: ({ of }) => of.id }),
+      id: t.id({ ...deprecateId(`${noun}Id`), resolve: ({ of }) => of.id }),
+      [`${noun}Id`]: t.id({ resolve: ({ of }) => of.id }),
       name: t.string({ resolve: ({ of }) => of.name }),
       clusterId: t.id({ resolve: ({ of }) => of.clusterId }),
       labels: t.field({

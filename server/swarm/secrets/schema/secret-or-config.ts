@@ -1,7 +1,7 @@
 // The GraphQL types for secrets and configs.
 
 import type { UsingService } from '../../../../protocol/results/secrets.ts';
-import { builder } from '../../../graphql/builder.ts';
+import { builder, deprecateId } from '../../../graphql/builder.ts';
 import { totalCountField } from '../../../graphql/pagination.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
@@ -19,7 +19,8 @@ export type SecretOrConfigView = {
 const UsingServiceRef = builder.objectRef<{ service: UsingService; objectId: string }>('KeptUser').implement({
   description: 'A service that uses a secret or config.',
   fields: (t) => ({
-    id: t.id({ resolve: ({ service }) => service.id }),
+    id: t.id({ ...deprecateId('serviceId'), resolve: ({ service }) => service.id }),
+    serviceId: t.id({ resolve: ({ service }) => service.id }),
     name: t.string({ resolve: ({ service }) => service.name }),
     files: t.stringList({
       description: 'Where containers find it: a path, or for a secret a name under /run/secrets.',

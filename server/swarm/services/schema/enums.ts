@@ -11,6 +11,7 @@ export const ServiceModeEnum = builder.enumType('ServiceMode', {
   } as const,
 });
 export const MountTypeEnum = builder.enumType('MountType', {
+  description: 'What is mounted, as in `docker service create --mount type=`.',
   values: {
     BIND: { description: 'A folder of the host. Requires the permission service:privileged.' },
     VOLUME: { description: 'A named or anonymous volume on the node.' },
@@ -25,15 +26,18 @@ export const EndpointModeEnum = builder.enumType('EndpointMode', {
   } as const,
 });
 export const PortModeEnum = builder.enumType('PortMode', {
+  description: 'Whether a port is published on every node, or only where a task runs.',
   values: {
     INGRESS: { description: 'On every node, through the routing mesh. Needs IPVS.' },
     HOST: { description: 'Only on the nodes that run a task.' },
   } as const,
 });
 export const PortProtocolEnum = builder.enumType('PortProtocol', {
+  description: 'The transport protocol of a port.',
   values: { TCP: {}, UDP: {}, SCTP: {} } as const,
 });
 export const RestartConditionEnum = builder.enumType('RestartCondition', {
+  description: 'When Swarm replaces a task that has ended.',
   values: {
     NONE: {},
     ON_FAILURE: {},
@@ -49,5 +53,6 @@ export const UpdateFailureActionEnum = builder.enumType('UpdateFailureAction', {
   } as const,
 });
 export const UpdateOrderEnum = builder.enumType('UpdateOrder', {
+  description: 'Whether an update stops the old task or starts the new one first.',
   values: { STOP_FIRST: {}, START_FIRST: {} } as const,
 });

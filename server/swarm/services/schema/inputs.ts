@@ -13,6 +13,7 @@ import {
 } from './enums.ts';
 
 export const EnvInput = builder.inputType('EnvironmentVariableInput', {
+  description: 'An environment variable to set.',
   fields: (t) => ({
     name: t.string({ required: true }),
     value: t.string({ description: 'May be a secret: it is not recorded or logged. Default: empty.' }),
@@ -55,6 +56,7 @@ const ResourcesInput = builder.inputType('ServiceResourcesInput', {
   }),
 });
 const RestartInput = builder.inputType('RestartPolicyInput', {
+  description: 'How Swarm should replace tasks that have ended.',
   fields: (t) => ({
     condition: t.field({ type: RestartConditionEnum }),
     delaySeconds: t.float(),
@@ -76,6 +78,7 @@ const PolicyInput = builder.inputType('UpdatePolicyInput', {
   }),
 });
 const PortInput = builder.inputType('PublishedPortInput', {
+  description: 'A port to publish.',
   fields: (t) => ({
     target: t.int({ required: true, description: 'Port in the container.' }),
     published: t.int({ description: 'Default: Docker chooses a port from 30000.' }),
@@ -128,6 +131,7 @@ export const serviceSpecFields = (t: InputFields) => ({
 });
 
 export const ServiceScaleInput = builder.inputType('ServiceScaleInput', {
+  description: 'A service and its new number of replicas.',
   fields: (t) => ({
     service: t.string({ required: true, description: 'Id or exact name.' }),
     replicas: t.int({ required: true }),

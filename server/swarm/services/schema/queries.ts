@@ -11,6 +11,7 @@ import { ServiceModeEnum } from './enums.ts';
 import { ServiceConnection, ServiceRef, type ServiceView } from './swarm-service.ts';
 
 const ServiceLabelFilterInput = builder.inputType('ServiceLabelFilter', {
+  description: 'Matches a service label by its key, and optionally its value.',
   fields: (t) => ({
     key: t.string({ required: true }),
     value: t.string({ description: 'Null: any value.' }),

@@ -1,5 +1,5 @@
 // The GraphQL types of a Docker service.
-import { builder } from '../../../graphql/builder.ts';
+import { builder, deprecateId } from '../../../graphql/builder.ts';
 import { totalCountField } from '../../../graphql/pagination.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
@@ -16,6 +16,7 @@ const nullable = { nullable: true } as const;
 type ServiceField<Name extends keyof Service> = NonNullable<Service[Name]>;
 
 const EnvRef = builder.objectRef<{ name: string; value: string | null }>('EnvironmentVariable').implement({
+  description: 'An environment variable of a service.',
   fields: (t) => ({
     name: t.exposeString('name'),
     value: t.string({
@@ -28,6 +29,7 @@ const EnvRef = builder.objectRef<{ name: string; value: string | null }>('Enviro
   }),
 });
 const MountRef = builder.objectRef<ServiceField<'mounts'>[number]>('Mount').implement({
+  description: 'A volume, host path or tmpfs in the containers of a service.',
   fields: (t) => ({
     type: t.string({
       description: 'BIND, VOLUME, TMPFS, or another of Docker’s types in capitals.',
@@ -41,7 +43,8 @@ const MountRef = builder.objectRef<ServiceField<'mounts'>[number]>('Mount').impl
 const FileRef = builder.objectRef<ServiceField<'secrets'>[number]>('ServiceFileReference').implement({
   description: 'A secret or config that tasks get as a file. Does not include the value.',
   fields: (t) => ({
-    id: t.exposeID('id'),
+    id: t.exposeID('id', deprecateId('objectId')),
+    objectId: t.exposeID('id'),
     name: t.exposeString('name'),
     fileName: t.exposeString('fileName', nullable),
     uid: t.exposeString('uid', nullable),
@@ -62,6 +65,7 @@ const ResourcesRef = builder.objectRef<ServiceField<'resources'>>('ServiceResour
   }),
 });
 const RestartRef = builder.objectRef<ServiceField<'restartPolicy'>>('RestartPolicy').implement({
+  description: 'How Swarm replaces the tasks of a service that have ended.',
   fields: (t) => ({
     condition: t.string({
       nullable: true,
@@ -96,6 +100,7 @@ const PolicyRef = builder.objectRef<ServiceField<'updateConfig'>>('UpdatePolicy'
   }),
 });
 export const PortRef = builder.objectRef<ServiceField<'ports'>[number]>('PublishedPort').implement({
+  description: 'A port that a service publishes.',
   ...projectionFields({ itself: ['target', 'published', 'protocol', 'mode'] }),
   fields: (t) => ({
     target: t.exposeInt('target', { description: 'Port in the container.' }),

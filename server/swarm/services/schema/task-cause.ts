@@ -1,5 +1,5 @@
 // Adds `Task.cause`, which explains why a task is not running.
-import { builder } from '../../../graphql/builder.ts';
+import { builder, deprecateId } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
 import type { ExcludedNode } from '../../nodes/explain-placement.ts';
@@ -12,14 +12,17 @@ const PlacementRuleEnum = builder.enumType('PlacementRule', {
   values: placementRules,
 });
 const RefusalRef = builder.objectRef<Refusal>('PlacementRefusal').implement({
+  description: 'One reason why nodes cannot run a task.',
   fields: (t) => ({
     rule: t.expose('rule', { type: PlacementRuleEnum }),
     text: t.exposeString('detail', { description: 'Follows the node’s name, such as `lacks disk=ssd`.' }),
   }),
 });
 const ExcludedNodeRef = builder.objectRef<ExcludedNode>('ExcludedNode').implement({
+  description: 'A node that cannot run a task, with the reasons.',
   fields: (t) => ({
-    id: t.exposeID('id'),
+    id: t.exposeID('id', deprecateId('nodeId')),
+    nodeId: t.exposeID('id'),
     hostname: t.exposeString('hostname'),
     refusals: t.expose('refusals', {
       type: [RefusalRef],
@@ -28,6 +31,7 @@ const ExcludedNodeRef = builder.objectRef<ExcludedNode>('ExcludedNode').implemen
   }),
 });
 const TaskCauseRef = builder.objectRef<TaskReason>('TaskCause').implement({
+  description: 'Why a task does not run.',
   fields: (t) => ({
     text: t.exposeString('text', { description: 'In one sentence.' }),
     nextStep: t.expose('next', { type: NextStepRef }),

@@ -88,7 +88,7 @@ describe(`who changed a node (${enginesLabel})`, () => {
   });
 
   it('names a fleet document and its undo', async () => {
-    const document = `skepFleet: 1\ncluster: test\nnodes:\n  - host: ${node}\n    role: worker\n    availability: pause\n`;
+    const document = `skepFleet: 1\ncluster: test\nnodes:\n  - { host: ${at(system.members, 0).host.hostname}, role: manager }\n  - host: ${node}\n    role: worker\n    availability: pause\n`;
     const applied = await perform('applyFleet', { document, reason: 'from git' });
     expect(applied).toMatchObject({ state: 'SUCCEEDED' });
     expect(await readLast()).toMatchObject({ new: 'PAUSE', reason: `fleet ${applied.id}: from git` });

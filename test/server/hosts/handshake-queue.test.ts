@@ -1,0 +1,24 @@
+// Connecting agents are admitted a few hundred at a time, and silent sockets cannot keep their places.
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { agentLimits } from '../../../server/hosts/agents/admission.ts';
+import { createHandshakeQueue, type Handshake } from '../../../server/hosts/agents/handshake-queue.ts';
+
+it('admits fewer than may be unidentified, and the next when one ends or stays silent', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const queue = createHandshakeQueue();
+  const started: Handshake[] = [];
+  for (let count = 0; count < 5_000; count += 1) queue.add((handshake) => started.push(handshake));
+  const places = started.length;
+  expect(places).toBeLessThan(agentLimits.unidentified / 2);
+
+  started[0]?.end();
+  started[0]?.end();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(started).toHaveLength(places + 1);
+
+  // All but ten wait for the server, which is not their fault.
+  for (const handshake of started.slice(11)) handshake.pendingMessages = 1;
+  await vi.advanceTimersByTimeAsync(600);
+  expect(started).toHaveLength(places + 11);
+});

@@ -1,0 +1,45 @@
+// The API page: GraphiQL, with the permissions of the signed-in user.
+import 'graphiql/style.css';
+import '../style/graphiql.css';
+import { GraphiQL } from 'graphiql';
+import { useTheme } from '../frame/theme.ts';
+import { hasBrowserStorageOwner } from '../session/browser-storage.ts';
+import { Page } from '../ui/page.tsx';
+import { examples } from './examples.ts';
+import { fetcher } from './fetcher.ts';
+
+/** Signing out removes the keys with this prefix. A query or its variables can contain a secret. */
+const keyPrefix = 'skep-';
+const listKeys = (): string[] =>
+  Object.keys(localStorage).filter((key) => key.startsWith(`${keyPrefix}graphiql`));
+const storage = {
+  getItem: (key: string) => localStorage.getItem(keyPrefix + key),
+  // GraphiQL saves with a delay, which can end after the user has signed out.
+  setItem: (key: string, value: string) =>
+    hasBrowserStorageOwner() && localStorage.setItem(keyPrefix + key, value),
+  removeItem: (key: string) => localStorage.removeItem(keyPrefix + key),
+  clear: () => {
+    for (const key of listKeys()) localStorage.removeItem(key);
+  },
+  get length() {
+    return listKeys().length;
+  },
+};
+const defaultTabs = examples.map((query) => ({ query }));
+
+export default () => (
+  <Page
+    title="API"
+    text="Explore the GraphQL API. Operations run with your permissions, and mutations are real."
+  >
+    <div className="api-explorer">
+      <GraphiQL
+        fetcher={fetcher}
+        storage={storage}
+        defaultTabs={defaultTabs}
+        forcedTheme={useTheme()}
+        isHeadersEditorEnabled={false}
+      />
+    </div>
+  </Page>
+);
