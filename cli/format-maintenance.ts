@@ -33,6 +33,8 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
         : getCurrentDetail(target.id),
     ];
   });
+  const isWaitingForServices = (nodeId: string | null): boolean =>
+    maintenance?.nodes.some((node) => node.id === nodeId && node.phase === 'WORKLOAD') ?? false;
   const nextNodeDetail = getCurrentDetail(null);
   return [
     `ID:\t\t${id}`,
@@ -48,6 +50,12 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
     ...(getWaitingNodeIds(operation).length > 0
       ? ['', `Nodes are waiting for your go-ahead: skep maintenance proceed --operation ${id}`]
       : []),
+    ...targets
+      .filter((target) => target.state === 'RUNNING' && isWaitingForServices(target.id))
+      .map(
+        ({ name }) =>
+          `\nTo stop waiting for the services of ${name}: skep maintenance proceed ${name} --override WORKLOAD_INCOMPLETE --reason REASON`,
+      ),
     ...(failure ? ['', describeFailure(operation)] : []),
   ].join('\n');
 };

@@ -20,8 +20,8 @@ const formatWaitReason = ({ steps }: OperationFieldsFragment): string => {
     if (state !== 'RUNNING' || detail === null) return [];
     if (name === 'converge')
       return (waitReason === undefined ? parseOlderServerWaitReason(detail) : waitReason) ?? [];
-    if (name === 'await empty') return detail;
-    return name === 'go-ahead' || name === 'back' ? toCliWording(detail) : [];
+    if (['await empty', 'move tasks', 'await services'].includes(name)) return detail;
+    return ['go-ahead', 'back', 'await turn'].includes(name) ? toCliWording(detail) : [];
   });
   return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
 };

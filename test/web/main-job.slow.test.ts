@@ -17,8 +17,9 @@ import {
   runConsoleAction,
   waitForOutcome,
 } from '../support/console-actions.ts';
+import { callDocker } from '../support/docker.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
-import { createService, ignoreSigtermCommand } from '../support/services.ts';
+import { createService, ignoreSigtermCommand, listRunningTasks } from '../support/services.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -184,6 +185,31 @@ describe.skipIf(browserSkipReason)(
       await confirmAction(page.getByRole('dialog'), 'Stop', 'not now');
       await page.getByRole('heading', { level: 1, name: `Tried to drain ${worker}` }).waitFor();
       await until(async () => (await nodeOf(worker)).availability === 'ACTIVE', 'it is active again', 30_000);
+    });
+
+    it('preselects a graceful drain, and asks before a plain one leaves data behind', async () => {
+      const { page } = visited;
+      const { host } = at(system.members, 0);
+      const worker = at(names, 3);
+      const { id } = await nodeOf(worker);
+      const container = { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] };
+      const serviceId = await createService(host, { name: 'db', replicas: 8, container });
+      await until(
+        async () => (await listRunningTasks(host, id)).some(({ ServiceID }) => ServiceID === serviceId),
+        'db runs on the node',
+      );
+      await open(`/nodes/${id}`);
+      const dialog = await chooseAction(page, `Actions for ${worker}`, 'Drain');
+      const graceful = dialog.getByRole('checkbox', { name: /^Graceful/ });
+      expect(await graceful.isChecked()).toBe(true);
+      await dialog.locator('[data-code="LOCAL_DATA"]').getByText('Do it anyway').waitFor();
+      await graceful.uncheck();
+      await dialog.getByRole('checkbox', { name: /^Leave the data behind/ }).waitFor();
+      await confirmAction(dialog, 'Drain', 'without asking');
+      await dialog.getByText('Confirm that the data stays behind.').waitFor();
+      await page.keyboard.press('Escape');
+      expect((await nodeOf(worker)).availability).toBe('ACTIVE');
+      await callDocker(host, 'DELETE', `/services/${serviceId}`);
     });
 
     it('sees a node go down when its engine is killed', async () => {

@@ -111,7 +111,6 @@ export const maintainNode = async (
   start: NodeStart,
 ): Promise<void> => {
   const failure = await runPhases(deps, run, plan, target, start).catch(catchFailure);
-  const unpinFailure =
-    plan.graceful && (await removePins(deps, run, plan.clusterId, start.nodeId).catch(catchFailure));
+  const unpinFailure = plan.graceful && (await removePins(deps, run, plan, start.nodeId).catch(catchFailure));
   if (failure || unpinFailure) throw failure || unpinFailure;
 };

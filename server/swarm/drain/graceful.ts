@@ -28,6 +28,8 @@ export type GracefulPlan = BaselinePlan & {
   graceful?: boolean;
   /** Why a node's move failed, by node id. It is stored first, so that a restart continues to restore the node. */
   moveFailures?: Record<string, FailureInfo>;
+  /** The ids of the services that are pinned to a node, by node id. It reveals a pin that someone else removed. */
+  pins?: Record<string, string[]>;
 };
 
 export type DrainStart = {
@@ -59,11 +61,17 @@ const moveAndDrain = async (
     checkGuards(moves, run.operation);
     moves.warnings.forEach(run.warn);
     const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
-    if (moves.pinned.length > 0)
-      await run.step('pin', nodeId, async () => {
-        for (const serviceId of moves.pinned)
-          await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
-      });
+    const pinned = plan.pins?.[nodeId] ?? [];
+    const unpinned = moves.pinned.filter((serviceId) => !pinned.includes(serviceId));
+    if (unpinned.length === 0) return moves;
+    await run.step('pin', nodeId, async () => {
+      for (const serviceId of unpinned) {
+        await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
+        if (run.cancel.aborted) return;
+        pinned.push(serviceId);
+        plan.pins = { ...plan.pins, [nodeId]: pinned };
+      }
+    });
     return moves;
   };
   // Pins come first, because a task that restarts while its node is paused starts on another one.

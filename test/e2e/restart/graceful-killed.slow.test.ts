@@ -128,7 +128,8 @@ describe(`a graceful maintenance with faults, on ${enginesLabel}`, () => {
     expect(await lab.perform('rollbackService', { service: 'web', detach: true })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    expect((await lab.inspect('web')).Spec).toEqual(firstWeb);
+    const { Spec } = await lab.inspect('web');
+    expect(Spec).toEqual({ ...firstWeb, TaskTemplate: { ForceUpdate: 0, ...firstWeb.TaskTemplate } });
   });
 
   it.each(repetitions([], [3, 4, 5]))(

@@ -93,6 +93,20 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     expect(nodeIds).toEqual([lab.ids[1], lab.ids[1]]);
   });
 
+  it('reports a pin that docker removed', async () => {
+    const spec = await lab.create('db', [1], { container: localVolume });
+    const id = await lab.start(
+      'rollMaintenance',
+      toInput({ nodes: [lab.ids[1]], graceful: true, proceed: 'GO_AHEAD' }),
+    );
+    await lab.waitForStep(id, 'go-ahead');
+    await lab.updateWithDocker('db', (next) => Object.assign(next, spec));
+    await proceed(id);
+    expect((await lab.finish(id)).warnings).toContainEqual(
+      expect.objectContaining({ code: 'TEMPORARY_CHANGE_REMOVED' }),
+    );
+  });
+
   it('refuses a service with local data on several nodes', async () => {
     await lab.create('db', [1, 2], { container: localVolume });
     expect(await lab.perform('rollMaintenance', toInput({ graceful: true }))).toMatchObject({

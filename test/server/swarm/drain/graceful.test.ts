@@ -233,12 +233,18 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
     expect(JSON.stringify(Spec)).not.toMatch(/skep\.temporary|node\.ID/);
   });
 
-  it('leaves skep service rollback the previous version of the user', async () => {
+  it('can be undone, and leaves skep service rollback the previous version of the user', async () => {
     const first = await lab.create('app', [1]);
     await lab.updateWithDocker('app', ({ Labels }) => Object.assign(Labels, { version: '2' }));
-    expect(await drain()).toMatchObject({ state: 'SUCCEEDED' });
+    const drained = await drain();
+    const undone = await createPerform(lab.system.server.url, lab.system.server.adminKey)('undoOperation', {
+      id: drained.id,
+    });
+    expect(undone).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await lab.getAvailabilities()).toEqual(['active', 'active', 'active']);
     expect(await lab.perform('rollbackService', { service: 'app' })).toMatchObject({ state: 'SUCCEEDED' });
-    expect((await lab.inspect('app')).Spec).toEqual(first);
+    const { Spec } = await lab.inspect('app');
+    expect(Spec).toEqual({ ...first, TaskTemplate: { ForceUpdate: 0, ...first.TaskTemplate } });
   });
 
   it('names the replacements that do not run after a plain drain, and keeps such a node in the swarm', async () => {
