@@ -30,6 +30,7 @@ const slices = [
   'features/stacks',
   'features/versions',
   'features/fleet',
+  'features/rebalance',
   'features/maintenance',
   'features/problems',
   'features/undo',

@@ -32,6 +32,7 @@ type RollOptions = {
   backDeadline?: number;
   workloadDeadline?: number;
   graceful?: boolean;
+  rebalance?: boolean;
 };
 
 export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
@@ -57,6 +58,7 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
     (command) =>
       command
         .option('--all', 'all nodes of the cluster')
+        .option('--rebalance', 'at the end, spread uneven services, with one extra replica at a time')
         .option(
           '--graceful',
           'move tasks before each drain; services with local data stop and return with their node',
@@ -133,6 +135,7 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
         backDeadlineSeconds: backDeadline,
         workloadDeadlineSeconds: options.workloadDeadline,
         graceful: options.graceful,
+        rebalance: options.rebalance,
       } as const;
       return runAction(session, RollMaintenanceDocument, input, options, ({ targets }) =>
         targets.map(({ name }) => name),

@@ -114,13 +114,17 @@ export const startDrainFixture = async ({
           Placement: placement ?? {},
         },
         Mode: mode ?? { Replicated: { Replicas: replicas } },
-        UpdateConfig: {
-          Parallelism: 1,
-          FailureAction: 'pause',
-          Monitor: 1e9,
-          Order: 'stop-first',
-          ...update,
-        },
+        // The engine refuses an update policy for a job.
+        UpdateConfig:
+          mode && 'ReplicatedJob' in mode
+            ? undefined
+            : {
+                Parallelism: 1,
+                FailureAction: 'pause',
+                Monitor: 1e9,
+                Order: 'stop-first',
+                ...update,
+              },
         EndpointSpec: { Mode: 'dnsrr', ...endpoint },
       });
       await until(

@@ -51,6 +51,7 @@ export const maintenanceInputSchema = z
     backDeadlineSeconds: secondsSchema(3_600),
     workloadDeadlineSeconds: secondsSchema(defaultWorkloadDeadlineSeconds),
     graceful: optional(z.boolean(), false),
+    rebalance: optional(z.boolean(), false),
   })
   .refine(({ nodes, selector: selected }) => (nodes == null) !== (selected == null), {
     message: 'must have either nodes or a selector',
@@ -92,8 +93,9 @@ export type MaintenancePlan = GracefulPlan & {
   hook: string | null;
   drainDeadlineSeconds: number;
   backDeadlineSeconds: number;
-  /** Plans of earlier versions lack it. */
+  /** Plans of earlier versions lack these two. */
   workloadDeadlineSeconds?: number;
+  rebalance?: boolean;
   /** Who paused the maintenance and when, or null. No further node is started while it is paused. */
   paused: { at: string; by: string } | null;
   /** The state of each started node, by node id. */

@@ -10,10 +10,12 @@ import { validateDrain } from '../../swarm/drain/plan-moves.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
 import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
+import { rebalanceServices } from '../rebalance/execute.ts';
+import { assertCanRebalance } from '../rebalance/plan.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { maintainNode } from './maintain.ts';
 import { type NodeReservation, resumeReservation, waitForNextNode } from './next-node.ts';
-import { type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
+import { defaultWorkloadDeadlineSeconds, type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
 import {
   findUnavoidableQuorumLoss,
   getFaultToleranceWarnings,
@@ -80,6 +82,13 @@ const runRollingMaintenance = async (
   await Promise.all(running);
 };
 
+const rebalanceAtEnd = async (deps: MaintenanceDeps, run: Run, plan: MaintenancePlan): Promise<void> => {
+  if (run.operation.targets.some(({ state }) => state !== 'SUCCEEDED'))
+    return run.skip('rebalance', null, 'not all nodes were maintained');
+  const deadlineSeconds = plan.workloadDeadlineSeconds ?? defaultWorkloadDeadlineSeconds;
+  await rebalanceServices(deps, run, { clusterId: plan.clusterId, deadlineSeconds });
+};
+
 export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
   defineAction({
     name: 'rollMaintenance',
@@ -88,11 +97,12 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
     namedTargets: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     resolve: async (input, requester) => resolveMaintenanceNodes(deps, input, requester),
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
-    validate: async ({ clusterId, nodeIds, graceful }, operation) => {
+    validate: async ({ clusterId, nodeIds, graceful, rebalance }, operation) => {
       const { nodes, ...state } = await deps.change.readForRoles(clusterId);
       const targets = requireNodes({ ...state, nodes }, nodeIds);
       const quorumFailure = findUnavoidableQuorumLoss(nodes, targets);
       if (quorumFailure) throw quorumFailure;
+      if (rebalance) assertCanRebalance(deps, { id: clusterId }, operation.actor);
       const managers = targets.filter(({ role }) => role === 'MANAGER');
       const before = getCurrentQuorum(nodes);
       const { managers: managerCount, reachable } = before;
@@ -128,5 +138,8 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
         ],
       };
     },
-    execute: (run, plan) => runRollingMaintenance(deps, run, plan),
+    execute: async (run, plan) => {
+      await runRollingMaintenance(deps, run, plan);
+      if (plan.rebalance) await rebalanceAtEnd(deps, run, plan);
+    },
   });

@@ -47,6 +47,7 @@ export const resolveMaintenanceNodes = (
       backDeadlineSeconds: input.backDeadlineSeconds,
       workloadDeadlineSeconds: input.workloadDeadlineSeconds,
       graceful: input.graceful,
+      rebalance: input.rebalance,
       paused: null,
       works: {},
     },

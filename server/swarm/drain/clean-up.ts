@@ -2,7 +2,7 @@
 // returned, or a constraint that a rollback with docker brought back. Each removal is an audited operation.
 import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
-import { listTemporaryChanges, type TemporaryChange } from '../../../shared/temporary-changes.ts';
+import { isInEffect, listTemporaryChanges, type TemporaryChange } from '../../../shared/temporary-changes.ts';
 import { systemActor } from '../../audit/actor.ts';
 import { defineAction } from '../../operations/action.ts';
 import type { Operations } from '../../operations/operations.ts';
@@ -11,6 +11,7 @@ import { uuidv7 } from '../../platform/ids.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getServiceLock, resolveService, type ServicesDeps } from '../services/deps.ts';
 import type { ServiceRead } from '../services/read.ts';
+import { getRolloutStatus } from '../services/rollout-status.ts';
 import type { SwarmState } from '../services/state.ts';
 import { canRemoveNow, removeTemporary } from '../services/write-temporary.ts';
 import { canUnpin } from './pins.ts';
@@ -32,6 +33,13 @@ const listRemovable = async (
   for (const change of listTemporaryChanges(read.service.labels)) {
     const owner = await operations().find(change.operationId);
     if (!owner || !isFinal(owner.state) || owner.clusterId !== clusterId || !canRemoveNow(read, change))
+      continue;
+    // While a task does not run, scaling down could remove a healthy one instead.
+    if (
+      change.kind === 'REPLICA' &&
+      isInEffect(read.stored.spec, change) &&
+      !getRolloutStatus(read).isReached
+    )
       continue;
     if (change.kind !== 'PIN' || canUnpin(clusters, clusterId, change.nodeId, read)) removable.push(change);
   }

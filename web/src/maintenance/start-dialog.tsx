@@ -60,6 +60,7 @@ export const StartMaintenanceDialog = ({
   const [backMinutes, setBackMinutes] = useState('60');
   const [workloadMinutes, setWorkloadMinutes] = useState('10');
   const [graceful, setGraceful] = useState(true);
+  const [rebalance, setRebalance] = useState(false);
   const { data } = useLiveQuery(MaintenanceHooksDocument, {}, { topics: [] });
   const { items: nodes = [] } = useLiveList(
     MaintenanceNodesDocument,
@@ -104,6 +105,7 @@ export const StartMaintenanceDialog = ({
       backDeadlineSeconds: Number(backMinutes) * 60,
       workloadDeadlineSeconds: Number(workloadMinutes) * 60,
       graceful,
+      rebalance,
     },
     {
       title: 'Start maintenance',
@@ -160,6 +162,12 @@ export const StartMaintenanceDialog = ({
         text="Moves tasks by each service’s update policy first. Services with local data stop and return with their node."
         isOn={graceful}
         onChange={setGraceful}
+      />
+      <Checkbox
+        label="Rebalance at the end"
+        text="Spreads uneven services again, with one extra replica at a time."
+        isOn={rebalance}
+        onChange={setRebalance}
       />
       <Field label="A drained node waits">
         <select

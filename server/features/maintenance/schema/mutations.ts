@@ -41,6 +41,10 @@ operationMutation('rollMaintenance', {
       description:
         'How long a node’s services may take to be as complete as before: 1 to 86,400. Default 600. With the override WORKLOAD_INCOMPLETE, the maintenance continues after that, or once their tasks keep failing.',
     }),
+    rebalance: t.boolean({
+      description:
+        'After the last node, spread uneven services as `rebalanceCluster` does. Requires `service:write`. Default false.',
+    }),
     graceful: t.boolean({
       description:
         'Move tasks before each drain, as `drainNodes` does. A service with local data is pinned to its node instead, so it stops and returns with the node. Default false.',

@@ -81,13 +81,16 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     await lab.finish(id);
   });
 
-  it('pins a service with local data, so that it returns with its node, and moves the others', async () => {
-    const specs = [await lab.create('db', [1], { container: localVolume }), await lab.create('web', [1, 2])];
-    expect(await lab.perform('rollMaintenance', toInput({ graceful: true }))).toMatchObject({
+  it('pins a service with local data, so that it returns with its node, moves the others, and rebalances them', async () => {
+    const specs = [
+      await lab.create('db', [1], { container: localVolume }),
+      await lab.create('web', [1, 2], { placement: workers }),
+    ];
+    expect(await lab.perform('rollMaintenance', toInput({ graceful: true, rebalance: true }))).toMatchObject({
       state: 'SUCCEEDED',
     });
     for (const spec of specs) await lab.expectRestored(spec);
-    expect(await lab.getNodes('web')).toHaveLength(2);
+    expect(await lab.getNodes('web')).toEqual([1, 2]);
     expect(await lab.getNodes('db')).toEqual([1]);
     const nodeIds = (await lab.getTasks('db')).flatMap(({ NodeID }) => NodeID ?? []);
     expect(nodeIds).toEqual([lab.ids[1], lab.ids[1]]);

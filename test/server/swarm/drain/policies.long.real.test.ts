@@ -58,7 +58,8 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
       },
     });
     const before = await lab.getRunning('app');
-    expect(await drain()).toMatchObject({
+    const drained = await drain();
+    expect(drained, JSON.stringify([drained.warnings, drained.steps])).toMatchObject({
       failure: { code: 'REPLACEMENT_FAILED', message: expect.stringContaining('(3)') },
     });
     expect(await lab.getAvailabilities()).toEqual(['active', 'active', 'active']);
