@@ -16,6 +16,7 @@ import { services } from './measures/services.ts';
 import { stackDeploy } from './measures/stack-deploy.ts';
 import { stackLimits } from './measures/stack-limits.ts';
 import { storm } from './measures/storm.ts';
+import { whatIf } from './measures/what-if.ts';
 
 export const measures: readonly Measure[] = [
   // Keep one entry per line, so that concurrent additions merge cleanly.
@@ -29,6 +30,7 @@ export const measures: readonly Measure[] = [
   nodes,
   fanOut,
   services,
+  whatIf,
   serviceLogs,
   deathToProblem,
   stackDeploy,

@@ -53,6 +53,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   revokeApiKey: 'key revoke',
   revokeHost: 'host revoke',
   revokeSession: null,
+  acceptDataMove: 'service accept-move',
   rollbackService: 'service rollback',
   rollbackStack: 'stack rollback',
   rollMaintenance: 'maintenance roll',

@@ -1,10 +1,12 @@
 // Keeps commands working with older servers. This is the only file that parses the text of their messages.
 
 /** Fields that `skep` can do without. No other field that it selects may have one of these names. */
-const newerFields = ['waitReason', 'childOperationId', 'groupKey', 'summary', 'unchecked'];
+const newerFields = ['waitReason', 'childOperationId', 'groupKey', 'summary', 'unchecked', 'alternativeStep'];
 
 /** `Impact.services`, whose name other types use too. */
 const impactServices = /^ *services \{\n *serviceId\n *name\n *fate\n[^}]*\}\n/gm;
+
+const alternativeStep = /^( *)alternativeStep \{\n.*?^\1\}\n/gms;
 
 /** Whether a server rejected a document for one of these fields. It validates first, so nothing was executed. */
 export const isNewerFieldError = (error: unknown): boolean =>
@@ -16,6 +18,7 @@ export const isNewerFieldError = (error: unknown): boolean =>
 export const withoutNewerFields = (document: string): string =>
   document
     .replace(impactServices, '')
+    .replace(alternativeStep, '')
     .split('\n')
     .filter((line) => !newerFields.includes(line.trim()))
     .join('\n');

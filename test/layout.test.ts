@@ -32,6 +32,7 @@ const slices = [
   'features/fleet',
   'features/rebalance',
   'features/maintenance',
+  'features/what-if',
   'features/problems',
   'features/undo',
   'features/webhooks',

@@ -18,6 +18,7 @@ import { noClusterHint, resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
 import { addRebalance } from './rebalance.ts';
+import { addWhatIf } from './what-if.ts';
 
 /**
  * Having few managers is a valid choice, so AT_RISK alone is not shown as a problem, unlike a service without
@@ -162,5 +163,6 @@ export const addCluster = (runtime: CliRuntime, program: Command): void => {
   );
 
   addRebalance(runtime, cluster);
+  addWhatIf(runtime, cluster);
   addClusterRecovery(runtime, cluster);
 };

@@ -6,6 +6,7 @@ import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { confirm } from '../confirm.ts';
 import { HostDiskDocument, PruneHostsDocument, type PruneHostsMutation } from '../generated/documents.ts';
 import { formatBytes, formatTable, printList } from '../print.ts';
+import { toSingleLine } from '../printable.ts';
 import { resolveHost, resolveHosts } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 
@@ -126,6 +127,9 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
           for (const line of formatPrunePreview(item, getHostName(item.host))) session.err(line);
       if (options.dryRun) return reportResult(session, preview);
       if (hostPreviews.every(hasNothingToPrune)) return 'succeeded';
+      if (!force)
+        for (const { code, message } of preview.operation.warnings)
+          if (code === 'LOCAL_DATA') session.err(`Warning: ${toSingleLine(message)}`);
       const confirmed =
         force || (await confirm('Remove this?', 'Look with --dry-run, then add --force', session.signal));
       if (!confirmed) {

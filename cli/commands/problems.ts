@@ -23,10 +23,16 @@ const formatProblems = (problems: readonly ProblemFieldsFragment[]): string => {
     ['SEVERITY', 'PROBLEM', 'SINCE'],
     problems.map(({ severity, what, since }) => [severity.toLowerCase(), what, formatTimeAgo(since)]),
   ).split('\n');
-  const details = problems.map(({ cause, nextStep: { text, command } }) =>
-    [`${upperFirst(cause)}.`, `${text}${command ? ':' : '.'}`, ...(command ? [`  ${command}`] : [])].map(
-      (line) => `           ${toSingleLine(line)}`,
-    ),
+  const formatStep = (text: string, command: string | null): string[] =>
+    command ? [`${text}:`, `  ${command}`] : [`${text}.`];
+  const details = problems.map(({ cause, nextStep, alternativeStep: other }) =>
+    [
+      `${upperFirst(cause)}.`,
+      ...formatStep(nextStep.text, nextStep.command),
+      ...(other
+        ? formatStep(`Or ${other.text.charAt(0).toLowerCase()}${other.text.slice(1)}`, other.command)
+        : []),
+    ].map((line) => `           ${toSingleLine(line)}`),
   );
   return [header, ...rows.flatMap((row, index) => [row, ...(details[index] ?? [])])].join('\n');
 };

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { type CliError, notFoundError, showFound, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
+  AcceptDataMoveDocument,
   RemoveServiceDocument,
   ScaleServiceDocument,
   ServiceDetailsDocument,
@@ -221,6 +222,21 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
       return runForEach(session, names, options, (name, own) =>
         runAction(session, RemoveServiceDocument, { cluster, service: name }, own, () => [name]),
       );
+    },
+  );
+  addSubcommand(
+    runtime,
+    service,
+    'accept-move <service>',
+    {
+      summary: 'Accept that a service runs without the data that it left on another node',
+      isAction: true,
+      examples: ["service accept-move db --reason 'restored from the backup'"],
+    },
+    noOptions,
+    async (session, [name = ''], options) => {
+      const { id: cluster } = await resolveCluster(session);
+      return runAction(session, AcceptDataMoveDocument, { cluster, service: name }, options, () => [name]);
     },
   );
   addServiceTop(runtime, service);

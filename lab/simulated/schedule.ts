@@ -163,11 +163,11 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   });
 };
 
-const countNodeTasks = (cluster: Cluster, nodeId: string): number => {
-  let count = 0;
-  for (const task of cluster.tasks.values())
-    if (task.nodeId === nodeId && task.desiredState === 'running') count += 1;
-  return count;
+const countTasksByNode = (cluster: Cluster): Map<string | undefined, number> => {
+  const counts = new Map<string | undefined, number>();
+  for (const { nodeId, desiredState } of cluster.tasks.values())
+    if (desiredState === 'running') counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
+  return counts;
 };
 
 const formatNodeCount = (count: number): string => `${count} node${count === 1 ? '' : 's'}`;
@@ -194,9 +194,10 @@ const placeTask = (world: World, cluster: Cluster, service: Service, task: Task,
     setTaskState(world, cluster, task, 'new', 'created');
     return;
   }
+  const taskCounts = countTasksByNode(cluster);
   const candidates = [...cluster.nodes.values()]
     .filter((node) => canStartOn(service, node))
-    .map((node) => ({ node, tasks: countNodeTasks(cluster, node.id) }))
+    .map((node) => ({ node, tasks: taskCounts.get(node.id) ?? 0 }))
     .sort((a, b) => a.tasks - b.tasks || (a.node.id < b.node.id ? -1 : 1));
   const [best] = candidates;
   if (best) startTask(world, cluster, task, best.node, delayMs);

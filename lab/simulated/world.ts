@@ -95,6 +95,8 @@ export type SimulatedWorld = {
    * @returns a function that releases it.
    */
   hold(transition: Transition): () => void;
+  /** Drops a task from the history, as Docker does at its retention limit. */
+  forgetTask(id: string): void;
   /** Closes all sockets and stops the clock. */
   close(): Promise<void>;
 };
@@ -303,6 +305,9 @@ export const createWorld = ({
         })),
       })),
     effects: () => world.effects,
+    forgetTask: (id) => {
+      for (const cluster of world.clusters) cluster.tasks.delete(id);
+    },
     now: clock.now,
     hold: (transition) => {
       world.held.add(transition);

@@ -22,6 +22,7 @@ import { createParsers } from './parsers.ts';
 import { createProblems } from './problems/watch.ts';
 import { createUsage } from './usage/usage.ts';
 import { openWebhooks, type WebhookSettings } from './webhooks/open.ts';
+import { createWhatIf } from './what-if/what-if.ts';
 
 export type Features = Awaited<ReturnType<typeof openFeatures>>;
 
@@ -95,6 +96,8 @@ export const openFeatures = async ({
     usage,
     declarations,
     rejectedAgents,
+    dataTracker: swarm.dataTracker,
+    nodeChanges: swarm.nodeChanges,
     clock,
     log,
     connectionGraceMs: config.webhookGraceSeconds * 1_000,
@@ -109,6 +112,7 @@ export const openFeatures = async ({
     planFleet,
     usage,
     problems,
+    whatIf: createWhatIf(swarm),
     hooks: createMaintenanceHooks({
       addresses: config.maintenanceHooks,
       timeoutSeconds: config.maintenanceHookSeconds,
@@ -143,7 +147,8 @@ export const openFeatures = async ({
         clock,
         log,
       });
-      problems.start();
+      swarm.dataTracker.start();
+      problems.start(operations.listOpen);
       await watchAlarms({ hosts, clusters, declarations, problems });
       return () =>
         Promise.all([
@@ -151,6 +156,7 @@ export const openFeatures = async ({
           usage.stop(),
           drift.stop(),
           stopCleanUp(),
+          swarm.dataTracker.stop(),
           stopAlarms(),
           stopParsers(),
         ]);

@@ -23,7 +23,7 @@ import type { RequestCounts } from './request-counts.ts';
 
 /** The server dependencies that resolvers use. */
 export type Deps = Access &
-  Pick<Features, 'readLogs' | 'recordAccess' | 'parseStack' | 'writeStackFile'> &
+  Pick<Features, 'readLogs' | 'recordAccess' | 'parseStack' | 'whatIf' | 'writeStackFile'> &
   Pick<
     Swarm,
     | 'clusters'

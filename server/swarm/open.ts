@@ -35,6 +35,7 @@ import { createPublishObjects } from './objects/publish.ts';
 import { createDigest, createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
+import { createDataTracker } from './services/data-tracker.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
@@ -130,6 +131,14 @@ export const openSwarm = async ({
     clock,
     log,
   });
+  const workload = createWorkloadReader({
+    clusters,
+    managers,
+    commands,
+    hosts,
+    agentConnections,
+    explainKills,
+  });
   const notice: ClusterWatcher['notice'] = (hostId, event) => {
     watchObjects.notice(hostId, event);
     return watch.notice(hostId, event);
@@ -150,7 +159,8 @@ export const openSwarm = async ({
       hosts,
       isOwnHost: createIsOwnHost({ hosts, setting: config.ownHost }),
     }),
-    workload: createWorkloadReader({ clusters, managers, commands, hosts, agentConnections, explainKills }),
+    workload,
+    dataTracker: await createDataTracker({ clusters, state, workload, db, clock, log }),
     registries,
     versions,
     services: readServices,

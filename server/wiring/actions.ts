@@ -82,7 +82,9 @@ import { demoteNodesAction, promoteNodesAction } from '../swarm/nodes/roles.ts';
 import type { WorkloadReader } from '../swarm/nodes/workload.ts';
 import { createSecretOrConfigAction } from '../swarm/secrets/create.ts';
 import { removeSecretOrConfigAction } from '../swarm/secrets/remove.ts';
+import { acceptDataMoveAction } from '../swarm/services/accept-move.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
+import type { DataTracker } from '../swarm/services/data-tracker.ts';
 import type { ServicesDeps } from '../swarm/services/deps.ts';
 import {
   removeRegistryCredentialsAction,
@@ -112,6 +114,7 @@ export type ActionDeps = AccountDeps &
     find: FindNodes;
     guards: DrainGuards;
     workload: WorkloadReader;
+    dataTracker: DataTracker;
     state: SwarmState;
     hooks: MaintenanceDeps['hooks'];
     engineOutages: MaintenanceDeps['engineOutages'];
@@ -179,6 +182,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     scaleServiceAction(deps),
     rollbackServiceAction(deps),
     removeServiceAction(deps),
+    acceptDataMoveAction(deps),
     rotateSecretOrConfigAction(deps, 'SECRET'),
     rotateSecretOrConfigAction(deps, 'CONFIG'),
     deployStackAction(deps),

@@ -124,6 +124,7 @@ export const wireApi = ({
     parseStack: features.parseStack,
     writeStackFile: features.writeStackFile,
     planFleet: features.planFleet,
+    whatIf: features.whatIf,
     hooks: features.hooks,
     webhooks: features.webhooks,
     deliveries: features.deliveries,

@@ -91,6 +91,7 @@ export const wireOperations = ({
     joinAddresses: swarm.joinAddresses,
     guards: swarm.guards,
     workload: swarm.workload,
+    dataTracker: swarm.dataTracker,
     tasksOf: swarm.workload.ofNode,
     registries: swarm.registries,
     versions: swarm.versions,

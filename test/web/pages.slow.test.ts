@@ -114,6 +114,7 @@ describe.skipIf(browserSkipReason)(
         [`/networks/${cluster}/${front.id}`, 'front'],
         ['/secrets', 'Secrets and configs'],
         ['/readiness', 'Readiness'],
+        ['/what-if', 'What if'],
         ['/fleet', 'Fleet'],
         ['/maintenance', 'Maintenance'],
         ['/hosts/add', 'Add a host'],

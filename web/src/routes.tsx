@@ -27,6 +27,7 @@ const Webhooks = lazy(() => import('./settings/webhooks.tsx'));
 const Registries = lazy(() => import('./settings/registries.tsx'));
 const Readiness = lazy(() => import('./readiness/readiness.tsx'));
 const Graphiql = lazy(() => import('./graphiql/graphiql.tsx'));
+const WhatIf = lazy(() => import('./impact/what-if.tsx'));
 const Fleet = lazy(() => import('./fleet/fleet.tsx'));
 const Maintenance = lazy(() => import('./maintenance/maintenance.tsx'));
 
@@ -85,6 +86,7 @@ export const Routes = () => (
       <Route path="/settings/registries" component={Registries} />
       <Route path="/readiness" component={Readiness} />
       <Route path="/graphiql" component={Graphiql} />
+      <Route path="/what-if" component={WhatIf} />
       <Route path="/fleet" component={Fleet} />
       <Route path="/maintenance" component={Maintenance} />
       <Route path="/activity" component={Activity} />

@@ -23,6 +23,11 @@ export const problemKinds = {
   TASK_LEFT_RUNNING: 'The container of a task still runs, although the task has ended for Docker.',
   UPDATE_PAUSED: 'An update or rollback of a service stopped after a failure.',
   UPDATE_STUCK: 'An update of a service makes no progress.',
+  DATA_LEFT_BEHIND: 'A task runs on another node than the one with its local volume or bind mount.',
+  TEMPORARY_CHANGE_LEFT: 'A service still has a constraint or replica that a drain or maintenance added.',
+  REPLICAS_ON_ONE_NODE: 'All replicas of a service run on one node, although others have room.',
+  LOW_SPARE_CAPACITY: 'The reservations of tasks would not fit after the loss of one node.',
+  NODE_DRAINED: 'A node is up, but has been drained for a while.',
   NODE_DOWN: 'A node is Down.',
   NODE_DISCONNECTED: 'The managers do not know the state of a node.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
@@ -63,6 +68,8 @@ export type Problem = {
   /** The cause, in one sentence. */
   cause: string;
   next: NextStep;
+  /** Another way to end the problem, which gives something up. */
+  alternative?: NextStep;
   /** Another problem already explains this one. It may still raise its own alarm later. */
   isCovered?: boolean;
 };

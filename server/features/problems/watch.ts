@@ -2,19 +2,25 @@
 // ends.
 
 import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
+import type { Operation } from '../../operations/operation.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
+import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { Usage } from '../usage/usage.ts';
 import { detectClusterProblems } from './detect-clusters.ts';
 import { detectContainerProblems } from './detect-containers.ts';
+import { detectDataProblems } from './detect-data.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
+import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
+import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
 import { compareProblems, type Finding, getProblemId, type Problem } from './problem.ts';
@@ -25,6 +31,8 @@ export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   usage: Usage;
   declarations: Declarations;
   rejectedAgents: RejectedAgents;
+  dataTracker: DataTracker;
+  nodeChanges: NodeChangeHistory;
 };
 
 export type Problems = Awaited<ReturnType<typeof createProblems>>;
@@ -69,7 +77,7 @@ export const createProblems = async ({
     connectionGraceMs: number;
     agentUrls: readonly string[];
   }) => {
-  const { clusters, hosts, state, explainTask, usage, declarations, rejectedAgents } = sources;
+  const { clusters, hosts, state, explainTask, usage, declarations, rejectedAgents, dataTracker } = sources;
   /** The time from which agents can connect. */
   let startedAt = clock.now();
   const { wake, wait } = createLatchedWakeSignal(clock);
@@ -83,6 +91,9 @@ export const createProblems = async ({
   const coveredAt = new Map<string, number>();
   const listeners: (() => void)[] = [];
   let auditUnavailableSince: Date | null = null;
+  let listOpenOperations = (): readonly Operation[] => [];
+  const risks = createRiskDetector({ state, clock, log, wake });
+  const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
 
   const collectFindings = async (now: Date): Promise<Finding[]> => {
     const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
@@ -95,6 +106,13 @@ export const createProblems = async ({
       if (cluster.readError) continue;
       for (const node of cluster.nodes.values())
         findings.push(...detectNodeProblems(cluster, node, hosts, connectionGraceMs));
+      for (const [id, homes] of dataTracker.list(cluster.id))
+        findings.push(...detectDataProblems(cluster, state.service(cluster.id, id), homes));
+      findings.push(
+        ...(await detectDrainedNodes(cluster, listOpenOperations())),
+        ...detectTemporaryChanges(cluster, state.services(cluster.id), listOpenOperations()),
+        ...risks.detect(cluster),
+      );
       const context = { clusterId: cluster.id, explainTask, now };
       findings.push(
         ...(await detectServiceProblems(
@@ -139,6 +157,8 @@ export const createProblems = async ({
       return kind !== 'AGENT_SILENT' && now.getTime() - startedAt.getTime() < settleMs;
     const cluster = clusterId === null ? null : clusters.find(clusterId);
     if (!cluster || cluster.dissolvedAt) return false;
+    if (kind === 'LOW_SPARE_CAPACITY' || kind === 'REPLICAS_ON_ONE_NODE')
+      return cluster.readError !== null || !risks.hasResult(cluster.id);
     const wasRead = cluster.observedAt !== null && cluster.observedAt > startedAt;
     if (subject.kind === 'CLUSTER') return !wasRead && !cluster.readError;
     if (!wasRead || cluster.readError) return true;
@@ -222,6 +242,8 @@ export const createProblems = async ({
     if (rows.some(({ topic }) => topic === 'FLEET')) wake();
   });
   clusters.onForgotten(wake);
+  clusters.onForgotten(risks.forget);
+  dataTracker.onChange(wake);
   hosts.onChange(wake);
   hosts.onRemove(wake);
   rejectedAgents.onChange(wake);
@@ -253,7 +275,8 @@ export const createProblems = async ({
       wake();
     },
     /** Starts watching. Until then, the list is the one from the previous process. */
-    start: (): void => {
+    start: (listOpen: typeof listOpenOperations): void => {
+      listOpenOperations = listOpen;
       startedAt = clock.now();
       loop = run();
     },

@@ -7,16 +7,21 @@ import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
+import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
 import { checkDiskCommandAllowed } from './disk.ts';
 import { type NeededResources, type PruneSelection, readRemovable, selectRemovable } from './removable.ts';
 
 export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
   workload: Pick<WorkloadReader, 'ofNode'>;
   services: Pick<ReadServices, 'all'>;
+  state: SwarmState;
+  dataTracker: Pick<DataTracker, 'list'>;
 };
 
 const inputSchema = z.object({
@@ -94,6 +99,27 @@ const planHostPrune = async (
     buildCacheBytes: removable.buildCacheBytes,
     note,
   };
+};
+
+/** No container uses these volumes, but a service can still depend on them. */
+const warnOfServiceVolumes = ({ hosts, state, dataTracker }: PruneDeps, plan: HostPrune): Warning[] => {
+  const host = hosts.find(plan.host);
+  const clusterId = host && getHostClusterId(host);
+  if (!host || clusterId === null) return [];
+  const homesByService = dataTracker.list(clusterId);
+  const nodeId = host.report?.swarm?.nodeId;
+  return plan.volumes.flatMap((volume) =>
+    state.services(clusterId).flatMap(({ id, name, mounts }) => {
+      const home = homesByService
+        .get(id)
+        ?.find((found) => found.nodeId === nodeId && found.source === volume);
+      if (!home && !mounts.some(({ type, source }) => type === 'volume' && source === volume)) return [];
+      const message = home?.move
+        ? `${volume} on ${host.name} has the data that ${name} left behind when it moved to ${home.move.hostname}`
+        : `${name} mounts ${volume}, so the one on ${host.name} may have its data`;
+      return [{ code: 'LOCAL_DATA', message: `${message}; it cannot be restored`, target: host.id }];
+    }),
+  );
 };
 
 const pruneHost = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: boolean): Promise<void> => {
@@ -187,7 +213,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
     const warnings = hosts.flatMap(({ host, note }) =>
       note === null ? [] : [{ code: 'CLUSTER_NOT_ASKED', message: note, target: host }],
     );
-    return { warnings };
+    return { warnings: [...warnings, ...hosts.flatMap((plan) => warnOfServiceVolumes(deps, plan))] };
   },
   execute: (run, plan) =>
     run.forEachTarget(

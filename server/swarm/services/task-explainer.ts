@@ -50,7 +50,7 @@ export type TaskExplainer = {
 /** Swarmkit counts a task as a replica until its desired state is past COMPLETE. */
 const endingStates: ReadonlySet<string> = new Set(['SHUTDOWN', 'REMOVE']);
 const placedTasks = new WeakMap<Task, PlacedTask>();
-const toPlacedTask = (task: Task): PlacedTask => {
+export const toPlacedTask = (task: Task): PlacedTask => {
   const cached = placedTasks.get(task);
   if (cached) return cached;
   const { nanoCpus, memoryBytes, generic } = getTaskRequirements(task.spec, []);

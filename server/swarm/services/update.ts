@@ -19,6 +19,7 @@ import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { warnOfRemovedEntries } from './differences.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
 import { findIpvsWarnings } from './kernels.ts';
+import { type LocalDataDeps, warnOfLocalData } from './local-data-warnings.ts';
 import {
   getPlannedOptions,
   mergeSpecChange,
@@ -85,7 +86,7 @@ const buildChange = (
 const computeResultingSpec = ({ stored }: ServiceRead, edit: SpecEdit | null, change: Json): Json =>
   edit ? applySpecDifference(stored.spec, edit.from, change) : applySpecChange(stored.spec, change);
 
-export const updateServiceAction = (deps: ServicesDeps) =>
+export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
   defineAction({
     name: 'updateService',
     permission: 'service:write',
@@ -214,6 +215,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         ...(replacesTasks && desired.updateConfig?.parallelism == null
           ? warnIfAllAtOnce(service, 'updateConfig')
           : []),
+        ...(await warnOfLocalData(deps, cluster, read, spec, Boolean(restarts))),
         ...warnOfIgnoredPreferences(desired.preferences),
         ...warnOfManyTasks(cluster, service.name, desired.replicas),
         ...warnOfMixedEngines(cluster),

@@ -327,6 +327,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     removeRegistryCredentials: ({ cluster }) => ({ cluster, registry: 'x' }),
     createService: ({ cluster }) => ({ cluster, name: 'x', image: 'x' }),
     removeService: ({ cluster }) => ({ cluster, service: 'x' }),
+    acceptDataMove: ({ cluster }) => ({ cluster, service: 'x' }),
     rollbackService: ({ cluster }) => ({ cluster, service: 'x' }),
     rebalanceCluster: ({ cluster }) => ({ cluster }),
     scaleService: ({ cluster }) => ({ cluster, services: [{ service: 'x', replicas: 1 }] }),

@@ -45,6 +45,14 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     logs: { permission: 'log:read', selection: `logs(cluster: "${unknownId}", service: "x") { before }` },
     problems: { permission: 'cluster:read', selection: 'problems { id }' },
     stacks: { permission: 'cluster:read', selection: `stacks(cluster: "${unknownId}") { name }` },
+    whatIf: {
+      permission: 'cluster:read',
+      selection: `whatIf(cluster: "${unknownId}", nodes: ["x"]) { unchecked }`,
+    },
+    singleFailures: {
+      permission: 'cluster:read',
+      selection: `singleFailures(cluster: "${unknownId}") { totalCount }`,
+    },
     stackVersions: {
       permission: 'cluster:read',
       selection: `stackVersions(cluster: "${unknownId}", stack: "x") { number }`,
@@ -159,6 +167,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     removeService: {
       permission: 'service:write',
       selection: `removeService(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
+    },
+    acceptDataMove: {
+      permission: 'service:write',
+      selection: `acceptDataMove(input: { cluster: "nosuch", service: "x", ${dryRun} }) ${operation}`,
     },
     rollbackService: {
       permission: 'service:write',

@@ -107,6 +107,7 @@ const forObjectMutations = (
 const serviceMutations: Record<string, Record<string, unknown>> = {
   updateService: { service: unknownId, image: 'x' },
   scaleService: { services: [{ service: unknownId, replicas: 1 }] },
+  acceptDataMove: { service: unknownId },
   rollbackService: { service: unknownId },
   removeService: { service: unknownId },
 };
@@ -839,6 +840,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   rebalanceCluster: ['EXTRA_REPLICA', 'NOT_REBALANCED', 'REPLACEMENT_FAILED'],
   scaleService: ['NOT_CONVERGED', 'MIXED_ENGINES', 'NO_SUITABLE_MANAGER'],
+  // features/problems/local-data.test.ts
+  acceptDataMove: ['NOT_FOUND'],
   rollbackService: [
     'NO_PREVIOUS_SPEC',
     'ROLLBACK_CHANGES',

@@ -59,6 +59,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   revokeHost: ['revoke', 'revoking', 'revoked', 'the host {}'],
   revokeSession: ['end', 'ending', 'ended', 'the session of {}'],
   rollMaintenance: ['maintain', 'maintaining', 'maintained'],
+  acceptDataMove: ['accept', 'accepting', 'accepted', 'the move of {}'],
   rollbackService: ['roll back', 'rolling back', 'rolled back'],
   rollbackStack: ['roll back', 'rolling back', 'rolled back'],
   rotateCA: ['rotate', 'rotating', 'rotated', 'the root certificate of {}'],

@@ -26,6 +26,7 @@ export const pageGroups: readonly (readonly PageLink[])[] = [
     { href: '/nodes', title: 'Nodes', icon: 'nodes', problemKind: 'NODE', shortcut: 'n' },
     { href: '/hosts', title: 'Hosts', icon: 'hosts', problemKind: 'HOST' },
     { href: '/readiness', title: 'Readiness', icon: 'check' },
+    { href: '/what-if', title: 'What if', icon: 'search' },
     { href: '/maintenance', title: 'Maintenance', icon: 'maintenance' },
   ],
   [

@@ -241,6 +241,7 @@ export default () => {
         >
           Rolling maintenance
         </Button>
+        <LinkButton href={`/what-if?lose=${selectedNodes.map(({ id }) => id).join()}`}>What if</LinkButton>
         <Menu label="More actions" items={menu} />
       </SelectionBar>
     </Page>

@@ -33,7 +33,15 @@ export const localizeTimes = (text: string): string =>
 const toSentence = (text: string, { subject }: ProblemSummary): string =>
   `${text.startsWith(subject.name) ? text : capitalize(localizeTimes(text))}${/[.!?”"]$/.test(text) ? '' : '.'}`;
 
-const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: boolean }) => {
+const NextStep = ({
+  problem,
+  isFirst,
+  commandLabel = 'See what to do',
+}: {
+  problem: ProblemSummary;
+  isFirst: boolean;
+  commandLabel?: string;
+}) => {
   const { what, nextStep } = problem;
   const { text, command, mutation } = nextStep;
   const request = useRequest();
@@ -68,11 +76,21 @@ const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: bool
           ))
         }
       >
-        See what to do
+        {commandLabel}
       </Button>
     );
   return href && <LinkButton href={href} variant={look}>{`Open ${problem.subject.name}`}</LinkButton>;
 };
+
+/** The step that gives something up. It is never the primary button. */
+const AlternativeStep = ({ problem }: { problem: ProblemSummary }) =>
+  problem.alternativeStep && (
+    <NextStep
+      problem={{ ...problem, nextStep: problem.alternativeStep }}
+      isFirst={false}
+      commandLabel={problem.alternativeStep.text}
+    />
+  );
 
 const ProblemTitle = ({ problem }: { problem: ProblemSummary }) => {
   const { what, subject } = problem;
@@ -115,6 +133,7 @@ export const ProblemList = ({
           </div>
           <div className="acts">
             <NextStep problem={problem} isFirst={index === 0 && severity === 'ERROR'} />
+            <AlternativeStep problem={problem} />
           </div>
         </li>
       );

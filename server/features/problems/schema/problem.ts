@@ -39,5 +39,11 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
     since: t.field({ type: 'DateTime', resolve: ({ since }) => new Date(since) }),
     cause: t.exposeString('cause'),
     nextStep: t.expose('next', { type: NextStepRef }),
+    alternativeStep: t.field({
+      type: NextStepRef,
+      nullable: true,
+      description: 'Another way to end the problem, which gives something up, such as data on another node.',
+      resolve: ({ alternative }) => alternative,
+    }),
   }),
 });

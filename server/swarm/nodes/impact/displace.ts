@@ -26,8 +26,8 @@ export type ClusterChange =
   | ({ kind: 'DRAIN'; nodeIds: readonly string[] } & DrainOptions)
   /** `labels` has all labels of each changed node afterwards, by node id. */
   | { kind: 'RELABEL'; labels: ReadonlyMap<string, Readonly<Record<string, string>>> }
-  /** An update replaces all tasks of a service. `service` is its new spec. */
-  | { kind: 'REPLACE'; service: ImpactService };
+  /** An update to the spec `service`. Unless `replacesAll`, only tasks that no longer fit their node stop. */
+  | { kind: 'REPLACE'; service: ImpactService; replacesAll: boolean };
 
 export type Displacement = PlacementRequest & {
   stopping: readonly ModelTask[];
@@ -65,7 +65,11 @@ const getNodesAfter = (model: ClusterModel, change: ClusterChange): Map<number, 
 };
 
 /** The scheduler prefers the nodes with the fewest tasks of the service, and does not know where data is. */
-const displaceForUpdate = (model: ClusterModel, spec: ImpactService): Displacement[] => {
+const displaceForUpdate = (
+  model: ClusterModel,
+  spec: ImpactService,
+  replacesAll: boolean,
+): Displacement[] => {
   const current = model.services.get(spec.id);
   if (!current || current.tasks.length === 0) return [];
   const eligible = model.getEligible(spec);
@@ -84,12 +88,14 @@ const displaceForUpdate = (model: ClusterModel, spec: ImpactService): Displaceme
     const slack = spec.isStartFirst || spec.parallelism !== 1 ? 0 : 1;
     return other !== undefined && countReplicas(other) <= countReplicas(position) - slack;
   };
-  const movable = isGlobal(spec) ? [] : current.tasks;
+  const stopping = current.tasks.filter(({ position }) => replacesAll || !eligible.includes(position));
+  if (stopping.length === 0) return [];
+  const movable = isGlobal(spec) ? [] : stopping;
   const forced = movable.filter(({ position }) => !allowed.has(position));
   return [
     {
       service: { ...current, spec, demands },
-      stopping: current.tasks,
+      stopping,
       leaving: forced.length > 0 ? forced : movable.filter(mayLeave),
       count: forced.length,
       candidates,
@@ -109,7 +115,7 @@ export const findDisplacements = async (
 ): Promise<Displacements> => {
   const nodesAfter = getNodesAfter(model, change);
   if (change.kind === 'REPLACE')
-    return { displacements: displaceForUpdate(model, change.service), nodesAfter };
+    return { displacements: displaceForUpdate(model, change.service, change.replacesAll), nodesAfter };
   const tasksByService = new Map<ServiceModel, ModelTask[]>();
   const isChanged = new Uint8Array(model.schedulable.length);
   for (const position of nodesAfter.keys()) {

@@ -77,8 +77,8 @@ export const toPreview = (
   const stopping = getNames(analysis.services.filter((item) => isGlobal(item) && item.minRunning === 0));
   const gapAdvice = graceful
     ? 'To start the new task first, run: skep service update --update-order start-first SERVICE'
-    : 'Use --graceful to move tasks by their update policy';
-  const dataAdvice = graceful ? 'Move the data first' : 'With --graceful, Skep never leaves data behind';
+    : 'A graceful drain (--graceful) moves tasks by their update policy';
+  const dataAdvice = graceful ? 'Move the data first' : 'A graceful drain (--graceful) refuses that';
   return {
     impact: toImpact(analysis),
     warnings: [

@@ -40,7 +40,7 @@ operationMutation('drainNodes', {
 operationMutation('updateNodeLabels', {
   permission: 'node:label',
   description:
-    'Sets and removes node labels. Other labels stay. Warnings: LABEL_NOT_SET (a label to remove does not exist); TASKS_MOVE (the node no longer meets a service’s constraint `node.labels.key == value` or `!=`, so this many tasks move); WORKLOAD_UNKNOWN (Skep could not check that).',
+    'Sets and removes node labels. Other labels stay. Warnings: LABEL_NOT_SET (a label to remove does not exist); LOCAL_DATA, UNPLACEABLE and PREVIEW_INCOMPLETE as for a drain; TASKS_MOVE (the node no longer meets a service’s constraint `node.labels.key == value` or `!=`, so this many tasks move); WORKLOAD_UNKNOWN (Skep could not check that).',
   fields: (t) => ({
     ...nodesFields(t),
     set: t.field({ type: [LabelInput], description: 'If a key appears twice, the last one counts.' }),

@@ -1,0 +1,102 @@
+// `skep cluster what-if`: shows what the loss of nodes would do, and changes nothing.
+import type { Command } from 'commander';
+import { describeQuorumAfter, summarizeHarm } from '../../shared/what-if-wording.ts';
+import { notFoundError } from '../cli-error.ts';
+import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '../command.ts';
+import { formatServiceImpacts } from '../format-impact.ts';
+import { SingleFailuresDocument, WhatIfDocument, type WhatIfFieldsFragment } from '../generated/documents.ts';
+import { formatTable } from '../print.ts';
+import { toSingleLine } from '../printable.ts';
+import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
+import type { Session } from '../session.ts';
+import { parseLabel, parsePositiveCount } from '../values.ts';
+
+type Options = { lose?: string[]; label?: string[]; limit?: number };
+
+const defaultLimit = 20;
+const maxListed = 10;
+
+const noClusterError = (id: string) =>
+  notFoundError(`There is no cluster ${id}.`, 'List clusters: skep cluster ls');
+
+const formatList = (items: readonly string[]): string =>
+  toSingleLine(
+    `${items.slice(0, maxListed).join(', ')}${items.length > maxListed ? ` and ${items.length - maxListed} more` : ''}`,
+  );
+
+const formatUnchecked = (unchecked: readonly string[]): string[] =>
+  unchecked.length === 0 ? [] : [`Not checked: ${formatList([...new Set(unchecked)])}`];
+
+const formatLoss = (result: WhatIfFieldsFragment): string => {
+  const { lostNodes, quorumAfter, services, unaffectedServices, unchecked } = result;
+  return [
+    `Without ${formatList(lostNodes.map(({ hostname }) => hostname))}:`,
+    describeQuorumAfter(quorumAfter),
+    ...(services.length > 0 ? ['', formatServiceImpacts(services), ''] : []),
+    `Unaffected services: ${unaffectedServices}`,
+    ...formatUnchecked(unchecked),
+  ].join('\n');
+};
+
+const printRanking = async (session: Session, cluster: string, first: number): Promise<void> => {
+  const { singleFailures } = await session.request(SingleFailuresDocument, { cluster, first });
+  if (!singleFailures) throw noClusterError(cluster);
+  const { failures, totalCount } = singleFailures;
+  if (session.quiet) for (const { lostNodes } of failures) session.out(lostNodes[0]?.nodeId ?? '');
+  else if (session.format === 'json') session.out(JSON.stringify(singleFailures, null, 2));
+  else {
+    const rows = failures.map(({ lostNodes, quorumAfter, services }) => [
+      lostNodes[0]?.hostname ?? '',
+      quorumAfter.tolerates < 0 ? 'lost' : 'holds',
+      summarizeHarm(services),
+    ]);
+    session.out(formatTable(['IF THIS FAILS', 'QUORUM', 'SERVICES'], rows));
+    for (const line of formatUnchecked(failures.flatMap(({ unchecked }) => unchecked))) session.out(line);
+    if (failures.length < totalCount)
+      session.hint(`These are the worst ${failures.length} of ${totalCount} nodes. Show more with --limit.`);
+    session.hint('For details: skep cluster what-if --lose NODE');
+  }
+};
+
+export const addWhatIf = (runtime: CliRuntime, cluster: Command): void => {
+  addSubcommand<Options>(
+    runtime,
+    cluster,
+    'what-if [cluster]',
+    {
+      summary: 'Show what the loss of nodes would do; without options, rank the failures of single nodes',
+      examples: ['cluster what-if', 'cluster what-if --lose w1 --lose w2', 'cluster what-if --label zone=a'],
+    },
+    (command) =>
+      command
+        .addOption(repeatableOption('--lose <node>', 'assume that this node fails'))
+        .addOption(repeatableOption('--label <key=value>', 'assume that all nodes with this label fail'))
+        .addOption(
+          parsedOption(
+            '--limit <count>',
+            `how many nodes to rank (default: ${defaultLimit})`,
+            parsePositiveCount,
+          ),
+        ),
+    async (session, [ref], { lose = [], label = [], limit = defaultLimit }) => {
+      const { id } = await resolveCluster(session, ref);
+      if (lose.length + label.length === 0) {
+        await printRanking(session, id, limit);
+        return 'succeeded';
+      }
+      const { whatIf } = await session.request(WhatIfDocument, {
+        cluster: id,
+        nodes: await resolveNodeRefs(
+          session,
+          lose.flatMap((names) => names.split(',')),
+        ),
+        // A constraint's `zone==a` means the same.
+        labels: label.map((text) => parseLabel(text.replace(/^([^=]*)==/, '$1='))),
+      });
+      if (!whatIf) throw noClusterError(id);
+      if (session.quiet) for (const { serviceId } of whatIf.services) session.out(serviceId);
+      else session.out(session.format === 'json' ? JSON.stringify(whatIf, null, 2) : formatLoss(whatIf));
+      return 'succeeded';
+    },
+  );
+};

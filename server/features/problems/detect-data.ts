@@ -1,0 +1,107 @@
+// Detects tasks that run on another node than the one with their data.
+import { sh } from '../../../shared/shell-quote.ts';
+import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import type { Cluster } from '../../swarm/clusters/cluster.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import { matchesConstraint } from '../../swarm/nodes/constraints.ts';
+import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
+import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import type { DataHome } from '../../swarm/services/data-homes.ts';
+import type { CachedService } from '../../swarm/services/state.ts';
+import type { Finding } from './problem.ts';
+
+/** Replicas that swap nodes during an update leave their data only for a moment. */
+const swapGraceMs = 30_000;
+
+const listNames = (names: readonly string[]): string => formatNames([...new Set(names)], 3);
+
+/** A host that has joined again is another node with the same name. */
+const findHomeNode = ({ nodes }: Cluster, { nodeId, hostname }: DataHome): NodeObservation | undefined => {
+  const original = nodes.get(nodeId);
+  if (original?.status.state === 'READY') return original;
+  return (
+    [...nodes.values()].find((node) => node.hostname === hostname && node.status.state === 'READY') ??
+    original
+  );
+};
+
+/** Ties the service to the nodes with its data: by name if there is one, by a new label if there are several. */
+const suggestWayBack = (cluster: Cluster, service: CachedService, homes: readonly DataHome[]): NextStep => {
+  const leftBehind = homes.filter(({ move }) => move !== null);
+  const gone = leftBehind.filter((home) => !findHomeNode(cluster, home)).map(({ hostname }) => hostname);
+  if (gone.length > 0)
+    return nextStep(`Join ${listNames(gone)} to the swarm again, or restore the data from a backup`);
+  const targets = [...new Set(homes.flatMap((home) => findHomeNode(cluster, home) ?? []))];
+  const [only] = targets.length === 1 ? targets : [];
+  if (!only && leftBehind.some(({ mount }) => mount.includes('.Slot')))
+    return nextStep(
+      'Docker cannot tie one replica to a node. Copy the data to the new node, then accept the move',
+    );
+  const hasUniqueName = ({ id, hostname }: NodeObservation): boolean =>
+    ![...cluster.nodes.values()].some((node) => node.id !== id && node.hostname === hostname);
+  const toRefs = (nodes: readonly NodeObservation[]): string =>
+    nodes.map((node) => sh`${hasUniqueName(node) ? node.hostname : node.id}`).join(' ');
+  const label = `data.${service.name}`;
+  const constraint = !only
+    ? `node.labels.${label}==true`
+    : hasUniqueName(only)
+      ? `node.hostname==${only.hostname}`
+      : `node.id==${only.id}`;
+  const conflicting = service.constraints.filter(
+    (other) => other !== constraint && targets.some((node) => !matchesConstraint(other, node)),
+  );
+  const inactive = targets.filter(({ availability }) => availability !== 'ACTIVE');
+  const isNew = !service.constraints.includes(constraint);
+  const flags = [
+    ...conflicting.map((other) => sh`--constraint-rm ${other}`),
+    ...(isNew ? [sh`--constraint-add ${constraint}`] : []),
+    ...(only ? [] : ['--force']),
+  ];
+  const commands = [
+    ...(inactive.length > 0 ? [`skep node update --availability active ${toRefs(inactive)}`] : []),
+    ...(only ? [] : [`${sh`skep node update --label-add ${`${label}=true`}`} ${toRefs(targets)}`]),
+    `skep service update ${flags.join(' ') || '--force'} ${sh`${service.name}`}`,
+  ];
+  const down = targets.filter(({ status }) => status.state !== 'READY').map(({ hostname }) => hostname);
+  const constraints = [
+    ...service.constraints.filter((other) => !conflicting.includes(other)),
+    ...(isNew ? [constraint] : []),
+  ];
+  return nextStep(
+    down.length > 0 ? `When ${listNames(down)} is up again, move it back` : 'Move it back',
+    commands.join(' && '),
+    commands.length === 1 && down.length === 0
+      ? { name: 'updateService', input: { cluster: cluster.id, service: service.name, constraints } }
+      : null,
+  );
+};
+
+export const detectDataProblems = (
+  cluster: Cluster,
+  service: CachedService | null,
+  homes: readonly DataHome[],
+): Finding[] => {
+  const leftBehind = homes.filter(({ move }) => move !== null);
+  const moves = homes.flatMap(({ move }) => move ?? []);
+  if (!service || moves.length === 0) return [];
+  const { id, name } = service;
+  const places = listNames(moves.map(({ hostname }) => hostname));
+  return [
+    {
+      kind: 'DATA_LEFT_BEHIND',
+      severity: 'ERROR',
+      clusterId: cluster.id,
+      subject: { kind: 'SERVICE', id, name },
+      what: `${name} runs without its data`,
+      summary: 'runs without its data',
+      since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
+      cause: `it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}. What it writes now stays on ${places}`,
+      next: suggestWayBack(cluster, service, homes),
+      alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {
+        name: 'acceptDataMove',
+        input: { cluster: cluster.id, service: name },
+      }),
+      graceMs: (service.replicas ?? 1) > 1 ? swapGraceMs : 0,
+    },
+  ];
+};

@@ -1,0 +1,127 @@
+// Detects what a drain or maintenance has left behind: a drained node, and temporary changes of services.
+import { describeNodeChange } from '../../../shared/node-change-verbs.ts';
+import { sh } from '../../../shared/shell-quote.ts';
+import {
+  listTemporaryChanges,
+  type TemporaryChange,
+  toConstraint,
+  toTemporaryLabel,
+} from '../../../shared/temporary-changes.ts';
+import { nextStep } from '../../operations/next-step.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
+import type { Cluster } from '../../swarm/clusters/cluster.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import type { NodeChangeEntry, NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
+import { toNodeView } from '../../swarm/nodes/node.ts';
+import type { CachedService } from '../../swarm/services/state.ts';
+import type { Finding } from './problem.ts';
+
+/** A reboot takes less than this. */
+const drainedGraceMs = 300_000;
+/** Skep removes leftovers by itself within seconds, unless something prevents it. */
+const leftoverGraceMs = 20_000;
+
+const activateStep = (text: string, clusterId: string, { id, hostname }: NodeObservation) =>
+  nextStep(text, sh`skep node update --availability active ${hostname}`, {
+    name: 'setNodeAvailability',
+    input: { cluster: clusterId, nodes: [id], availability: 'ACTIVE' },
+  });
+
+const describeDrain = (change: NodeChangeEntry | null): string => {
+  if (!change) return 'it takes no tasks. Skep did not see who drained it';
+  const time = change.at.toISOString().replace('T', ' ').slice(0, 16);
+  return `${describeNodeChange({ ...change, new: 'DRAIN' })} at ${time} UTC${change.reason ? `: ${change.reason}` : ''}`;
+};
+
+/** Returns a detector that reads each node's history once per version of the node. */
+export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
+  const lastChanges = new WeakMap<NodeObservation, NodeChangeEntry | null>();
+  return async (cluster: Cluster, openOperations: readonly Operation[]): Promise<Finding[]> => {
+    const busyIds = new Set(openOperations.flatMap(({ targets }) => targets.map(({ id }) => id)));
+    const findings: Finding[] = [];
+    for (const node of cluster.nodes.values()) {
+      if (node.availability !== 'DRAIN' || node.status.state !== 'READY' || busyIds.has(node.id)) continue;
+      if (!lastChanges.has(node))
+        lastChanges.set(
+          node,
+          await nodeChanges.findLast(toNodeView(cluster, node), 'AVAILABILITY').catch(ignoreFailure),
+        );
+      const change = lastChanges.get(node) ?? null;
+      findings.push({
+        kind: 'NODE_DRAINED',
+        severity: 'NOTE',
+        clusterId: cluster.id,
+        subject: { kind: 'NODE', id: node.id, name: node.hostname },
+        what: `${node.hostname} is still drained`,
+        since: change?.at ?? null,
+        cause: describeDrain(change),
+        next: activateStep('Let it take tasks again', cluster.id, node),
+        graceMs: drainedGraceMs,
+      });
+    }
+    return findings;
+  };
+};
+
+const describeLeftover = (
+  cluster: Cluster,
+  { name }: CachedService,
+  change: TemporaryChange,
+): Pick<Finding, 'what' | 'cause' | 'next' | 'alternative'> => {
+  const unfinished = {
+    cause:
+      'Skep made this change to move its tasks, and cannot remove it while an update is paused or running',
+    next: nextStep(
+      'Finish or roll back the update, and Skep removes the change',
+      sh`skep service ps ${name}`,
+    ),
+  };
+  if (change.kind === 'REPLICA') return { what: `${name} still has a temporary replica`, ...unfinished };
+  const node = cluster.nodes.get(change.nodeId);
+  const hostname = node?.hostname ?? change.nodeId;
+  if (change.kind === 'EXCLUSION') return { what: `${name} is still kept off ${hostname}`, ...unfinished };
+  const unpin = nextStep(
+    'Let it start elsewhere, without its data',
+    sh`skep service update --constraint-rm ${toConstraint(change)} --label-rm ${toTemporaryLabel(change)} ${name}`,
+  );
+  const pinned = {
+    what: `${name} is still pinned to ${hostname}`,
+    cause: `maintenance pinned it to the node with its data, and ended before its task ran there again`,
+  };
+  if (!node) return { ...pinned, next: unpin };
+  const next =
+    node.availability === 'ACTIVE'
+      ? nextStep(
+          `Bring ${hostname} back. Skep removes the pin when the task runs there`,
+          sh`skep service ps ${name}`,
+        )
+      : activateStep(`Activate ${hostname} when it is up. Skep then removes the pin`, cluster.id, node);
+  return { ...pinned, next, alternative: unpin };
+};
+
+export const detectTemporaryChanges = (
+  cluster: Cluster,
+  services: readonly CachedService[],
+  openOperations: readonly Operation[],
+): Finding[] => {
+  const openIds = new Set(openOperations.map(({ id }) => id));
+  return services.flatMap((service): Finding[] => {
+    const leftovers = listTemporaryChanges(service.labels).filter(
+      ({ operationId }) => !openIds.has(operationId),
+    );
+    const change = leftovers.find(({ kind }) => kind === 'PIN') ?? leftovers[0];
+    if (!change) return [];
+    return [
+      {
+        kind: 'TEMPORARY_CHANGE_LEFT',
+        severity: 'WARNING',
+        clusterId: cluster.id,
+        subject: { kind: 'SERVICE', id: service.id, name: service.name },
+        ...describeLeftover(cluster, service, change),
+        since: null,
+        graceMs: leftoverGraceMs,
+      },
+    ];
+  });
+};

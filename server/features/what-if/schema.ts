@@ -1,0 +1,2 @@
+// The GraphQL schema for what-if questions.
+import './schema/queries.ts';

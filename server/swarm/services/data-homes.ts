@@ -1,0 +1,114 @@
+// Decides on which nodes a service's local data is, and whether its tasks have moved away from it. All
+// functions are pure.
+import type { LocalData } from '../../operations/service-impact.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { expandSource, type HostResources, isSharedOn } from '../nodes/impact/local-data.ts';
+import type { ImpactService } from '../nodes/impact/state.ts';
+import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+
+/** A volume or bind source on the node where a slot of a service has used it. It is stored as JSON. */
+export type DataHome = LocalData & {
+  slot: number | null;
+  /** The mount's source in the spec, before templates are expanded. */
+  mount: string;
+  /** Whether it is network storage. Null if the host did not report it. */
+  isShared: boolean | null;
+  /** Where the slot runs instead, and since when. Null while the data is in use or the slot has no task. */
+  move: { nodeId: string; hostname: string; source: string; at: string } | null;
+};
+
+export type HomeContext = {
+  service: ImpactService;
+  tasks: readonly Task[];
+  nodes: ReadonlyMap<string, NodeObservation>;
+  resources: ReadonlyMap<string, HostResources>;
+};
+
+/** Task history older than this is not used, so that an upgrade does not report long-settled moves. */
+const maxHistoryMs = 24 * 3_600_000;
+
+const isRunning = ({ state, desiredState }: Task): boolean =>
+  state === 'RUNNING' && desiredState === 'RUNNING';
+
+/** Returns null if the host did not report the source. A socket or device counts as shared: it holds no data. */
+export const getReportedSharing = (
+  { kind, source }: Pick<LocalData, 'kind' | 'source'>,
+  resources: HostResources | undefined,
+): boolean | null => {
+  if (kind === 'VOLUME') return resources?.volumes.get(source)?.isShared ?? null;
+  const state = resources?.paths.get(source);
+  return state === undefined || state === 'MISSING' ? null : state !== 'LOCAL';
+};
+
+const mountsSource = ({ spec }: Task, source: string): boolean =>
+  (Object(spec.ContainerSpec).Mounts ?? []).some(({ Source }: { Source?: string }) => Source === source);
+
+/** Returns the places at which a task uses data. */
+const listPlaces = ({ service, nodes, resources }: HomeContext, task: Task): DataHome[] => {
+  const node = nodes.get(task.nodeId ?? '');
+  if (!node) return [];
+  return service.mounts
+    .filter(({ holdsData, source }) => holdsData && mountsSource(task, source))
+    .map(({ kind, source: mount }) => {
+      const source = expandSource(mount, { service, node, slot: task.slot });
+      const isShared = getReportedSharing({ kind, source }, resources.get(node.id));
+      const { id: nodeId, hostname } = node;
+      return { kind, source, nodeId, hostname, slot: task.slot, mount, isShared, move: null };
+    });
+};
+
+/** Returns the places of the running tasks. */
+export const listCurrentPlaces = (context: HomeContext): DataHome[] =>
+  context.tasks.filter(isRunning).flatMap((task) => listPlaces(context, task));
+
+/** A host that joins again gets a new node id, and keeps its volumes. */
+export const isSamePlace = (home: DataHome, place: DataHome, nodes: HomeContext['nodes']): boolean =>
+  home.source === place.source &&
+  (home.nodeId === place.nodeId ||
+    (home.hostname === place.hostname && nodes.get(home.nodeId)?.status.state !== 'READY'));
+
+const dedupe = (homes: readonly DataHome[]): DataHome[] => [
+  ...new Map(homes.map((home) => [`${home.nodeId} ${home.source}`, home])).values(),
+];
+
+/** For a service without stored homes: where each slot first ran, according to Docker's recent tasks. */
+export const findHomesInHistory = (context: HomeContext, now: Date): DataHome[] => {
+  const homes = new Map<string, DataHome>();
+  const recent = context.tasks
+    .filter(({ containerId, state }) => containerId !== null && ['RUNNING', 'SHUTDOWN'].includes(state))
+    .filter((task) => isRunning(task) || now.getTime() - Date.parse(task.updatedAt) < maxHistoryMs)
+    .sort((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt));
+  for (const place of recent.flatMap((task) => listPlaces(context, task)))
+    homes.set(`${place.slot} ${place.mount}`, place);
+  return dedupe([...homes.values()]);
+};
+
+/**
+ * A slot that has moved gets no second home, so that moving back ends the matter. Slots may swap nodes as long
+ * as every home stays in use.
+ */
+export const updateHomes = (context: HomeContext, homes: readonly DataHome[], now: Date): DataHome[] => {
+  const { service, tasks, nodes, resources } = context;
+  const places = listCurrentPlaces(context);
+  const updated = homes.flatMap((home): DataHome[] => {
+    const mount = service.mounts.find(({ source, holdsData }) => holdsData && source === home.mount);
+    if (!mount) return [];
+    const users = places.filter((place) => isSamePlace(home, place, nodes));
+    const user = users.find(({ slot }) => slot === home.slot) ?? users[0];
+    if (user) return [{ ...user, isShared: user.isShared ?? home.isShared }];
+    const elsewhere = places.find((place) => place.slot === home.slot && place.mount === home.mount);
+    if (!elsewhere) {
+      const hasTask = tasks.some((task) => task.slot === home.slot && hasNotEnded(task));
+      return [hasTask ? home : { ...home, move: null }];
+    }
+    const { nodeId, hostname, source } = elsewhere;
+    const isShared = elsewhere.isShared ?? home.isShared ?? isSharedOn(mount, source, resources.get(nodeId));
+    if (isShared && home.isShared !== false) return [];
+    return [{ ...home, move: { nodeId, hostname, source, at: home.move?.at ?? now.toISOString() } }];
+  });
+  const isNew = (place: DataHome): boolean =>
+    !updated.some(
+      (home) => isSamePlace(home, place, nodes) || (home.slot === place.slot && home.mount === place.mount),
+    );
+  return dedupe([...updated, ...places.filter(isNew)]);
+};

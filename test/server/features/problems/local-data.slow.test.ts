@@ -1,0 +1,195 @@
+// A database on a local volume: the warnings before it moves, the problem afterwards, and both ways to end it.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { LabHost } from '../../../../lab/host.ts';
+import { at } from '../../../support/at.ts';
+import { callDocker } from '../../../support/docker.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
+import { createPerform, type Perform } from '../../../support/perform.ts';
+import { createService, listTasks } from '../../../support/services.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
+import { type Member, type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+describe(`a service with local data (${enginesLabel})`, () => {
+  let system: System;
+  let perform: Perform;
+  let skep: CliRunner;
+  let cluster: string;
+  let manager: LabHost;
+  /** The workers on which the service starts, and to which it moves. */
+  let [home, other] = [] as unknown as [Member, Member];
+
+  const findRunningHost = async (): Promise<string | undefined> => {
+    const task = (await listTasks(manager)).find(
+      ({ Status, DesiredState }) => Status.State === 'running' && DesiredState === 'running',
+    );
+    return Object.entries(await createEngineApi(manager).nodes()).find(
+      ([, { ID }]: any) => ID === task?.NodeID,
+    )?.[0];
+  };
+  const runsOn = ({ host }: Member) =>
+    until(async () => (await findRunningHost()) === host.hostname, `db runs on ${host.hostname}`, 120_000);
+  const findProblem = async () => {
+    const { problems } = await system.graphql(
+      '{ problems { kind severity cause nextStep { text command } } }',
+    );
+    return problems.find(({ kind }: any) => kind === 'DATA_LEFT_BEHIND') ?? null;
+  };
+  const problemEnds = () => until(async () => (await findProblem()) === null, 'the problem ends', 60_000);
+  /** Runs the command that `skep problems` prints below this text. */
+  const paste = async (text: string): Promise<void> => {
+    const lines = (await skep('problems')).out.split('\n').map((line) => line.trim());
+    expect(lines).toContain(text);
+    for (const command of at(lines, lines.indexOf(text) + 1).split(' && '))
+      expect(await skep(command.replace(/^skep /, '')), command).toMatchObject({ code: 0 });
+  };
+  const setAvailability = ({ host }: Member, availability: string) =>
+    perform('setNodeAvailability', { cluster, nodes: [host.hostname], availability });
+  const untie = () =>
+    perform('updateService', { cluster, service: 'db', constraints: ['node.role==worker'], waitSeconds: 60 });
+
+  beforeAll(async () => {
+    system = await startSystem({ engines, hosts: 3 });
+    await Promise.all(system.members.map(({ host }) => host.importImage?.()));
+    perform = createPerform(system.server.url, system.server.adminKey);
+    skep = createAdminCli(system);
+    cluster = await system.formSwarm();
+    manager = at(system.members, 0).host;
+    await createService(manager, {
+      name: 'db',
+      container: { Mounts: [{ Type: 'volume', Source: 'dbdata', Target: '/data' }] },
+      template: { Placement: { Constraints: ['node.role==worker'] } },
+    });
+    const hostname = await until(findRunningHost, 'db runs', 60_000);
+    const workers = system.members.slice(1);
+    [home, other] = (at(workers, 0).host.hostname === hostname ? workers : workers.toReversed()) as [
+      Member,
+      Member,
+    ];
+  }, 240_000);
+  afterAll(() => system?.stop());
+
+  it('is named by the dry runs of a drain, a fleet document and a forced update, and by what-if', async () => {
+    const { hostname } = home.host;
+    const data = `without its data: volume dbdata on ${hostname}`;
+    const drain = await skep(`drain ${hostname} --dry-run`);
+    expect(drain.out).toMatch(/^db +leaves local data /m);
+    expect(drain.err).toContain(`db starts on another node ${data}`);
+    expect(drain.err).toContain('--graceful');
+    const document = `{skepFleet: 1, cluster: ${cluster}, nodes: [{host: ${manager.hostname}, role: manager}, {host: ${hostname}, role: worker, availability: drain}]}`;
+    const getCodes = async (mutation: string, input: object): Promise<string[]> =>
+      (await perform(mutation, { ...input, dryRun: true })).warnings.map(({ code }: any) => code);
+    expect(await getCodes('applyFleet', { document })).toContain('LOCAL_DATA');
+    const db = { cluster, service: 'db' };
+    expect(await getCodes('updateService', { ...db, forceUpdate: true })).toContain('LOCAL_DATA');
+    expect(await getCodes('updateService', { ...db, constraints: [`node.hostname!=${hostname}`] })).toContain(
+      'LOCAL_DATA',
+    );
+    expect(await getCodes('updateService', { ...db, constraints: [] })).not.toContain('LOCAL_DATA');
+    const tied = { ...db, forceUpdate: true, constraints: [`node.hostname==${hostname}`] };
+    expect(await getCodes('updateService', tied)).not.toContain('LOCAL_DATA');
+    await until(
+      async () => (await skep(`cluster what-if --lose ${hostname}`)).out.includes(data),
+      'what-if names it',
+    );
+  });
+
+  it('is a problem after a drain, and moves back with the printed command', async () => {
+    await setAvailability(home, 'DRAIN');
+    expect(await until(findProblem, 'the problem is listed', 60_000)).toMatchObject({
+      severity: 'ERROR',
+      cause: expect.stringContaining(
+        `moved to ${other.host.hostname}, away from the volume dbdata on ${home.host.hostname}`,
+      ),
+    });
+    await paste('Move it back:');
+    await runsOn(home);
+    await problemEnds();
+  });
+
+  it('is a problem after a move while the server was down, when Docker has dropped the old task', async () => {
+    await untie();
+    await perform('updateCluster', { cluster, taskHistoryLimit: 1 });
+    await system.server.stop();
+    const api = createEngineApi(manager);
+    const { ID, Version, Spec } = await api.get('/services/db');
+    Spec.TaskTemplate.Placement.Constraints.push(`node.hostname != ${home.host.hostname}`);
+    await api.post(`/services/${ID}/update?version=${Version.Index}`, Spec);
+    await runsOn(other);
+    for (const { ID: id, DesiredState } of await listTasks(manager))
+      if (DesiredState !== 'running') system.machines.world?.forgetTask(id);
+    // Docker drops a slot's old tasks when it gets a new one.
+    if (engines.kind === 'real') {
+      const current = await api.get('/services/db');
+      current.Spec.TaskTemplate.ForceUpdate += 1;
+      await api.post(`/services/${ID}/update?version=${current.Version.Index}`, current.Spec);
+    }
+    const homeId = (await api.nodes())[home.host.hostname].ID;
+    await until(
+      async () => (await listTasks(manager)).every(({ NodeID }) => NodeID !== homeId),
+      'Docker forgets',
+      60_000,
+    );
+    await system.server.start();
+    await until(findProblem, 'the problem is listed', 60_000);
+  });
+
+  it('makes prune warn about the volume that it left', async () => {
+    const { world } = system.machines;
+    world
+      ?.engines()
+      .find(({ hostname }) => hostname === home.host.hostname)
+      ?.disk.volumes.set('dbdata', 8);
+    if (!world) await callDocker(home.host, 'POST', '/containers/prune');
+    const { err } = await until(
+      async () => {
+        const result = await skep(`host prune ${home.host.hostname} --volumes dbdata --dry-run`);
+        return result.code === 0 ? result : null;
+      },
+      'the volume is unused',
+      60_000,
+    );
+    expect(err).toContain(`dbdata on ${home.host.hostname} has the data that db left behind`);
+  });
+
+  it('moves back although a constraint keeps it away', async () => {
+    await paste('Move it back:');
+    await runsOn(home);
+    await problemEnds();
+  });
+
+  it('is a problem after its node fails, until the move is accepted', async () => {
+    await untie();
+    expect((await perform('acceptDataMove', { cluster, service: 'db' })).failure).toMatchObject({
+      code: 'NOT_FOUND',
+    });
+    await home.host.powerOff();
+    const { nextStep } = await until(findProblem, 'the problem is listed', 120_000);
+    expect(nextStep.text).toBe(`When ${home.host.hostname} is up again, move it back`);
+    await paste('Or accept the move:');
+    await problemEnds();
+    await system.server.stop();
+    await system.server.start();
+    const { warnings } = await until(
+      () =>
+        perform('drainNodes', { cluster, nodes: [other.host.hostname], dryRun: true }).then(
+          (dry) => dry.impact?.tasksMoving && dry,
+        ),
+      'the cluster is read again',
+      60_000,
+    );
+    expect(warnings.map(({ code }: any) => code)).toContain('UNPLACEABLE');
+    // The new place is now the one that counts.
+    await perform('updateService', { cluster, service: 'db', constraints: ['node.role==manager'] });
+    expect((await until(findProblem, 'the problem is listed', 60_000)).cause).toContain(
+      `away from the volume dbdata on ${other.host.hostname}.`,
+    );
+    await perform('updateService', {
+      cluster,
+      service: 'db',
+      labels: [{ key: 'skep.disposable-volumes', value: 'true' }],
+    });
+    await problemEnds();
+  });
+});

@@ -1,0 +1,183 @@
+// The impact analysis on constructed clusters. impact.long.real.test.ts compares it with real engines.
+import { describe, expect, it } from 'vitest';
+import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe/observation.ts';
+import type { ClusterChange } from '../../../../server/swarm/nodes/impact/displace.ts';
+import { computeImpact } from '../../../../server/swarm/nodes/impact/impact.ts';
+import { type HostResources, hasLocalData } from '../../../../server/swarm/nodes/impact/local-data.ts';
+import { toImpactService } from '../../../../server/swarm/nodes/impact/state.ts';
+
+const createNode = (id: string, isManager: boolean) =>
+  nodeObservationSchema.parse({
+    ID: id,
+    Version: { Index: 1 },
+    CreatedAt: '',
+    UpdatedAt: '',
+    Spec: { Role: isManager ? 'manager' : 'worker', Availability: 'active', Labels: { zone: id } },
+    Description: { Hostname: id, Resources: { NanoCPUs: 4e9, MemoryBytes: 1e9 } },
+    Status: { State: 'ready' },
+    ManagerStatus: isManager ? { Reachability: 'reachable' } : null,
+  });
+const nodes = [createNode('a', false), createNode('b', false), createNode('c', true)];
+
+/** `on` has the node of each task. */
+type Deployed = { on: string; template?: object; spec?: object };
+type Reported = Record<string, { volumes?: object; paths?: object; images?: object }>;
+
+const toResources = ({ volumes = {}, paths = {}, images = {} }: Reported[string]): HostResources => ({
+  volumes: new Map(Object.entries(volumes)),
+  paths: new Map(Object.entries(paths)),
+  images: new Map(Object.entries(images)),
+});
+
+const analyze = async (
+  deployed: Record<string, Deployed>,
+  reported: Reported = {},
+  change: ClusterChange = { kind: 'DRAIN', nodeIds: ['a'] },
+) => {
+  const services = Object.entries(deployed).map(([name, { template, spec }]) =>
+    toImpactService(name, { Name: name, Mode: { Replicated: {} }, TaskTemplate: template, ...spec }),
+  );
+  const tasks = services.flatMap(({ id, nanoCpus, memoryBytes }) =>
+    [...(deployed[id]?.on ?? '')].map((nodeId, index) => ({
+      serviceId: id,
+      nodeId,
+      slot: index + 1,
+      state: 'RUNNING',
+      nanoCpus,
+      memoryBytes,
+    })),
+  );
+  const resources = new Map(Object.entries(reported).map(([id, found]) => [id, toResources(found)]));
+  const analysis = await computeImpact({ nodes, services, tasks, resources, unchecked: [] }, change);
+  return Object.fromEntries(analysis.services.map((service) => [service.name, service]));
+};
+
+const reserving = (cpus: number) => ({ Resources: { Reservations: { NanoCPUs: cpus * 1e9 } } });
+const mounting = (mount: object) => ({ ContainerSpec: { Mounts: [{ Target: '/data', ...mount }] } });
+const volume = { Type: 'volume', Source: 'data' };
+const nfsVolume = { ...volume, VolumeOptions: { DriverConfig: { Options: { type: 'nfs' } } } };
+
+describe('placement', () => {
+  it('finds that two services fit one by one, but not together', async () => {
+    const full = { on: 'c', template: reserving(4) };
+    const [one, two] = [2, 2].map((cpus) => ({ on: 'a', template: reserving(cpus) })) as [Deployed, Deployed];
+    const half = { on: 'b', template: reserving(1) };
+    expect(await analyze({ full, half, one })).toMatchObject({
+      one: { fate: 'INTERRUPTED', likelyNodes: ['b'] },
+    });
+    const contested = { fate: 'UNPLACEABLE', isCertain: false, reason: expect.stringContaining('together') };
+    expect(await analyze({ full, half, one, two })).toMatchObject({ one: contested, two: contested });
+  });
+
+  it('knows host ports and the restart condition none', async () => {
+    const spec = { EndpointSpec: { Ports: [{ PublishedPort: 80, PublishMode: 'host' }] } };
+    const once = { on: 'ab', template: { RestartPolicy: { Condition: 'none' } } };
+    expect(await analyze({ web: { on: 'ab', spec }, proxy: { on: 'c', spec }, once })).toMatchObject({
+      web: {
+        fate: 'UNPLACEABLE',
+        isCertain: true,
+        minRunning: 1,
+        reason: expect.stringContaining('port 80'),
+      },
+      once: { fate: 'UNPLACEABLE', reason: expect.stringContaining('restart condition') },
+    });
+  });
+
+  it('ignores a missing image on a node that the scheduler does not choose', async () => {
+    const template = { ContainerSpec: { Image: 'app:1' } };
+    const built = { images: { 'app:1': { isFromRegistry: false } } };
+    const reported = { a: built, b: built, c: {} };
+    const busy = { on: 'c' };
+    expect((await analyze({ app: { on: 'a', template }, busy }, reported)).app?.fate).toBe('INTERRUPTED');
+    expect((await analyze({ app: { on: 'a', template } }, reported)).app).toMatchObject({
+      fate: 'UNPLACEABLE',
+      isCertain: false,
+      reason: 'the image app:1 is missing on c',
+    });
+    const pulled = { a: { images: { 'app:1': { isFromRegistry: true } } } };
+    expect((await analyze({ app: { on: 'a', template } }, pulled)).app).toMatchObject({
+      fate: 'INTERRUPTED',
+      unchecked: [],
+    });
+    expect((await analyze({ app: { on: 'a', template }, busy })).app?.unchecked).toEqual([
+      'the image app:1 on b',
+    ]);
+  });
+
+  it('replaces nothing without a quorum', async () => {
+    const lost = await analyze({ web: { on: 'ac' } }, {}, { kind: 'LOSE', nodeIds: ['c'] });
+    expect(lost.web).toMatchObject({ fate: 'UNPLACEABLE', reason: expect.stringContaining('no quorum') });
+  });
+
+  it('follows the update policy in a graceful drain', async () => {
+    const startFirst = { on: 'a', spec: { UpdateConfig: { Order: 'start-first', Parallelism: 1 } } };
+    const services = {
+      startFirst,
+      plain: startFirst,
+      pair: { on: 'aa' },
+      allAtOnce: { on: 'aa', spec: { UpdateConfig: { Parallelism: 0 } } },
+      db: { on: 'a', template: mounting(volume) },
+    };
+    const options = {
+      graceful: true,
+      plainServiceIds: new Set(['plain']),
+      pinnedServiceIds: new Set(['db']),
+    };
+    expect(await analyze(services, {}, { kind: 'DRAIN', nodeIds: ['a'], ...options })).toMatchObject({
+      startFirst: { fate: 'UNAFFECTED' },
+      plain: { fate: 'INTERRUPTED' },
+      pair: { fate: 'DEGRADED', minRunning: 1 },
+      allAtOnce: { fate: 'INTERRUPTED' },
+      db: { fate: 'INTERRUPTED', tasksMoving: 0, localData: [{ source: 'data' }] },
+    });
+  });
+});
+
+describe('local data', () => {
+  it.each([
+    ['a named volume', volume, undefined, true],
+    ['a writable folder', { Type: 'bind', Source: '/srv/files' }, undefined, true],
+    ['a mount without a type', { Source: '/srv/files' }, undefined, true],
+    ['a read-only folder', { Type: 'bind', Source: '/srv/files', ReadOnly: true }, undefined, false],
+    ['the engine’s socket', { Type: 'bind', Source: '/var/run/docker.sock' }, undefined, false],
+    ['an anonymous volume', { Type: 'volume' }, undefined, false],
+    ['a volume for each task', { Type: 'volume', Source: 'v-{{.Task.ID}}' }, undefined, false],
+    ['tmpfs', { Type: 'tmpfs' }, undefined, false],
+    ['an NFS volume', nfsVolume, undefined, false],
+    ['a disposable volume', volume, 'True', false],
+    ['a volume that is disposable by its target', volume, 'cache, /data', false],
+    ['a volume beside a disposable one', volume, 'cache', true],
+    ['a volume that is labelled as not disposable', volume, 'false', true],
+  ])('classifies %s', (_, mount, label, expected) => {
+    const Labels = label === undefined ? {} : { 'skep.disposable-volumes': label };
+    expect(hasLocalData(toImpactService('id', { Labels, TaskTemplate: mounting(mount) }))).toBe(expected);
+  });
+
+  it('trusts the existing volume over the declared one, on both nodes', async () => {
+    const [shared, local] = [true, false].map((isShared) => ({ volumes: { data: { isShared } } })) as [
+      object,
+      object,
+    ];
+    const getFate = async (mount: object, a: object, others: object) =>
+      (await analyze({ db: { on: 'a', template: mounting(mount) } }, { a, b: others, c: others })).db?.fate;
+    expect(await getFate(nfsVolume, shared, {})).toBe('INTERRUPTED');
+    expect(await getFate(nfsVolume, local, {})).toBe('LEAVES_DATA');
+    expect(await getFate(nfsVolume, shared, local)).toBe('LEAVES_DATA');
+    expect(await getFate(volume, shared, shared)).toBe('INTERRUPTED');
+    expect(await getFate(volume, shared, {})).toBe('LEAVES_DATA');
+    const { db } = await analyze({ db: { on: 'a', template: mounting(nfsVolume) } }, { b: {}, c: {} });
+    expect(db?.unchecked).toEqual([expect.stringContaining('the volume data')]);
+  });
+
+  it('is not left by a service that cannot start elsewhere', async () => {
+    const template = {
+      ...mounting({ ...volume, Source: 'v{{.Task.Slot}}' }),
+      Placement: { Constraints: ['node.ID==a'] },
+    };
+    expect((await analyze({ db: { on: 'a', template } })).db).toMatchObject({
+      fate: 'UNPLACEABLE',
+      isTied: true,
+      localData: [{ source: 'v1', hostname: 'a' }],
+    });
+  });
+});
