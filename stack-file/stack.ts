@@ -46,6 +46,8 @@ export type Stack = {
   secrets: DesiredSecretOrConfig[];
   configs: DesiredSecretOrConfig[];
   external: ExternalObject[];
+  /** The absolute paths of the env files that were read. */
+  envFiles?: string[];
   warnings: Diagnostic[];
 };
 
@@ -154,6 +156,7 @@ export const readStack = (
     return bytes;
   };
   const { file, warnings, budget, locate } = loadStack(files, { ...environment, readFile: read });
+  const envFiles = [...referenced.keys()];
   const { problems, report, warn, fail } = createDiagnostics(locate, budget, warnings);
   const objectCount = [file.services, file.networks, file.secrets, file.configs].flatMap((items) =>
     Object.keys(items ?? {}),
@@ -217,6 +220,7 @@ export const readStack = (
     secrets: secrets.desired,
     configs: configs.desired,
     external: [...networks.external, ...secrets.external, ...configs.external],
+    envFiles,
     warnings: summarizeWarnings(warnings),
   };
 };

@@ -147,7 +147,8 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
     op,
     'undo <operation>',
     {
-      summary: 'Restore what an operation changed: node labels, availability, roles, services, networks',
+      summary:
+        'Restore what an operation changed: node labels, availability, roles, services, stacks, networks',
       isAction: true,
       examples: [
         'op undo 0194f0e2-6cb8-7d3c-8f0a-1f2e3d4c5b6a --dry-run',

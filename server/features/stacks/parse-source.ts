@@ -2,7 +2,7 @@
 import { readStack, type Stack } from '../../../stack-file/stack.ts';
 import { StackFileError } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
-import { toAbsolutePath } from './attachment-path.ts';
+import { toAbsolutePath } from '../../swarm/versions/attachment-path.ts';
 import type { AttachmentInput, StackFileInput, StackSource, VariableInput } from './source.ts';
 
 export type SourceTexts = Pick<

@@ -1,8 +1,8 @@
 // Implements `reuseAttachments`: the files that a caller leaves out come from the stack's last stored source.
 import type { DesiredSecretOrConfig, Stack } from '../../../stack-file/stack.ts';
+import { toAbsolutePath } from '../../swarm/versions/attachment-path.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { VersionSource } from '../../swarm/versions/version.ts';
-import { toAbsolutePath } from './attachment-path.ts';
 import { readStackHistory } from './history.ts';
 
 type SentFiles = { attachments: string; folder: string | null };

@@ -24,7 +24,8 @@ const findChildren = async ({ plan }: Operation, find: FindOperation): Promise<O
   return found.flatMap((child) => child ?? []).sort((a, b) => (a.id < b.id ? -1 : 1));
 };
 
-const findLeafOperations = async (operation: Operation, find: FindOperation): Promise<Operation[]> => {
+/** Returns the operation itself, or the child operations that made its changes. */
+export const findLeafOperations = async (operation: Operation, find: FindOperation): Promise<Operation[]> => {
   const children = await findChildren(operation, find);
   if (children.length === 0) return [operation];
   return (await Promise.all(children.map((child) => findLeafOperations(child, find)))).flat();
@@ -37,12 +38,9 @@ const mergeChanges = (earlier: readonly Change[], later: readonly Change[]): Cha
   return [...byPath.values()];
 };
 
-export const collectChangedObjects = async (
-  operation: Operation,
-  find: FindOperation,
-): Promise<ChangedObject[]> => {
+export const collectChangedObjects = (leaves: readonly Operation[]): ChangedObject[] => {
   const objects = new Map<string, ChangedObject>();
-  for (const leaf of await findLeafOperations(operation, find))
+  for (const leaf of leaves)
     for (const { kind, id, name } of leaf.targets) {
       if (id === null) continue;
       const objectChanges = leaf.changes

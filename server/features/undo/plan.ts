@@ -7,7 +7,7 @@ import type { StoredEvent, Topic } from '../../platform/events/event.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
 import type { NodeUpdater } from '../../swarm/nodes/change.ts';
 import { isUserChange } from '../../swarm/objects/compare.ts';
-import { type ChangedObject, collectChangedObjects } from './changed-objects.ts';
+import { type ChangedObject, collectChangedObjects, findLeafOperations } from './changed-objects.ts';
 import { planNetworkUndo } from './networks.ts';
 import { planNodeUndo } from './nodes.ts';
 import type { ServiceUndoDeps } from './service-versions.ts';
@@ -73,10 +73,12 @@ export const createUndoPlanner = ({ db, change, services, versions }: UndoDeps) 
   };
 
   return async (operation: Operation, findOperation: (id: string) => Promise<Operation | null>) => {
-    if (isStackOperation(operation)) return planStackUndo({ db, versions }, operation);
-    const objects = await collectChangedObjects(operation, findOperation);
+    const leaves = await findLeafOperations(operation, findOperation);
+    const objects = collectChangedObjects(leaves.filter((leaf) => !isStackOperation(leaf)));
     const results: UndoSteps[] = [];
-    // The last change is reverted first.
+    // The last change is reverted first, and a fleet document deploys its stacks last.
+    for (const leaf of leaves.filter(isStackOperation).toReversed())
+      results.push(await planStackUndo({ db, versions }, leaf));
     for (const object of objects.toReversed()) results.push(await planObjectUndo(object));
     const { restores, ...rest } = mergeUndoSteps(results);
     return { ...rest, restores: groupNodeSteps(restores) };

@@ -40,7 +40,6 @@ export const planStackUndo = async (
     left: [],
     since,
   });
-  const restoredText = `${stack} is as it was before this ${nouns[action]}`;
 
   if (fromVersion == null) {
     if (!isDeployment) return cannotUndo(`no earlier version of ${stack} is stored`);
@@ -49,7 +48,7 @@ export const planStackUndo = async (
     // Without versions, Docker's previous specs can restore only the last deployment.
     const { deployment } = await findLastDeployment(db, clusterId, stack, { services: [] });
     return deployment?.id === id
-      ? toSteps(null, restoredText)
+      ? toSteps(null, `the services of ${stack} return to their previous specs`)
       : cannotUndo(`${stack} was deployed again later`);
   }
   const history = await readStackHistory(versions, clusterId, stack);
@@ -62,8 +61,8 @@ export const planStackUndo = async (
   return toSteps(
     fromVersion,
     fromVersion === first.number - 1
-      ? restoredText
-      : `${stack} runs version ${fromVersion}, the last good one before this ${nouns[action]}`,
+      ? `${stack} returns to version ${fromVersion}`
+      : `${stack} returns to version ${fromVersion}, the last good one before this ${nouns[action]}`,
     latest && latest.number > last.number
       ? [`${latest.actor.name} changed ${stack} again later, in version ${latest.number}`]
       : [],

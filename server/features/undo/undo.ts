@@ -21,6 +21,9 @@ import type { UndoStep, UndoSteps } from './undo-steps.ts';
 
 const permission = 'operation:undo';
 
+/** The warnings with which a step says that it leaves something as it is. */
+const notRestoredCodes: ReadonlySet<string> = new Set(['NOT_RESTORED', 'JOB_NOT_ROLLED_BACK']);
+
 export type UndoPlan = UndoSteps & {
   /** The id of the operation that is undone. */
   id: string;
@@ -113,7 +116,8 @@ export const undoOperationAction = ({
       };
     },
     isReachable: async ({ clusterId }) => clusterId === null || deps.change.isReachable(clusterId),
-    validate: async ({ id, clusterId, restores, left }, operation) => {
+    validate: async (plan, operation) => {
+      const { id, clusterId, restores } = plan;
       const undone = await find(id);
       const { since } = undone ? await planUndo(undone, find) : { since: [] };
       const steps = {
@@ -124,12 +128,14 @@ export const undoOperationAction = ({
         unchangeable: [],
       };
       const result = await validateSteps(operations(), steps, operation);
+      const leftBySteps = result.warnings.filter(({ code }) => notRestoredCodes.has(code));
+      plan.left = [...new Set([...plan.left, ...leftBySteps.map(({ message }) => message)])];
       return {
         ...result,
         guards: [...since.map((message) => ({ guard: 'CHANGED_SINCE' as const, message })), ...result.guards],
         warnings: [
-          ...left.map((message) => ({ code: 'NOT_RESTORED', message, target: null })),
-          ...result.warnings,
+          ...plan.left.map((message) => ({ code: 'NOT_RESTORED', message, target: null })),
+          ...result.warnings.filter((warning) => !leftBySteps.includes(warning)),
         ],
       };
     },

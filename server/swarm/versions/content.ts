@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, type Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
+import { toAbsolutePath } from './attachment-path.ts';
 import type { VersionContent, VersionSecret, VersionService, VersionSource } from './version.ts';
 
 export const getSpecImage = (spec: Json): string =>
@@ -58,19 +59,21 @@ const hasData = (objects: Stack['secrets'], bytes: Uint8Array): boolean =>
   objects.some(({ data }) => data !== null && Buffer.compare(data, bytes) === 0);
 
 /** Secrets are recognized by their content, so that a second path or a variable cannot bring one in. */
-export const toVersionSource = (source: SourceTexts, { secrets, configs }: Stack): VersionSource => {
+export const toVersionSource = (
+  source: SourceTexts,
+  { secrets, configs, envFiles = [] }: Stack,
+): VersionSource => {
   const attachments: Attachment[] = JSON.parse(source.attachments) ?? [];
   const variables: { name: string; value: string }[] = JSON.parse(source.variables) ?? [];
   return {
     files: JSON.parse(source.files),
-    attachments: attachments.map(({ path, content, encoding }) => {
+    attachments: attachments.flatMap(({ path, content, encoding }): VersionSource['attachments'] => {
       const bytes = Buffer.from(content, encoding === 'BASE64' ? 'base64' : 'utf8');
-      if (hasData(secrets, bytes)) return { path, kind: 'SECRET', content: null };
-      return {
-        path,
-        kind: hasData(configs, bytes) ? 'CONFIG' : 'ENV_FILE',
-        content: bytes.toString('base64'),
-      };
+      if (hasData(secrets, bytes)) return [{ path, kind: 'SECRET', content: null }];
+      const kind = hasData(configs, bytes) ? 'CONFIG' : 'ENV_FILE';
+      // A file that nothing refers to may be a secret that has become external.
+      if (kind === 'ENV_FILE' && !envFiles.includes(toAbsolutePath(path, source.folder ?? null))) return [];
+      return [{ path, kind, content: bytes.toString('base64') }];
     }),
     variables: variables.map(({ name, value }) => ({
       name,

@@ -85,6 +85,10 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     logs: `cluster: "${theirs}", service: "${theirService}"`,
     stacks: `cluster: "${theirs}"`,
     planStack: `input: { cluster: "${theirs}", stack: "shop", files: [{ name: "a.yml", content: "services: {web: {image: x}}" }] }`,
+    stackVersions: `cluster: "${theirs}", stack: "shop"`,
+    serviceVersions: `cluster: "${theirs}", service: "their-web"`,
+    versionContent: `cluster: "${theirs}", kind: SERVICE, name: "their-web", number: 1`,
+    versionDiff: `cluster: "${theirs}", kind: SERVICE, name: "their-web", from: 1, to: 1`,
     planFleet: `document: "{skepFleet: 1, cluster: ${theirs}, nodes: [{match: {name: '*'}, role: worker}, {match: {name: nosuch}, role: manager}]}"`,
   });
 
@@ -241,6 +245,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         // Their service has no tasks and no stack.
         'logs',
         'planStack',
+        'stackVersions',
+        'versionDiff',
         'stacks',
       ];
       const shows = !hidesNothing.includes(name);

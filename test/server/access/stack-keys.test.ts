@@ -297,6 +297,7 @@ describe('a key for one stack', () => {
   it('reads nothing that was not meant for it, whatever the schema has', async () => {
     const open = ['viewer', 'permissions', 'serverVersion', 'eventCursor', 'clusters', 'stacks', 'planStack'];
     const known = [
+      ...['stackVersions', 'serviceVersions', 'versionContent', 'versionDiff'],
       'service',
       'services',
       'secrets',

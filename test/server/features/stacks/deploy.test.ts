@@ -311,7 +311,7 @@ describe('a stack', () => {
       'it is deployed',
     );
     expect(await perform('undoOperation', { id, dryRun: true })).toMatchObject({
-      payload: { restored: ['shop is as it was before this deployment'] },
+      payload: { restored: [expect.stringMatching(/^shop returns to version \d+$/)] },
     });
     expect(await perform('rollbackStack', input)).toMatchObject({ state: 'SUCCEEDED', failure: null });
     const { Spec, PreviousSpec } = await engine.get('/services/shop_web');
