@@ -32,6 +32,7 @@ export const runKilledAtFailpoint = async (
   failpoint: string,
   mutation: string,
   input: Record<string, unknown>,
+  beforeRestart?: () => void,
 ): Promise<Record<string, any>> => {
   const [name, count = '1'] = failpoint.split('@');
   const file = join(system.dir, 'failpoints');
@@ -46,6 +47,7 @@ export const runKilledAtFailpoint = async (
   const perform = createPerform(system.server.url, system.server.adminKey);
   await expect(perform(mutation, { waitSeconds: 60, ...input })).rejects.toThrow('fetch failed');
   rmSync(file);
+  beforeRestart?.();
   await restartKilledServer(system);
   const { operations } = await system.graphql(
     `{ operations(filter: { action: "${mutation}" }, first: 1) { edges { node { id } } } }`,

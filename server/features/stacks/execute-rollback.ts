@@ -16,7 +16,8 @@ export const executeRollback = async (
   const subject = { clusterId: plan.clusterId, kind: 'STACK' as const, name: plan.stack };
   const content = await toPlannedContent(plan.stack, planned, target.content, null);
   const version = await deps.versions.begin(subject, run.operation, {
-    cause: content.services.length === 0 ? 'REMOVE' : 'ROLLBACK',
+    // A stack that did not exist before is removed, even if its jobs stay.
+    cause: target.content.services.length === 0 ? 'REMOVE' : 'ROLLBACK',
     content,
     restoredFrom: target.number,
   });

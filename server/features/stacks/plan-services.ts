@@ -11,7 +11,7 @@ import {
   resolveRegistryAuth,
 } from '../../swarm/registries/credentials.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
-import { getRolloutStatus, isPausedByFailure } from '../../swarm/services/rollout-status.ts';
+import { getRolloutStatus, isPausedByFailure, keepsFailing } from '../../swarm/services/rollout-status.ts';
 import { getSpecImage } from '../../swarm/versions/content.ts';
 import { indexByName } from './by-name.ts';
 import type { StacksDeps } from './checks.ts';
@@ -35,9 +35,12 @@ const hasUnfinishedUpdate = ({ updateState }: DeployedService): boolean =>
   ['updating', 'paused', 'rollback_started', 'rollback_paused'].includes(updateState ?? '');
 
 const chooseJobReason = (read: ServiceRead | null, rerunJobs: boolean): StepReason => {
-  const { isReached, isOver } = read ? getRolloutStatus(read) : { isReached: false, isOver: true };
+  if (!read) return 'JOB_FAILED';
+  const { isReached, isOver } = getRolloutStatus(read);
   if (isReached) return rerunJobs ? 'JOB_RERUN' : 'JOB_COMPLETED';
-  return isOver ? 'JOB_FAILED' : 'JOB_RUNNING';
+  // Docker retries a failing job forever unless it has `max_attempts`.
+  const tasks = read.tasks.filter(({ id }) => read.upToDate.has(id));
+  return isOver || keepsFailing(read.service, tasks) ? 'JOB_FAILED' : 'JOB_RUNNING';
 };
 
 /** The engine does not return credentials, but it can reuse those of the previous spec. */
@@ -119,9 +122,8 @@ export const planServices = async (
     if (read && isPausedByFailure(read)) return 'RESUME_UPDATE';
     // Credentials cannot be compared and may have been renewed. During an update, writing them would replace the
     // previous spec to which Docker rolls back.
-    return write.registryAuth !== undefined && !isRollback && !hasUnfinishedUpdate(found)
-      ? 'RENEW_CREDENTIALS'
-      : null;
+    if (write.registryAuth === undefined || isRollback) return null;
+    return hasUnfinishedUpdate(found) ? 'KEEP_CREDENTIALS' : 'RENEW_CREDENTIALS';
   };
 
   const planService = ({ name, place, spec }: DesiredObject): StackStep => {

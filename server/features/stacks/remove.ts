@@ -5,7 +5,7 @@ import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getServiceLock } from '../../swarm/services/deps.ts';
@@ -13,17 +13,23 @@ import { deadlineSchema } from '../../swarm/services/input.ts';
 import type { RemoveDeps } from '../../swarm/services/remove.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
-import type { Version } from '../../swarm/versions/version.ts';
-import { emptyContent } from '../../swarm/versions/version.ts';
+import {
+  emptyContent,
+  type Version,
+  type VersionContent,
+  type VersionSubject,
+} from '../../swarm/versions/version.ts';
 import { awaitRemovedTasks } from './await-removal.ts';
 import { planBaseline, saveBaseline } from './baseline.ts';
+import { indexByName } from './by-name.ts';
 import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
 import { toVersionOutcome } from './execute-steps.ts';
+import { readRunningStack } from './export/read-specs.ts';
 import { findDrift, readStackHistory } from './history.ts';
 import { removeStackObject } from './remove-object.ts';
 import { stackLockKey } from './stack-lock.ts';
-import { getStackLabel, readStackState } from './stack-state.ts';
+import { getStackLabel, readStackState, type StackState } from './stack-state.ts';
 import { createRemoveStep, isServiceStep, type StackStep } from './step.ts';
 
 const inputSchema = z.object({
@@ -45,32 +51,59 @@ type Plan = {
 
 const defaultDeadlineSeconds = 600;
 
+/** The removal also deletes configs and networks, so a stack that others deployed is saved with theirs. */
+const withObjectSpecs = async (
+  deps: StacksDeps,
+  { clusterId, name }: VersionSubject,
+  { services }: StackState,
+  content: VersionContent,
+): Promise<VersionContent> => {
+  const running = await readRunningStack(deps, clusterId, { name, services, withConfigs: true }).catch(
+    ignoreFailure,
+  );
+  const [networks, configs] = [
+    indexByName(running?.specs.networks ?? []),
+    indexByName(running?.specs.configs ?? []),
+  ];
+  return {
+    ...content,
+    networks: content.networks.map((network) => ({
+      ...network,
+      spec: networks.get(network.name)?.spec ?? network.spec,
+    })),
+    configs: content.configs.map((config) => {
+      const { spec, data = null } = configs.get(config.name) ?? {};
+      if (config.data !== null || !spec) return config;
+      const { Labels, Templating } = spec;
+      return {
+        ...config,
+        data,
+        spec: { Name: config.name, Labels, ...(Object(Templating).Name && { Templating }) },
+      };
+    }),
+  };
+};
+
 /** Saves the stack's state, so that an undo can restore it, and adds the version of its removal. */
 const beginRemoval = async (deps: StacksDeps, run: Run, plan: Plan): Promise<Version | null> => {
   const { clusterId, stack } = plan;
   if (stack === undefined || !deps.versions.isEnabled || run.cancel.aborted) return null;
   const history = await readStackHistory(deps.versions, clusterId, stack);
-  let version =
-    history.versions.find(
-      ({ operationId, cause }) => operationId === run.operation.id && cause === 'REMOVE',
-    ) ?? null;
-  if (!version) {
-    const current = await readStackState(deps, clusterId, stack);
-    if (current.services.length === 0) return null;
-    const drift = await findDrift(history, current);
-    await saveBaseline(
-      deps,
-      run,
-      history,
-      await planBaseline(deps, history, current, drift, { isOverwritten: true, verify: true }),
-    );
-    version = await deps.versions.begin(history.subject, run.operation, {
-      cause: 'REMOVE',
-      content: emptyContent,
-    });
+  const [newest] = history.versions;
+  if (newest?.operationId === run.operation.id && newest.cause === 'REMOVE') {
+    plan.fromVersion ??= newest.number - 1;
+    return newest;
   }
-  plan.fromVersion = version && version.number - 1;
-  return version;
+  const current = await readStackState(deps, clusterId, stack);
+  if (current.services.length === 0) return null;
+  const drift = await findDrift(history, current);
+  const baseline = await planBaseline(deps, history, current, drift, { isOverwritten: true, verify: true });
+  const { observed } = baseline;
+  if (observed && !observed.isStored)
+    observed.content = await withObjectSpecs(deps, history.subject, current, observed.content);
+  await saveBaseline(deps, run, history, baseline);
+  plan.fromVersion = baseline.restore.number;
+  return deps.versions.begin(history.subject, run.operation, { cause: 'REMOVE', content: emptyContent });
 };
 
 export const removeStackAction = (deps: StacksDeps & RemoveDeps): Action<Input, Plan> => ({

@@ -102,15 +102,14 @@ export const rollBackFailedDeployment = async (
     const planned = withoutForeignChanges(run, plan, complete, target);
     const refusal = findPlanRefusal(planned, rights.hasPermission);
     if (refusal) throw refusal;
-    const writes = planned.steps.filter(isWriting);
-    if (writes.length === 0 && restoreAttempt === 0 && plan.done.length === 0)
-      return warnNotRestored(
-        run,
-        `nothing was rolled back, because ${stack} does not differ from ${describeTarget(target)}`,
-      );
     // After a restart, services that need no write may still be on their way back.
     const changed = new Set(plan.done.map(({ name }) => name));
     const targets = toTargets(planned.steps.filter((step) => isWriting(step) || changed.has(step.name)));
+    if (targets.length === 0 && !planned.steps.some(isWriting))
+      return warnNotRestored(
+        run,
+        `nothing was rolled back, because no service of ${stack} differs from ${describeTarget(target)}; jobs are left alone`,
+      );
     // The rollback gets as much time as the deployment had.
     const deadline = computeDeadline(run.clock, run.clock.now(), plan.deadlineSeconds);
     await executeRollback({ deps, run, plan, targets, deadline }, planned, target, restoreAttempt);

@@ -9,6 +9,10 @@ const createHistoryHint = (stack: string): string =>
 export const createRefusal = (stack: string, message: string): Failure =>
   new Failure('NO_PREVIOUS_SPEC', message, createHistoryHint(stack));
 
+/** Whether Skep returns to this version only if the caller names it. */
+export const isRejected = ({ cause, outcome }: Version): boolean =>
+  cause === 'REMOVE' || outcome === 'FAILED' || outcome === 'CANCELLED';
+
 /**
  * Returns the last good version before the latest change. Without a good one, it returns the state before that
  * change, unless that is known to have failed.
@@ -26,13 +30,14 @@ export const findDefaultTarget = async (history: StackHistory): Promise<Version 
         `the last change of ${name} was a rollback, and another one would bring back what it replaced`,
       );
     // A rollback that did not finish continues towards the same state, which its own version has.
-    return history.versions.find(({ number }) => number === latest.restoredFrom) ?? latest;
+    const restored = history.versions.find(({ number }) => number === latest.restoredFrom);
+    if (!restored || !isRejected(restored)) return restored ?? latest;
   }
   const before = history.versions.find(({ number }) => number < latest.number);
   if (!before) return null;
-  if (latest.cause === 'REMOVE') return before;
+  if (latest.cause === 'REMOVE' && !isRejected(before)) return before;
   const target = findLastGood(history, latest.number) ?? before;
-  if (target.cause === 'REMOVE' || target.outcome === 'FAILED' || target.outcome === 'CANCELLED')
+  if (isRejected(target))
     throw createRefusal(name, `${name} has no good version before version ${latest.number}`);
   return target;
 };

@@ -8,6 +8,7 @@ export type StackStepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
 /** Why a step writes although nothing differs, and why a job runs or does not. */
 export const stepReasons = {
   RENEW_CREDENTIALS: 'renews the registry credentials',
+  KEEP_CREDENTIALS: 'keeps its registry credentials, because its update has not ended',
   RESUME_UPDATE: 'resumes the paused update',
   JOB_NEW: 'the job runs: it is new',
   JOB_CHANGED: 'the job runs: it has changed',

@@ -5,6 +5,7 @@ import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { DeployPlan } from '../stacks/deployment.ts';
 import { findLatestChange, readStackHistory } from '../stacks/history.ts';
 import { findLastDeployment } from '../stacks/previous-specs.ts';
+import { isRejected } from '../stacks/rollback-target.ts';
 import { isServiceStep } from '../stacks/step.ts';
 import type { UndoSteps } from './undo-steps.ts';
 
@@ -57,6 +58,11 @@ export const planStackUndo = async (
   );
   const [last, first] = [own[0], own.at(-1)];
   if (!last || !first) return cannotUndo(`its version of ${stack} is no longer stored`);
+  const from = history.versions.find(({ number }) => number === fromVersion);
+  if (from && isRejected(from))
+    return cannotUndo(
+      `version ${fromVersion} before it did not run; to deploy it anyway: skep stack rollback ${stack} --to ${fromVersion}`,
+    );
   const latest = await findLatestChange(history);
   return toSteps(
     fromVersion,

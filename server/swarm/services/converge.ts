@@ -129,7 +129,7 @@ export const converge = async (
   progress: (done: number, total: number) => void,
 ): Promise<ServiceRead | null> => {
   const { clusterId, serviceId, deadline, previousTaskIds, rollingBack = false, unchanged = false } = options;
-  const ages = createTaskAges(run.clock, ({ id }) => run.resumed || previousTaskIds.has(id));
+  const ages = createTaskAges(run.clock, ({ id }) => unchanged || run.resumed || previousTaskIds.has(id));
   const isOverdue = ({ id }: Task): boolean => ages.getAgeMs(id) >= allocationGraceMs;
   const reportProgress = createProgressReporter(run, updateStep, progress);
   const timeEnded = createConditionTimer(run);

@@ -115,7 +115,8 @@ describe('a stack', () => {
   it('stays as it is when it is deployed again unchanged', async () => {
     const before = await taskIds();
     expect((await plan(file())).steps.map(({ action }: any) => action)).toEqual(Array(5).fill('KEEP'));
-    expect(await deploy(file())).toMatchObject({ state: 'SUCCEEDED' });
+    // The tasks have been up for the monitor time, so no time has to pass.
+    expect(await system.withFrozenClock(() => deploy(file()))).toMatchObject({ state: 'SUCCEEDED' });
     expect(await taskIds()).toEqual(before);
   });
 

@@ -1,6 +1,7 @@
 // A rollback of a stack deploys an earlier version, whatever has happened to Docker's previous specs.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import {
   crashingService,
   job,
@@ -89,6 +90,16 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
     expect(listWarningCodes(await lab.rollBack('retry', { to: 2, dryRun: true }))).toContain(
       'VERSION_NOT_GOOD',
     );
+  });
+
+  it('returns to a failed version only on request, and leaves it again', async () => {
+    await lab.deploy('bad', { web: service('good') });
+    await lab.tryDeploy('bad', { web: crashingService('bad') });
+    const { id } = await lab.rollBack('bad');
+    expect(await lab.perform('undoOperation', { id })).toMatchObject(refused('NOT_UNDOABLE', /--to 2$/));
+    expect(await lab.rollBack('bad', { to: 2 })).toMatchObject({ state: 'FAILED' });
+    expect(await lab.rollBack('bad')).toMatchObject(succeeded);
+    expect(await lab.listReleases('bad_web')).toEqual(['good']);
   });
 
   it('restores a renamed service with its port', async () => {
@@ -216,6 +227,36 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
     expect(await lab.perform('undoOperation', { id })).toMatchObject(succeeded);
     expect(await lab.listReleases('removed_web')).toEqual(['1']);
     expect(atob((await lab.engine.get('/configs/removed_site')).Spec.Data)).toBe('a = 1');
+  });
+
+  it('restores a removed stack that Skep did not deploy', async () => {
+    const Labels = { 'com.docker.stack.namespace': 'docker' };
+    const { text } = await lab.engine.post('/configs/create', {
+      Name: 'docker_site',
+      Labels,
+      Data: btoa('a = 1'),
+    });
+    const File = { Name: '/site', UID: '0', GID: '0', Mode: 0o444 };
+    const Configs = [{ ConfigID: JSON.parse(text).ID, ConfigName: 'docker_site', File }];
+    const ContainerSpec = { Image: 'bb:1', Command: gracefulCommand, Env: ['V=1'], Configs };
+    await lab.engine.post('/services/create', {
+      Name: 'docker_web',
+      Labels,
+      TaskTemplate: { ContainerSpec },
+      Mode: { Replicated: { Replicas: 1 } },
+    });
+    await lab.perform('removeStack', { cluster: lab.cluster, stack: 'docker' });
+    expect(await lab.rollBack('docker')).toMatchObject(succeeded);
+    expect(await lab.listReleases('docker_web')).toEqual(['1']);
+    expect(atob((await lab.engine.get('/configs/docker_site')).Spec.Data)).toBe('a = 1');
+  });
+
+  it('does not bring back a first deployment that was rolled back', async () => {
+    await lab.tryDeploy('first', { web: service('1'), migrate: job('exit 1') }, { rollbackOnFailure: true });
+    expect(await lab.listServices('first')).toEqual(['first_migrate']);
+    expect(await lab.rollBack('first')).toMatchObject(refused('NO_PREVIOUS_SPEC', /no good version/));
+    await lab.deploy('first', { web: service('2'), migrate: job('exit 0') });
+    expect(await lab.rollBack('first')).toMatchObject(refused('NO_PREVIOUS_SPEC', /no good version/));
   });
 
   it.runIf(engines.kind === 'simulated')(
