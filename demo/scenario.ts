@@ -83,11 +83,7 @@ const manageNodes = async (step: RunStep, names: readonly string[], cluster: str
   if (names.length >= 2) {
     const last = names.at(-1) ?? '';
     await step(
-      'Run the service web on every node',
-      `createService(input: { ${inCluster}, name: "web", image: "bb:1", command: ${toLiteral(['sh', '-c', webScript])}, replicas: ${names.length}, endpointMode: DNSRR, updateConfig: { order: START_FIRST, monitorSeconds: 1 }, waitSeconds: 120, reason: "the site opens" })`,
-    );
-    await step(
-      `Drain ${last} gracefully: its task of web stops only when the replacement runs`,
+      `Drain ${last} gracefully: its task of the service web stops once another runs`,
       `drainNodes(input: { ${inCluster}, nodes: ${toLiteral([last])}, graceful: true, waitSeconds: 120, reason: "a new kernel" })`,
     );
     await step(
@@ -96,6 +92,13 @@ const manageNodes = async (step: RunStep, names: readonly string[], cluster: str
     );
   }
 };
+
+/** Gives the drain a task to move. */
+const createWeb = (step: RunStep, replicas: number, cluster: string): Promise<Operation> =>
+  step(
+    'Run the service web',
+    `createService(input: { cluster: ${toLiteral(cluster)}, name: "web", image: "bb:1", command: ${toLiteral(['sh', '-c', webScript])}, replicas: ${replicas}, endpointMode: DNSRR, updateConfig: { order: START_FIRST, monitorSeconds: 1 }, waitSeconds: 120, reason: "the site opens" })`,
+  );
 
 /** Breaks one thing, for the user to find and fix. */
 const createProblem = async (step: RunStep, node: string, cluster: string): Promise<void> => {
@@ -145,6 +148,13 @@ export const runScenario = async (
   const step = createStepRunner(request, print);
   const names = hosts.map(({ machine }) => machine.hostname);
   const cluster = await formSwarm(step, hosts, await findFreeName(request));
+  // This step prints nothing, so that the output fits on one screen.
+  if (names.length >= 2)
+    await createWeb(
+      createStepRunner(request, () => undefined),
+      names.length,
+      cluster,
+    );
   await manageNodes(step, names, cluster);
   await createProblem(step, names.at(-1) ?? '', cluster);
   await waitForProblem(request);

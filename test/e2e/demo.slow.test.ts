@@ -95,6 +95,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     );
     expect(output).toContain('Create a swarm on web-1');
     expect(output).toContain('Try to demote web-2 (refused: NO_FAULT_TOLERANCE)');
+    expect(output).toContain('Drain web-3 gracefully');
     const lines = output.trimEnd().split('\n');
     expect(lines.length).toBeLessThanOrEqual(30);
     const [printed = '', , , next = ''] = lines.slice(-4).map((line) => line.trim());

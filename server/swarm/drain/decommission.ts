@@ -14,7 +14,7 @@ import { optional } from '../../operations/input.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
-import { Failure, needsPermission } from '../../platform/failure.ts';
+import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { hasLeft } from '../membership/cleanup.ts';
@@ -37,6 +37,7 @@ import {
 } from '../nodes/plan.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
+import { hasNotEnded } from '../nodes/tasks.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
 import { releaseServiceLocks } from '../services/write-temporary.ts';
 import { createTaskProgress, type DrainDeps, deadlineSecondsSchema } from './drain.ts';
@@ -170,6 +171,9 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     const deadline = computeDeadline(clock, new Date(since), plan.deadlineSeconds);
     const earlier = plan.earlier[id] ?? 'ACTIVE';
     const restored = await run.step('drain', id, async () => {
+      // Count the tasks first, because they may have moved or ended by the time the node is polled.
+      const tasks = await deps.workload.ofNode(plan.clusterId, id).catch(ignoreFailure);
+      if (tasks) onProgress(tasks.filter(hasNotEnded).length);
       const cancelled = await startDrain(deps, run, plan, {
         node,
         earlier,

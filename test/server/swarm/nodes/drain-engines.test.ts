@@ -60,7 +60,12 @@ describe(`a drain, on ${enginesLabel}`, () => {
       state: 'SUCCEEDED',
       impact,
       progress: { done: 2, total: 2, unit: 'tasks' },
-      warnings: [{ code: 'SERVICE_GAP' }, { code: 'UNPLACEABLE' }, { code: 'CONTAINERS_STAY' }],
+      warnings: [
+        { code: 'SERVICE_GAP' },
+        { code: 'UNPLACEABLE' },
+        { code: 'CONTAINERS_STAY' },
+        { code: 'REPLACEMENTS_PENDING' },
+      ],
     });
     expect(await listRunningTasks(manager, worker)).toEqual([]);
     const containers = await callDocker<{ Names: string[] }[]>(
