@@ -20,6 +20,7 @@ export type ServiceOptions = {
   placement?: object;
   endpoint?: object;
   labels?: object;
+  restart?: string;
 };
 
 export const localVolume = { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] };
@@ -103,14 +104,23 @@ export const startDrainFixture = async ({
       (await getRunning(name)).map(({ NodeID }) => ids.indexOf(NodeID ?? '')).sort(),
     /** Creates a service with docker while only these nodes take tasks. @returns its spec. */
     create: async (name: string, on: readonly number[], service: ServiceOptions = {}): Promise<any> => {
-      const { replicas = on.length, mode, update, container, placement, endpoint, labels } = service;
+      const {
+        replicas = on.length,
+        mode,
+        update,
+        container,
+        placement,
+        endpoint,
+        labels,
+        restart = 'any',
+      } = service;
       for (const index of ids.keys()) if (!on.includes(index)) await setAvailability(index, 'pause');
       await callDocker(manager, 'POST', '/services/create', {
         Name: name,
         Labels: labels ?? {},
         TaskTemplate: {
           ContainerSpec: { Image: 'bb:1', Command: gracefulCommand, ...container },
-          RestartPolicy: { Condition: 'any', Delay: 1e8 },
+          RestartPolicy: { Condition: restart, Delay: 1e8 },
           Placement: placement ?? {},
         },
         Mode: mode ?? { Replicated: { Replicas: replicas } },
@@ -150,7 +160,12 @@ export const startDrainFixture = async ({
     reset: async (): Promise<void> => {
       await removeServices(manager);
       await activateAll();
-      await until(async () => (await listTasks(manager)).length === 0, 'no task is left', 60_000);
+      // Engine 20.10 keeps the tasks of a removed job.
+      await until(
+        async () => (await listTasks(manager)).every(({ Status }) => Status.State === 'failed'),
+        'no task is left',
+        60_000,
+      );
     },
   };
 };

@@ -131,12 +131,17 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
 
   const planService = async (impact: ServiceImpact, nodeIds: ReadonlySet<string>): Promise<void> => {
     const { serviceId, name, mode, isTied, localData } = impact;
-    const staysBehind = isTied || mode.startsWith('GLOBAL');
+    // Swarm lets the task of a job finish on a drained node.
+    const staysBehind = isTied || mode !== 'REPLICATED';
     const hasData =
       localData.length > 0 && (!staysBehind || (purpose === 'DECOMMISSION' && mode === 'REPLICATED'));
     if (mode !== 'REPLICATED' || isTied) {
       if (hasData) moves.guards.push(toLocalDataGuard(impact, ''));
-      if (mode === 'REPLICATED_JOB') leaveToDrain(impact, 'any change would run the job again');
+      if (mode === 'REPLICATED_JOB' && !moves.plain.includes(serviceId)) {
+        moves.plain.push(serviceId);
+        const message = `the drain waits until the job ${name} ends, because moving it would run the job again`;
+        moves.warnings.push({ code: 'NOT_GRACEFUL', message, target: serviceId });
+      }
       if (mode === 'REPLICATED' && purpose === 'DECOMMISSION')
         moves.guards.push({ guard: 'WORKLOAD_INCOMPLETE', message: `${name} can run on no other node` });
       return;

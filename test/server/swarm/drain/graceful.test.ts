@@ -150,7 +150,11 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
   });
 
   it('drains jobs, and services that the caller may not change, the plain way and says so', async () => {
-    await lab.create('job', [1], { mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } } });
+    await lab.create('job', [1], {
+      mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
+      restart: 'none',
+    });
+    const jobTask = at(await lab.getTasks('job'), 0);
     await lab.create('app', [1]);
     const { url, adminKey } = lab.system.server;
     const { payload } = await createPerform(url, adminKey)('createApiKey', {
@@ -163,10 +167,14 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
       .filter(({ code }: any) => code === 'NOT_GRACEFUL')
       .map(({ message }: any) => message);
     expect(reasons.sort()).toEqual([
-      expect.stringContaining('service:write'),
       expect.stringContaining('run the job again'),
+      expect.stringContaining('service:write'),
     ]);
-    expect(await drain({}, payload.key)).toMatchObject({ state: 'SUCCEEDED' });
+    const drained = drain({}, payload.key);
+    await until(async () => (await lab.getAvailabilities())[1] === 'drain', 'the node is in drain');
+    // A real engine lets the job run on.
+    await lab.killTask(jobTask);
+    expect(await drained).toMatchObject({ state: 'SUCCEEDED' });
     for (const name of ['job', 'app']) expect((await lab.inspect(name)).PreviousSpec).toBeUndefined();
   });
 
