@@ -165,7 +165,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     // If the tasks may fit, the move is tried, because a failure restores the service.
     if (!isPinned && impact.tasksUnplaced > 0 && impact.isCertain) {
       const reason = `no other node can take them${impact.reason ? ` (${impact.reason})` : ''}`;
-      if (purpose === 'DECOMMISSION' || impact.minRunning === 0)
+      if (purpose === 'DECOMMISSION' || impact.tasksStopping >= impact.runningBefore)
         moves.guards.push({
           guard: 'WORKLOAD_INCOMPLETE',
           message: `the tasks of ${name} would stop, and ${reason}`,

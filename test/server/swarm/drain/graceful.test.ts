@@ -179,7 +179,10 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
   });
 
   it('refuses to stop a service that no other node can take', async () => {
-    await lab.create('app', [1], { placement: { Constraints: ['node.role==worker'] } });
+    await lab.create('app', [1], {
+      placement: { Constraints: ['node.role==worker'] },
+      update: { Order: 'start-first' },
+    });
     await lab.setAvailability(2, 'pause');
     expect(await drain()).toMatchObject({ state: 'REFUSED', failure: { code: 'WORKLOAD_INCOMPLETE' } });
   });
