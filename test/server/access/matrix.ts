@@ -69,6 +69,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'service:write',
       selection: `versionDiff(cluster: "${unknownId}", kind: STACK, name: "x", from: 1, to: 2) { name }`,
     },
+    exportStack: {
+      permission: 'service:write',
+      selection: `exportStack(cluster: "${unknownId}", stack: "x") { content }`,
+    },
     planStack: {
       permission: 'service:write',
       selection: `planStack(input: { cluster: "${unknownId}", stack: "x", ${stackFiles} }) { steps { name } }`,
