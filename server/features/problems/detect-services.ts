@@ -6,7 +6,7 @@ import { nextStep } from '../../operations/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
-import { groupTasksBySlot, isComplete, isJob } from '../../swarm/services/rollout-status.ts';
+import { groupTasksBySlot, hasFailed, isComplete, isJob } from '../../swarm/services/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { TaskExplainer, TaskReason } from '../../swarm/services/task-explainer.ts';
 import type { Finding, ProblemKind } from './problem.ts';
@@ -29,7 +29,6 @@ const getStartupGraceMs = ({ state }: Task): number => {
   return state === 'PREPARING' || state === 'STARTING' ? 120_000 : 30_000;
 };
 
-const isFailed = ({ state }: Task): boolean => state === 'FAILED' || state === 'REJECTED';
 const isRunning = ({ state, desiredState }: Task): boolean =>
   state === 'RUNNING' && desiredState === 'RUNNING';
 const getStateAgeMs = ({ stateAt }: Task, now: Date): number => now.getTime() - Date.parse(stateAt);
@@ -53,20 +52,23 @@ const diagnoseSlot = (slotTasks: readonly Task[], updatedAt: Date | null, now: D
   const running = slotTasks.find(isRunning);
   const failures = slotTasks.filter(
     (task) =>
-      isFailed(task) &&
+      hasFailed(task) &&
       getStateAgeMs(task, now) < crashWindowMs &&
       Date.parse(task.stateAt) >= (updatedAt?.getTime() ?? 0),
   );
   const [lastFailure] = failures;
   // A rejected task never ran, so once its replacement runs, the obstacle is gone.
   const isBetweenCrashes =
-    running !== undefined && lastFailure?.state === 'FAILED' && getStateAgeMs(running, now) < stableAfterMs;
+    running !== undefined &&
+    lastFailure !== undefined &&
+    lastFailure.state !== 'REJECTED' &&
+    getStateAgeMs(running, now) < stableAfterMs;
   const isCrashing = failures.length >= crashLoopThreshold && (!running || isBetweenCrashes);
   if (running && !isCrashing) return null;
   const firstFailure = failures.at(-1);
   // Prefer the last failure, because a task that waits for its restart does not show the cause.
   const representative = lastFailure ?? newest;
-  const isGivenUp = !running && isFailed(newest) && newest.desiredState !== 'READY';
+  const isGivenUp = !running && hasFailed(newest) && newest.desiredState !== 'READY';
   const kind = representative.endedByOomKill
     ? 'OUT_OF_MEMORY'
     : isCrashing
@@ -79,7 +81,7 @@ const diagnoseSlot = (slotTasks: readonly Task[], updatedAt: Date | null, now: D
     pending: newest.state === 'PENDING' ? newest : null,
     kind,
     since: new Date((representative === newest ? newest : (firstFailure ?? newest)).stateAt),
-    graceMs: isFailed(representative) ? 0 : getStartupGraceMs(representative),
+    graceMs: hasFailed(representative) ? 0 : getStartupGraceMs(representative),
     isRunningNow: running !== undefined,
   };
 };
@@ -116,9 +118,9 @@ const findMainCause = async (slots: readonly SlotProblem[], { clusterId, explain
 const isSlotDesired = (service: Service, [newest]: readonly Task[]): boolean =>
   newest !== undefined &&
   !isComplete(service, newest) &&
-  !(isJob(service) && newest.state === 'COMPLETE') &&
+  !(isJob(service) && newest.state === 'COMPLETE' && !hasFailed(newest)) &&
   (!['SHUTDOWN', 'REMOVE'].includes(newest.desiredState) ||
-    (isFailed(newest) && !newest.error?.endsWith('no longer meets constraints')));
+    (hasFailed(newest) && !newest.error?.endsWith('no longer meets constraints')));
 
 /** Docker reports nothing for a global service that matches no node: the service simply has no tasks. */
 const detectUnplaceable = (
@@ -240,7 +242,17 @@ const detectUpdateProblems = async (
     },
   );
   if (status?.state === 'paused' || status?.state === 'rollback_paused') {
-    const failed = tasks.find((task) => status.message?.includes(task.id)) ?? tasks.find(isFailed);
+    const failed = tasks.find((task) => status.message?.includes(task.id)) ?? tasks.find(hasFailed);
+    const endedWell = failed?.state === 'COMPLETE' && !hasFailed(failed);
+    const slots = [...groupTasksBySlot(service, tasks).values()];
+    const isFromThisUpdate = ({ createdAt }: Task): boolean =>
+      Date.parse(createdAt) >= (status.startedAt?.getTime() ?? 0);
+    // The update of a one-time service has nothing left to do once it has run in every slot.
+    if (
+      endedWell &&
+      slots.every(([newest]) => newest && isComplete(service, newest) && isFromThisUpdate(newest))
+    )
+      return [];
     const cause = failed && (await context.explainTask.explain(context.clusterId, failed));
     const isUpdate = status.state === 'paused';
     // The task's program did not fail, so the update itself may be correct.
@@ -254,9 +266,11 @@ const detectUpdateProblems = async (
         since: status.completedAt ?? status.startedAt,
         cause:
           cause?.text ??
-          (wasInterrupted
-            ? 'a new task was stopped before it ran steadily, as when its node or engine stops'
-            : (status.message ?? 'a new task failed')),
+          (endedWell
+            ? 'a new task ended with exit code 0, which Swarm counts as a failure during an update'
+            : wasInterrupted
+              ? 'a new task was stopped before it ran steadily, as when its node or engine stops'
+              : (status.message ?? 'a new task failed')),
         next:
           isUpdate && !wasInterrupted
             ? rollBack
@@ -316,7 +330,7 @@ export const detectServiceProblems = async (
     if (
       serviceFindings.length === 0 &&
       tasks.length > 0 &&
-      !tasks.some(isFailed) &&
+      !tasks.some(hasFailed) &&
       service.updateStatus?.state !== 'updating'
     )
       healthyCache.set(tasks, service);

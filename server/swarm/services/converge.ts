@@ -145,12 +145,13 @@ export const converge = async (
       isJob(service) ? upToDate.has(task.id) : !previousTaskIds.has(task.id) || hasNotEnded(task),
     );
 
-  /** If nothing was written and nothing has failed since, earlier failures of the same spec are the cause. */
+  /** If no task has failed since the change, earlier failures of the same spec are the cause. */
   const withEarlierFailures = (evidence: RolloutEvidence): RolloutEvidence => {
     const { service, tasks, upToDate } = evidence.read;
-    return unchanged && !findFailedTask(service, evidence.tasks)
-      ? { ...evidence, tasks: tasks.filter(({ id }) => upToDate.has(id)) }
-      : evidence;
+    const recent = new Set(evidence.tasks);
+    return findFailedTask(service, evidence.tasks)
+      ? evidence
+      : { ...evidence, tasks: tasks.filter((task) => recent.has(task) || upToDate.has(task.id)) };
   };
 
   const findFailure = (evidence: RolloutEvidence): Failure | null => {
@@ -162,7 +163,7 @@ export const converge = async (
       : isPausedByFailure(read) || (isRolledBack && !rollingBack);
     if (hasUpdateFailed)
       return createUpdateFailure(
-        withEarlierFailures(evidence),
+        unchanged ? withEarlierFailures(evidence) : evidence,
         rollbackReason ?? service.updateStatus?.message ?? '',
       );
     if (timeEnded(getRolloutStatus(read).isOver) >= orchestratorGraceMs)

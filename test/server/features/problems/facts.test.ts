@@ -344,6 +344,26 @@ it('an update that paused because a node was lost is continued, not rolled back'
   ]);
 });
 
+it('a one-time service whose exit code 0 paused its update is a problem only if slots were left out', async () => {
+  const ran = task(1, 'COMPLETE', 5);
+  const updateStatus = {
+    ...paused,
+    startedAt: new Date(ago(10)),
+    message: `early termination of task ${ran.id}`,
+  };
+  const once = service({ updateStatus, restartPolicy: { condition: 'on-failure' } });
+  const detect = (other: Task) =>
+    detectServiceProblems([once], () => [ran, other], {
+      clusterId: 'c',
+      explainTask: { ...explainTask, explain: async () => null },
+      now,
+    });
+  expect(await detect(task(2, 'COMPLETE', 4))).toEqual([]);
+  expect(await detect(task(2, 'COMPLETE', 900))).toMatchObject([
+    { kind: 'UPDATE_PAUSED', cause: expect.stringContaining('exit code 0') },
+  ]);
+});
+
 it('a task that was rejected until its folder was created is healthy once it runs', async () => {
   const rejected = [9, 12, 15].map((seconds) => task(1, 'REJECTED', seconds, { error: 'no folder' }));
   expect(await ofService(service({ replicas: 1 }), [task(1, 'RUNNING', 3), ...rejected])).toEqual([]);

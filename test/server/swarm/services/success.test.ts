@@ -168,6 +168,8 @@ describe.concurrent(`success means that it runs, on ${enginesLabel}`, () => {
   it('a global service whose tasks have all failed is no success', async () => {
     const options = { mode: 'GLOBAL', command: script('exit 1'), restartPolicy: { condition: 'NONE' } };
     expect((await create('nowhere', options)).failure?.message).toContain('non-zero exit (1)');
+    const relabeled = await update('nowhere', { labels: [{ key: 'team', value: 'shop' }] });
+    expect(relabeled.failure?.message).toContain('non-zero exit (1)');
   });
 
   it('a program that exits with 0 and is restarted is named as the cause', async () => {
