@@ -17,8 +17,26 @@ const getMonitorMs = (service: Service, name: 'UpdateConfig' | 'RollbackConfig')
 
 /** In the simulation, a change of these fields does not replace a task that may still run on its node. */
 const placementFields = new Set(['Placement', 'Resources']);
-const toComparisonKey = (template: JsonObject): string =>
-  JSON.stringify(Object.entries(template).filter(([name]) => !placementFields.has(name)));
+/** The engine compares decoded specs, so neither the order of keys nor a null or a missing counter matters. */
+const toCanonical = (_: string, value: unknown): unknown =>
+  isJsonObject(value)
+    ? Object.fromEntries(
+        Object.entries(value)
+          .filter(([name, item]) => item !== null && !(name === 'ForceUpdate' && item === 0))
+          .sort(([a], [b]) => (a < b ? -1 : 1)),
+      )
+    : value;
+const comparisonKeys = new WeakMap<JsonObject, string>();
+const toComparisonKey = (template: JsonObject): string => {
+  const key =
+    comparisonKeys.get(template) ??
+    JSON.stringify(
+      Object.fromEntries(Object.entries(template).filter(([name]) => !placementFields.has(name))),
+      toCanonical,
+    );
+  comparisonKeys.set(template, key);
+  return key;
+};
 
 /**
  * Checks whether a task matches the service's current spec. This approximates swarmkit's

@@ -1,0 +1,183 @@
+// Plays steps on one stack, and keeps the model: which states were good, and to which a rollback must return.
+import { isDeepStrictEqual } from 'node:util';
+import {
+  checkJobsUntouched,
+  checkPlan,
+  checkRelease,
+  checkRestored,
+  listWrites,
+  type Transition,
+} from './checks.ts';
+import { changeWithDocker, isJob, readStackAtRest, runsItsSpec, type StackState } from './engine-state.ts';
+import type { DeploymentLab, Outcome } from './lab.ts';
+import { isGoodRelease, listServiceDefinitions, toStackSource } from './release.ts';
+import type { DeployStep, Step } from './steps.ts';
+
+export type StepResult = { outcome: Outcome | null; violations: string[] };
+
+const deadlineSeconds = 120;
+const override = { override: ['CHANGED_SINCE'], reason: 'the changes made since are not needed' };
+const emptyState: StackState = { services: new Map(), secrets: new Map() };
+
+const listSpecs = ({ services }: StackState): unknown =>
+  Object.fromEntries([...services].map(([name, { spec }]) => [name, spec]));
+const hasChangedSpecs = ({ before, after }: Transition): boolean =>
+  !isDeepStrictEqual(listSpecs(before), listSpecs(after));
+const isRunning = ({ services }: StackState): boolean =>
+  services.size > 0 && [...services.values()].every((service) => isJob(service) || runsItsSpec(service));
+
+/** A refusal changes nothing and says why, as its dry run did. */
+const checkRefusal = (dryRun: Outcome, outcome: Outcome, transition: Transition): string[] => [
+  ...((dryRun.state === 'REFUSED') === (outcome.state === 'REFUSED') ||
+  outcome.failure?.code === 'INTERRUPTED'
+    ? []
+    : [`the dry run was ${dryRun.state}, the operation ${outcome.state}`]),
+  ...(outcome.state === 'REFUSED'
+    ? listWrites(transition).map((name) => `refused, but ${name} was written`)
+    : []),
+  ...(outcome.state !== 'SUCCEEDED' && (outcome.failure?.code ?? 'INTERNAL') === 'INTERNAL'
+    ? ['no reason']
+    : []),
+];
+
+export const createPlayer = (
+  lab: DeploymentLab,
+  name: string,
+  port: number,
+): ((step: Step) => Promise<StepResult>) => {
+  const { cluster, host, privateImage, monitorSeconds } = lab;
+  const stackOptions = { name, port, privateImage, monitorSeconds };
+  let state = emptyState;
+  /** The last good state. It has alternatives only where a state runs although no operation succeeded with it. */
+  let lastGood: StackState[] = [];
+  /** Where a rollback without `to` may lead. Empty if it must refuse. */
+  let rollbackTargets: StackState[] = [];
+  let lastChange: { id: string; targets: StackState[] } | null = null;
+  const goodVersions = new Map<number, StackState>();
+  const secretValues = new Map<string, string>();
+
+  const observe = async (): Promise<Transition> => {
+    const before = state;
+    state = await readStackAtRest(host, name, lab.system.now, monitorSeconds);
+    return { before, after: state };
+  };
+  const perform = async (mutation: string, input: object, killAfterSteps: number | null) => {
+    const dryRun = await lab.run(mutation, { ...input, dryRun: true });
+    const outcome = await lab.run(mutation, input, killAfterSteps);
+    const transition = await observe();
+    const plan = dryRun.stackReport?.steps ?? [];
+    return { outcome, transition, plan, violations: checkRefusal(dryRun, outcome, transition) };
+  };
+  const getCommonInput = (sendsCredentials: boolean): object => ({
+    cluster,
+    stack: name,
+    deadlineSeconds,
+    ...(sendsCredentials && { credentials: lab.credentials }),
+  });
+  const getReturnTargets = (): StackState[] => (lastGood.length > 0 ? lastGood : [state]);
+
+  const deploy = async (step: DeployStep): Promise<StepResult> => {
+    const { release, prune, rollbackOnFailure, rerunJobs, sendsCredentials, killAfterSteps } = step;
+    const targets = getReturnTargets();
+    const input = { ...getCommonInput(sendsCredentials), ...toStackSource(release, stackOptions) };
+    const { outcome, transition, plan, violations } = await perform(
+      'deployStack',
+      { ...input, prune, rollbackOnFailure, rerunJobs },
+      killAfterSteps,
+    );
+    for (const id of state.secrets.values()) if (!secretValues.has(id)) secretValues.set(id, release.secret);
+    const hasSucceeded = outcome.state === 'SUCCEEDED';
+    const canPull = release.imageTag === 0 || sendsCredentials || lab.hasSavedCredentials();
+    if (!hasSucceeded && isGoodRelease(release) && canPull && prune && killAfterSteps === null)
+      violations.push('a good release was not deployed');
+    if (outcome.state === 'REFUSED') return { outcome, violations };
+
+    const isRolledBack = !hasSucceeded && rollbackOnFailure;
+    if (!isRolledBack) violations.push(...checkPlan(plan, transition, hasSucceeded));
+    if (hasSucceeded) {
+      const definitions = Object.entries(listServiceDefinitions(release, stackOptions));
+      violations.push(
+        ...checkRelease(new Map(definitions.map(([key, value]) => [`${name}_${key}`, value])), state, {
+          prune,
+          hasSecretValue: (id) => secretValues.get(id) === release.secret,
+        }),
+      );
+    }
+    const isRestored = isRolledBack && !outcome.warnings.some(({ code }) => code === 'NOT_RESTORED');
+    if (isRestored) violations.push(...checkRestored(targets, state));
+
+    // A deployment that Docker or Skep took back may have left no trace in the specs.
+    if (hasChangedSpecs(transition)) rollbackTargets = targets;
+    else if (!hasSucceeded) rollbackTargets = [...rollbackTargets, ...targets];
+    if (hasChangedSpecs(transition) && !isRolledBack) lastChange = { id: outcome.id, targets };
+    if (hasSucceeded) lastGood = [state];
+    else if (isRunning(state) && (isRestored || killAfterSteps !== null || !canPull))
+      lastGood = [...lastGood, state];
+    const version = outcome.stackReport?.version;
+    if (hasSucceeded && version) goodVersions.set(version, state);
+    return { outcome, violations };
+  };
+
+  const restore = async (
+    mutation: string,
+    input: object,
+    targets: StackState[],
+    killAfterSteps: number | null,
+  ): Promise<StepResult> => {
+    const earlier = getReturnTargets();
+    const { outcome, transition, plan, violations } = await perform(mutation, input, killAfterSteps);
+    if (outcome.state === 'REFUSED') return { outcome, violations };
+    const hasSucceeded = outcome.state === 'SUCCEEDED';
+    violations.push(...checkJobsUntouched(transition));
+    if (mutation === 'rollbackStack') violations.push(...checkPlan(plan, transition, hasSucceeded));
+    if (hasSucceeded) violations.push(...checkRestored(targets, state));
+    else if (killAfterSteps === null && listWrites(transition).length > 0)
+      violations.push('the rollback changed the stack and then failed');
+    if (hasSucceeded && listWrites(transition).length === 0) return { outcome, violations };
+    rollbackTargets = hasSucceeded ? [] : [...rollbackTargets, ...targets];
+    if (hasSucceeded) lastChange = { id: outcome.id, targets: earlier };
+    if (hasSucceeded) lastGood = [state];
+    return { outcome, violations };
+  };
+
+  return async (step) => {
+    switch (step.kind) {
+      case 'deploy':
+        return deploy(step);
+      case 'rollback': {
+        const input = { ...getCommonInput(step.sendsCredentials), ...(step.overrides && override) };
+        const versions = [...goodVersions];
+        const [to, target] =
+          step.choice === null ? [] : (versions[Math.floor(step.choice * versions.length)] ?? []);
+        return restore(
+          'rollbackStack',
+          { ...input, to },
+          target ? [target] : rollbackTargets,
+          step.killAfterSteps,
+        );
+      }
+      case 'undo':
+        return lastChange
+          ? restore(
+              'undoOperation',
+              { id: lastChange.id, ...(step.overrides && override) },
+              lastChange.targets,
+              null,
+            )
+          : { outcome: null, violations: [] };
+      case 'docker': {
+        await changeWithDocker(host, state.services.get(`${name}_worker`), step);
+        const { before } = await observe();
+        const wasGood = lastGood.some((good) => isDeepStrictEqual(listSpecs(good), listSpecs(before)));
+        // Skep can verify a state only if its jobs have completed too.
+        const isVerified =
+          wasGood && lastGood.length === 1 && [...state.services.values()].every(runsItsSpec);
+        if (isRunning(state)) lastGood = isVerified ? [state] : [...lastGood, state];
+        return { outcome: null, violations: [] };
+      }
+      case 'toggleCredentials':
+        await lab.toggleSavedCredentials();
+        return { outcome: null, violations: [] };
+    }
+  };
+};
