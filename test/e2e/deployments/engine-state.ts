@@ -47,12 +47,15 @@ const readStack = async (host: LabHost, stack: string): Promise<StackState> => {
   return { services, secrets: new Map((await list('/secrets')).map(({ ID, Spec }) => [Spec.Name, ID])) };
 };
 
+/** A busy engine reports such a task as running for seconds after it has ended. */
+const willExit = ({ ContainerSpec }: Json): boolean => /exit \d+$/.test(ContainerSpec.Args.at(-1));
+
 const isAtRest = (service: ServiceState, steadyBeforeMs: number): boolean =>
   (isJob(service) || !['updating', 'rollback_started'].includes(service.updateState ?? '')) &&
   service.tasks.length > 0 &&
-  service.tasks.every(({ DesiredState, Status }) =>
+  service.tasks.every(({ DesiredState, Status, Spec }) =>
     Status.State === 'running'
-      ? DesiredState === 'running' && Date.parse(Status.Timestamp) < steadyBeforeMs
+      ? DesiredState === 'running' && !willExit(Spec) && Date.parse(Status.Timestamp) < steadyBeforeMs
       : ['complete', 'shutdown', 'failed', 'rejected'].includes(Status.State) &&
         !['ready', 'running'].includes(DesiredState),
   );

@@ -825,6 +825,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   createService: [
     'NAME_TAKEN',
     'IMAGE_NOT_RESOLVED',
+    'JOB_FAILED',
     'NOT_CONVERGED',
     'MIXED_ENGINES',
     'NO_SUITABLE_MANAGER',
@@ -833,6 +834,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'ROLLED_BACK',
     'UPDATE_PAUSED',
     'NOT_ALLOWED',
+    'JOB_FAILED',
     'NOT_CONVERGED',
     'REMOVES_FROM_LIST',
     'MIXED_ENGINES',
@@ -846,6 +848,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'NO_PREVIOUS_SPEC',
     'ROLLBACK_CHANGES',
     'UPDATE_PAUSED',
+    'JOB_FAILED',
     'NOT_CONVERGED',
     'MIXED_ENGINES',
     'NO_SUITABLE_MANAGER',

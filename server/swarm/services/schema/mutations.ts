@@ -25,8 +25,9 @@ const imageNote =
   'A manager’s engine asks the registry for the digest of the image, so that all nodes run the same one. Warning IMAGE_NOT_RESOLVED: the registry did not tell it; the message says why.';
 const engineVersionNote =
   'Skep writes through a manager with the leader’s engine version. NO_SUITABLE_MANAGER: none is connected. Warning MIXED_ENGINES: another manager’s engine is newer.';
+const jobNote = 'For a job it waits for completion, or fails with JOB_FAILED.';
 const deadlineNote =
-  'For a job it waits for completion, or fails with JOB_FAILED. At the deadline: NOT_CONVERGED with the tasks’ errors. Docker keeps trying, also if you cancel.';
+  'At the deadline: NOT_CONVERGED with the tasks’ errors. Docker keeps trying, also if you cancel.';
 const hostAccessNote =
   'Bind mounts, added capabilities and the host network require the permission service:privileged (else FORBIDDEN) and a manager whose agent allows services:privileged (else NOT_ALLOWED). Mounts of the engine’s socket and data, /proc or / require service:engine and services:engine instead.';
 
@@ -35,7 +36,7 @@ const rawSpecNote =
 
 operationMutation('createService', {
   permission: 'service:write',
-  description: `Creates a service. Waits until its tasks run and have stayed up for the monitor period of its update policy (default 5 seconds). ${imageNote} ${hostAccessNote} NAME_TAKEN: the name exists. ${deadlineNote} ${engineVersionNote}`,
+  description: `Creates a service. Waits until its tasks run and have stayed up for the monitor period of its update policy (default 5 seconds). ${imageNote} ${hostAccessNote} NAME_TAKEN: the name exists. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     cluster: t.id({ required: true }),
     name: t.string({ required: true }),
@@ -52,7 +53,7 @@ operationMutation('createService', {
 });
 operationMutation('updateService', {
   permission: 'service:write',
-  description: `Changes a service. Fields you leave out stay as they are, including ones that Skep does not know. A list replaces the whole list; warning REMOVES_FROM_LIST names what this removes. Waits until Docker has updated the tasks. If the update fails, updateConfig.failureAction decides: ROLLED_BACK or UPDATE_PAUSED. ${hostAccessNote} This also applies if the service is already privileged and its tasks change. ${deadlineNote} ${engineVersionNote}`,
+  description: `Changes a service. Fields you leave out stay as they are, including ones that Skep does not know. A list replaces the whole list; warning REMOVES_FROM_LIST names what this removes. Waits until Docker has updated the tasks. If the update fails, updateConfig.failureAction decides: ROLLED_BACK or UPDATE_PAUSED. ${hostAccessNote} This also applies if the service is already privileged and its tasks change. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     ...serviceTargetFields(t),
     image: t.string(),
@@ -88,7 +89,7 @@ operationMutation('scaleService', {
 });
 operationMutation('rollbackService', {
   permission: 'service:write',
-  description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change. Skep’s own writes of credentials and temporary constraints do not count as a change. NO_PREVIOUS_SPEC: there is none, as after an automatic rollback; the rollback would change nothing; or a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${deadlineNote} ${engineVersionNote}`,
+  description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change. Skep’s own writes of credentials and temporary constraints do not count as a change. NO_PREVIOUS_SPEC: there is none, as after an automatic rollback; the rollback would change nothing; or a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     ...serviceTargetFields(t),
     to: t.int({

@@ -140,11 +140,14 @@ describe.concurrent(`success means that it runs, on ${enginesLabel}`, () => {
   it('deploying a crash loop again fails, although a task is up at that moment', async () => {
     const crashing = {
       command: script('sleep 5; exit 1'),
-      deploy: { restart_policy: { delay: '1s', max_attempts: 2 }, update_config: { monitor: '30s' } },
+      deploy: { restart_policy: { delay: '1s' }, update_config: { monitor: '30s' } },
     };
     await deploy('loop', crashing, { detach: true });
-    await until(async () => (await listStates('loop_app')).includes('running'), 'a task is up');
-    const again = await deploy('loop', crashing);
+    await until(async () => {
+      const states = await listStates('loop_app');
+      return states.includes('failed') && states.includes('running');
+    }, 'a task is up again');
+    const again = await deploy('loop', crashing, { deadlineSeconds: 4 });
     expect(again).toMatchObject({
       state: 'FAILED',
       failure: { message: expect.stringContaining('exit (1)') },
