@@ -25,7 +25,7 @@ beforeAll(() => {
     execFileSync(command, args, { cwd, stdio: 'pipe' });
   run(checkout, 'git', 'archive', '--output', join(tree, 'source.tar'), readReleaseInfo(release).revision);
   run(tree, 'tar', '-xf', 'source.tar');
-  run(tree, 'cp', '-al', realpathSync(join(checkout, 'node_modules')), 'node_modules');
+  symlinkSync(realpathSync(join(checkout, 'node_modules')), join(tree, 'node_modules'));
   for (const script of ['generate', 'build']) run(tree, 'npm', 'run', script);
 }, 900_000);
 afterAll(() => rmSync(tree, { recursive: true, force: true }));
