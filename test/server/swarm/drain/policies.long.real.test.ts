@@ -54,12 +54,12 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
       container: {
         Env: ['NODE={{.Node.Hostname}}'],
         Command: ['sh', '-c', `[ $NODE = ${hostname} ] || exit 3; trap "exit 0" TERM; sleep 86400 & wait`],
-        Healthcheck: { Test: ['CMD', 'true'], Interval: 1e9 },
+        Healthcheck: { Test: ['CMD', 'sh', '-c', 'exit 0'], Interval: 1e9 },
       },
     });
     const before = await lab.getRunning('app');
-    const drained = await drain();
-    expect(drained, JSON.stringify([drained.warnings, drained.steps])).toMatchObject({
+    expect(await lab.getNodes('app')).toEqual([1]);
+    expect(await drain()).toMatchObject({
       failure: { code: 'REPLACEMENT_FAILED', message: expect.stringContaining('(3)') },
     });
     expect(await lab.getAvailabilities()).toEqual(['active', 'active', 'active']);
