@@ -6,7 +6,7 @@ import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, listTasks } from '../../../support/services.ts';
+import { createService, listTasks, removeServices } from '../../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -190,6 +190,35 @@ describe(`a service with local data (${enginesLabel})`, () => {
       service: 'db',
       labels: [{ key: 'skep.disposable-volumes', value: 'true' }],
     });
+    await problemEnds();
+  });
+
+  it('moves several replicas back to their nodes with the printed command', async () => {
+    await home.host.start();
+    await removeServices(manager);
+    const api = createEngineApi(manager);
+    await until(
+      async () =>
+        (await api.nodes())[home.host.hostname].Status.State === 'ready' &&
+        (await listTasks(manager)).length === 0,
+      'both workers are up and empty',
+      120_000,
+    );
+    await createService(manager, {
+      name: 'pair',
+      replicas: 2,
+      container: { Mounts: [{ Type: 'volume', Source: 'pair', Target: '/data' }] },
+      template: { Placement: { Constraints: ['node.role==worker'] } },
+    });
+    const isSpread = async (): Promise<boolean> => {
+      const running = (await listTasks(manager)).filter(({ Status }) => Status.State === 'running');
+      return new Set(running.map(({ NodeID }) => NodeID)).size === 2;
+    };
+    await until(isSpread, 'each worker has a replica', 60_000);
+    await setAvailability(other, 'DRAIN');
+    await until(findProblem, 'the problem is listed', 120_000);
+    await paste('Move it back:');
+    await until(isSpread, 'each worker has a replica again', 60_000);
     await problemEnds();
   });
 });

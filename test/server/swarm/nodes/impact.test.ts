@@ -169,6 +169,20 @@ describe('local data', () => {
     expect(db?.unchecked).toEqual([expect.stringContaining('the volume data')]);
   });
 
+  it('is left when a label moves to another node', async () => {
+    const template = { ...mounting(volume), Placement: { Constraints: ['node.labels.zone==a'] } };
+    const labels = new Map<string, Record<string, string>>([
+      ['a', {}],
+      ['b', { zone: 'a' }],
+    ]);
+    const found = await analyze(
+      { db: { on: 'a', template }, web: { on: 'a' } },
+      {},
+      { kind: 'RELABEL', labels },
+    );
+    expect(Object.values(found)).toMatchObject([{ name: 'db', fate: 'LEAVES_DATA', likelyNodes: ['b'] }]);
+  });
+
   it('is not left by a service that cannot start elsewhere', async () => {
     const template = {
       ...mounting({ ...volume, Source: 'v{{.Task.Slot}}' }),
