@@ -820,7 +820,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // clusters/rotate-ca.test.ts
   rotateCA: ['CA_ROTATION_BLOCKED'],
   // Warnings; the last two: services/services.test.ts.
-  updateNodeLabels: ['LABEL_NOT_SET', 'TASKS_MOVE', 'WORKLOAD_UNKNOWN'],
+  updateNodeLabels: ['LABEL_NOT_SET', 'LOCAL_DATA', 'PREVIEW_INCOMPLETE', 'TASKS_MOVE', 'WORKLOAD_UNKNOWN'],
   // services/; MIXED_ENGINES is a warning.
   createService: [
     'NAME_TAKEN',

@@ -141,7 +141,7 @@ for (const [kind, maxBytes] of [
 operationMutation('acceptDataMove', {
   permission: 'service:write',
   description:
-    'Ends the problem DATA_LEFT_BEHIND: from now on, the data of the service is that on the nodes where its tasks run. Nothing is copied or deleted. NOT_FOUND: it has not moved.',
+    'Accepts that a service has moved away from its data: from now on, the data of the service is that on the nodes where its tasks run. Nothing is copied or deleted. NOT_FOUND: it has not moved.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     service: t.id({ required: true, description: 'Id or exact name.' }),
