@@ -1,6 +1,6 @@
 // Waits until the services of a drained node are as complete as before, and explains those that are not.
 import type { Run, UpdateStep } from '../../operations/action.ts';
-import { waitFor } from '../../operations/wait.ts';
+import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { matchesAllConstraints } from '../nodes/constraints.ts';
@@ -37,8 +37,15 @@ export const pollIntervalMs = 500;
 export const defaultStableMs = 5_000;
 /** A task may be pending for a while until the task that it replaces has freed its resources. */
 const pendingTimeoutMs = 30_000;
+const minWaitAfterRestartSeconds = 120;
 const maxFailuresPerSlot = 2;
 const maxNamedServices = 5;
+
+/** The server's downtime may have used up the deadline, and healthy tasks must not fail because of that. */
+export const extendAfterRestart = ({ clock, resumed }: Run, deadline: Date): Date => {
+  const earliest = computeDeadline(clock, clock.now(), minWaitAfterRestartSeconds);
+  return resumed && earliest > deadline ? earliest : deadline;
+};
 
 export const formatShortfalls = (shortfalls: readonly Shortfall[]): string => {
   const sorted = shortfalls.toSorted((a, b) => Number(b.hasFailed) - Number(a.hasFailed));
@@ -168,12 +175,7 @@ export const awaitWorkload = async (
     updateStep(missing, { waitReason: isHopeless ? missing : undefined });
     return (isHopeless && wait.failFast) || run.cancel.aborted || wait.shouldStop?.() ? 'STOPPED' : null;
   };
-  // After a restart the deadline may have passed, and the tasks still have to be watched for a moment.
-  const timeoutMs = Math.max(
-    wait.deadline.getTime() - run.clock.now().getTime(),
-    run.resumed ? 2 * defaultStableMs : 0,
-  );
-  const deadline = new Date(run.clock.now().getTime() + timeoutMs);
+  const deadline = extendAfterRestart(run, wait.deadline);
   return (await waitFor(run, poll, { deadline, intervalMs: pollIntervalMs })) === 'DONE' ? null : missing;
 };
 

@@ -10,6 +10,7 @@ import { addTemporary, isUpdatePaused, isUpdateRunning } from '../services/write
 import {
   createWorkloadCheck,
   defaultStableMs,
+  extendAfterRestart,
   formatShortfalls,
   pollIntervalMs,
   type WorkloadDeps,
@@ -130,8 +131,7 @@ export const moveTasks = async (
     return null;
   };
 
-  const minimumMs = run.resumed ? 2 * defaultStableMs : 0;
-  const until = new Date(Math.max(deadline.getTime(), run.clock.now().getTime() + minimumMs));
+  const until = extendAfterRestart(run, deadline);
   if (!(await waitFor(run, poll, { deadline: until, intervalMs: pollIntervalMs })))
     throw replacementFailed(
       [...unfinished][0]?.name,

@@ -103,6 +103,9 @@ describe(`a graceful maintenance with faults, on ${enginesLabel}`, () => {
     const leader = await findLeader();
     const id = await startUntil(`${failpoint}=pause@${writes.indexOf(write) + 1}`, 'rollMaintenance', {
       proceed: 'NONE',
+      // On the fast clock, a restart can outlast the default deadlines.
+      drainDeadlineSeconds: 86_400,
+      workloadDeadlineSeconds: 86_400,
     });
 
     if (fault === 'server') await restartServer();
@@ -137,7 +140,9 @@ describe(`a graceful maintenance with faults, on ${enginesLabel}`, () => {
     async (write) => {
       await waitForAgents(lab.system.graphql);
       const spec = await lab.create('web', [worker], { update: { Order: 'start-first', Monitor: 36e11 } });
-      const started = startUntil(`command.beforeResult=pause@${write}`, 'drainNodes', {});
+      const started = startUntil(`command.beforeResult=pause@${write}`, 'drainNodes', {
+        deadlineSeconds: 86_400,
+      });
       const replacement = await until(
         async () => (await lab.getRunning('web')).find(({ NodeID }) => NodeID !== lab.ids[worker]),
         'the replacement runs',
