@@ -17,8 +17,8 @@ export type ImpactAnalysis = {
   unchecked: string[];
 };
 
-/** An explanation evaluates every rule on every node, so only this many services get a detailed one. */
-const maxExplanations = 50;
+/** A detailed reason evaluates every rule on every node. This limits those nodes, over all services. */
+const maxExplainedNodes = 2_000;
 
 const getQuorumAfter = ({ nodes }: ImpactState, change: ClusterChange): Quorum => {
   const lostIds = new Set(change.kind === 'LOSE' ? change.nodeIds : []);
@@ -48,7 +48,7 @@ export const analyzeChange = async (
     displacements.filter(({ count }) => count > 0),
     isBrief ? defaultEffort / model.state.nodes.length : defaultEffort,
   );
-  let explanationsLeft = isBrief ? 0 : maxExplanations;
+  let explanationsLeft = isBrief ? 0 : maxExplainedNodes / model.state.nodes.length;
   const context = { model, nodesAfter, mayExplain: () => explanationsLeft-- > 0 };
   const services = await mapInSlices(displacements, (displacement) =>
     assessService(context, displacement, outcomes.get(displacement.service)),

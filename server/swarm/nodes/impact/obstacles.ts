@@ -77,8 +77,12 @@ export const createObstacleFinder = (
     }),
   ];
   if (checks.length === 0) return null;
+  let unreported: Obstacle | null = null;
   return (node) => {
     const reported = resources.get(node.id);
+    // Without a report, every check is unknown on every node.
+    unreported ??= checks[0]?.(node, undefined) ?? null;
+    if (!reported) return unreported;
     let worst: Obstacle | null = null;
     for (const check of checks) {
       const found = check(node, reported);

@@ -20,10 +20,12 @@ export type PlacementOutcome = {
 
 const maxRuns = 200;
 /** The number of node evaluations that the runs of one simulation may take together. */
-export const defaultEffort = 1_000_000;
+export const defaultEffort = 200_000;
 
+/** A node's sort key has, from high to low: its load, its risk, a random number and its position. */
 const positionRange = 2 ** 16;
 const tieRange = 16;
+const loadUnit = 4 * tieRange * positionRange;
 const taskCountRange = 2 ** 12;
 
 /** A linear congruential generator. */
@@ -49,7 +51,6 @@ const createScheduler = (model: ClusterModel, random: (range: number) => number)
   const taskCounts = model.taskCounts.slice();
   const freeAmounts = new Map<string, Float64Array>();
   const replicas = new Uint32Array(taskCounts.length);
-  const keys = new Float64Array(taskCounts.length);
   const getFree = (resource: string): Float64Array => {
     const free = freeAmounts.get(resource) ?? model.getFreeAmounts(resource).slice();
     freeAmounts.set(resource, free);
@@ -71,19 +72,23 @@ const createScheduler = (model: ClusterModel, random: (range: number) => number)
       (replicas[position] as number) * taskCountRange +
       Math.min(taskCounts[position] as number, taskCountRange - 1);
     const findBestNodes = (limit: number): number[] => {
-      let length = 0;
-      let best = Number.POSITIVE_INFINITY;
-      for (const position of candidates) {
-        if (!fits(position)) continue;
+      const best: number[] = [];
+      // This loop runs for every node and service, so it drops most nodes with one comparison.
+      let maxLoad = Number.POSITIVE_INFINITY;
+      for (let index = 0; index < candidates.length; index += 1) {
+        const position = candidates[index] as number;
+        const load = getLoad(position);
+        if (load > maxLoad || !fits(position)) continue;
         const obstacle = obstacles?.[position];
         const risk = !obstacle ? 2 : obstacle.kind === 'UNKNOWN' ? 1 : 0;
-        const key = ((getLoad(position) * 4 + risk) * tieRange + random(tieRange)) * positionRange + position;
-        keys[length++] = key;
-        if (key < best) best = key;
+        const key = load * loadUnit + (risk * tieRange + random(tieRange)) * positionRange + position;
+        let at = best.length;
+        if (at === limit && key > (best[--at] as number)) continue;
+        for (; at > 0 && (best[at - 1] as number) > key; at -= 1) best[at] = best[at - 1] as number;
+        best[at] = key;
+        if (best.length === limit) maxLoad = Math.floor((best[limit - 1] as number) / loadUnit);
       }
-      if (length === 0) return [];
-      if (limit === 1) return [best % positionRange];
-      return Array.from(keys.subarray(0, length).sort().subarray(0, limit), (key) => key % positionRange);
+      return best.map((key) => key % positionRange);
     };
     const chosen: number[] = [];
     const placeBatch = (size: number): void => {
