@@ -70,7 +70,7 @@ export const warnOfRevertedRotations = (
         const isOlder = existing !== undefined && existing.createdAt < rotated.createdAt;
         if (stored ? listNames(stored).includes(rotated.name) : !isOlder) return [];
         const noun = kind.toLowerCase();
-        const message = `${name} uses the rotated ${noun} ${rotated.name}, and gets ${getName(replacement)} instead; to keep the rotation, put it into the stack file and deploy that`;
+        const message = `${name} gets the ${noun} ${getName(replacement)} instead of the newer ${rotated.name}; if it needs the newer value, deploy a stack file with that value`;
         return [{ code: 'ROTATION_REVERTED', message, target: id }];
       });
     });

@@ -1,6 +1,6 @@
 // Chooses the state to which rollbackStack returns.
 import { Failure } from '../../platform/failure.ts';
-import type { Version } from '../../swarm/versions/version.ts';
+import { isGoodVersion, type Version } from '../../swarm/versions/version.ts';
 import { findLastGood, findLatestChange, type StackHistory } from './history.ts';
 
 const createHistoryHint = (stack: string): string =>
@@ -9,9 +9,16 @@ const createHistoryHint = (stack: string): string =>
 export const createRefusal = (stack: string, message: string): Failure =>
   new Failure('NO_PREVIOUS_SPEC', message, createHistoryHint(stack));
 
-/** Whether Skep returns to this version only if the caller names it. */
-export const isRejected = ({ cause, outcome }: Version): boolean =>
-  cause === 'REMOVE' || outcome === 'FAILED' || outcome === 'CANCELLED';
+/**
+ * Whether Skep returns to this version only if the caller names it. A failed release stays rejected when docker changes
+ * it, until it is seen running.
+ */
+export const isRejected = ({ versions }: StackHistory, version: Version): boolean => {
+  const origin = versions.find(
+    (other) => other.number <= version.number && (other.cause !== 'OBSERVED' || isGoodVersion(other)),
+  );
+  return version.cause === 'REMOVE' || origin?.outcome === 'FAILED' || origin?.outcome === 'CANCELLED';
+};
 
 /**
  * Returns the last good version before the latest change. Without a good one, it returns the state before that
@@ -31,13 +38,13 @@ export const findDefaultTarget = async (history: StackHistory): Promise<Version 
       );
     // A rollback that did not finish continues towards the same state, which its own version has.
     const restored = history.versions.find(({ number }) => number === latest.restoredFrom);
-    if (!restored || !isRejected(restored)) return restored ?? latest;
+    if (!restored || !isRejected(history, restored)) return restored ?? latest;
   }
   const before = history.versions.find(({ number }) => number < latest.number);
   if (!before) return null;
-  if (latest.cause === 'REMOVE' && !isRejected(before)) return before;
+  if (latest.cause === 'REMOVE' && !isRejected(history, before)) return before;
   const target = findLastGood(history, latest.number) ?? before;
-  if (isRejected(target))
+  if (isRejected(history, target))
     throw createRefusal(name, `${name} has no good version before version ${latest.number}`);
   return target;
 };

@@ -59,7 +59,7 @@ export const planStackUndo = async (
   const [last, first] = [own[0], own.at(-1)];
   if (!last || !first) return cannotUndo(`its version of ${stack} is no longer stored`);
   const from = history.versions.find(({ number }) => number === fromVersion);
-  if (from && isRejected(from))
+  if (from && isRejected(history, from))
     return cannotUndo(
       `version ${fromVersion} before it did not run; to deploy it anyway: skep stack rollback ${stack} --to ${fromVersion}`,
     );

@@ -102,6 +102,22 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
     expect(await lab.listReleases('bad_web')).toEqual(['good']);
   });
 
+  it('does not undo a rollback from a failed version that docker has changed', async () => {
+    await lab.deploy('edited', { web: service('good') });
+    await lab.tryDeploy('edited', { web: crashingService('bad') });
+    await lab.changeWithDocker('edited_web', (spec) => {
+      spec.Labels.team = 'shop';
+    });
+    const { id, state } = await lab.rollBack('edited', {
+      to: 1,
+      override: ['CHANGED_SINCE'],
+      reason: 'outage',
+    });
+    expect(state).toBe('SUCCEEDED');
+    expect(await lab.perform('undoOperation', { id })).toMatchObject(refused('NOT_UNDOABLE', /did not run/));
+    expect(await lab.listReleases('edited_web')).toEqual(['good']);
+  });
+
   it('restores a renamed service with its port', async () => {
     const ports = ['18080:80'];
     await lab.deploy('rename', { front: service('1', { ports }), api: service('1') });
