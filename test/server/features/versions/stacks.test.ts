@@ -161,9 +161,9 @@ configs: {a: {file: app.conf}, b: {content: ${values.inlineConfig}}, c: {environ
       files: [{ name: 'stack.yml', content: files[0].content }],
       reuseAttachments: true,
     };
-    expect(await perform('deployStack', input)).toMatchObject({
-      state: 'REFUSED',
-      failure: { message: expect.stringContaining('config:reveal') },
+    expect(await perform.error('deployStack', input)).toMatchObject({
+      code: 'BAD_USER_INPUT',
+      message: expect.stringContaining('config:reveal'),
     });
   });
 
