@@ -2,6 +2,8 @@
 import type { Run } from '../../operations/action.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { hasConverged } from '../../swarm/services/converge.ts';
+import type { ServiceRead } from '../../swarm/services/read.ts';
+import { hasFailed, isPaused } from '../../swarm/services/rollout-status.ts';
 import { emptyContent, isGoodVersion, type VersionContent } from '../../swarm/versions/version.ts';
 import type { StacksDeps } from './checks.ts';
 import { type Drift, findLastGood, type StackHistory } from './history.ts';
@@ -14,6 +16,9 @@ export type Baseline = {
   /** The state to return to. `number` is null if no version has it. */
   restore: { number: number | null; content: VersionContent };
 };
+
+const isFailing = ({ service, tasks, upToDate }: ServiceRead): boolean =>
+  isPaused(service) || tasks.some((task) => upToDate.has(task.id) && hasFailed(task));
 
 /** @param verify whether to read the tasks of a state that is not known to be good. */
 export const planBaseline = async (
@@ -34,18 +39,19 @@ export const planBaseline = async (
   // What a failed deployment wrote only in part is no state to return to, even if it runs.
   const isPartial = !drift.isNewest && drift.services.size === 0;
   const unverified = current.services.filter((service) => !isNewestGood || drift.services.has(service.name));
-  const checkService = async ({ id }: { id: string }): Promise<boolean> => {
-    const read = await deps.services.one(clusterId, id).catch(ignoreFailure);
-    return read !== null && hasConverged(deps.clock, read);
-  };
-  const isRunning =
-    verify && isOverwritten && !isPartial && (await Promise.all(unverified.map(checkService))).every(Boolean);
+  const reads =
+    verify && isOverwritten && !isPartial
+      ? await Promise.all(unverified.map(({ id }) => deps.services.one(clusterId, id).catch(ignoreFailure)))
+      : null;
+  const isRunning = reads?.every((read) => read !== null && hasConverged(deps.clock, read)) ?? false;
+  const isBroken = reads?.some((read) => read !== null && isFailing(read)) ?? false;
   // A version that failed keeps its outcome. If it runs by now, the running state is a version of its own.
   const isStored = drift.isNewest && (!isRunning || newest?.outcome === 'UNVERIFIED');
   const isSaved = isOverwritten && !isPartial && (isRunning || !isStored);
   const observed = isSaved ? { content, isRunning, isStored } : null;
 
-  const lastGood = isRunning || isNewestGood ? null : findLastGood(history);
+  // What docker changed in a good version is restored too, unless it fails. Its tasks may only be too young to tell.
+  const lastGood = isRunning || (isNewestGood && !isBroken) ? null : findLastGood(history);
   const lastGoodContent = await history.read(lastGood);
   if (lastGood && lastGoodContent)
     return { observed, restore: { number: lastGood.number, content: lastGoodContent } };

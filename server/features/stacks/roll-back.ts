@@ -251,6 +251,10 @@ export const rollbackStackAction = (unlimitedDeps: Deps): Action<Input, Plan> =>
       const savedNumber = deps.versions.isEnabled ? (newest?.number ?? 0) + (baseline.observed ? 1 : 0) : 0;
       plan.fromVersion = current.services.length > 0 && savedNumber > 0 ? savedNumber : null;
       validatedByPlan.set(plan, { planned, target, history, baseline });
+      const revertOnlyHint =
+        newest && isGoodVersion(newest) && newest !== version
+          ? `; to revert only that, roll back to version ${newest.number}`
+          : '';
       operation.targets = toTargets(steps);
       operation.report = createReport(operation, steps, target.number);
       return {
@@ -260,7 +264,7 @@ export const rollbackStackAction = (unlimitedDeps: Deps): Action<Input, Plan> =>
             .filter(({ overwrites }) => overwrites.length > 0)
             .map((step) => ({
               guard: 'CHANGED_SINCE' as const,
-              message: `${describeOverwrites(step)}, and the rollback would revert that`,
+              message: `${describeOverwrites(step)}, and the rollback would revert that${revertOnlyHint}`,
             })),
         ],
         warnings: [...warnings, ...listPlanWarnings(planned), ...warnOfMixedEngines(cluster)],

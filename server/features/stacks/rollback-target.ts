@@ -38,7 +38,10 @@ export const findDefaultTarget = async (history: StackHistory): Promise<Version 
       );
     // A rollback that did not finish continues towards the same state, which its own version has.
     const restored = history.versions.find(({ number }) => number === latest.restoredFrom);
-    if (!restored || !isRejected(history, restored)) return restored ?? latest;
+    if (!restored) return latest;
+    const isDoubtful =
+      latest.outcome === 'FAILED' && !isGoodVersion(restored) && findLastGood(history) !== null;
+    if (!isDoubtful && !isRejected(history, restored)) return restored;
   }
   const before = history.versions.find(({ number }) => number < latest.number);
   if (!before) return null;

@@ -118,6 +118,28 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
     expect(await lab.listReleases('edited_web')).toEqual(['good']);
   });
 
+  it('skips a crashing state that docker deployed, automatically and after a rollback to it', async () => {
+    await lab.deploy('foreign', { web: service('good') });
+    await lab.changeWithDocker('foreign_web', ({ TaskTemplate: { ContainerSpec } }) => {
+      Object.assign(ContainerSpec, { Command: ['false'], Args: [], Env: ['V=docker'] });
+    });
+    await until(
+      async () => (await lab.inspect('foreign_web')).UpdateStatus?.State === 'paused',
+      'the update pauses',
+    );
+    const failed = await lab.tryDeploy(
+      'foreign',
+      { web: crashingService('bad') },
+      { rollbackOnFailure: true },
+    );
+    expect(failed.state).toBe('FAILED');
+    expect(await lab.listReleases('foreign_web')).toEqual(['good']);
+
+    expect(await lab.rollBack('foreign', { to: 2 })).toMatchObject({ state: 'FAILED' });
+    expect(await lab.rollBack('foreign')).toMatchObject(succeeded);
+    expect(await lab.listReleases('foreign_web')).toEqual(['good']);
+  });
+
   it('restores a renamed service with its port', async () => {
     const ports = ['18080:80'];
     await lab.deploy('rename', { front: service('1', { ports }), api: service('1') });
