@@ -32,6 +32,10 @@ const fieldsOf = (type: Root): Field[] => {
 const needsArgs = ({ args }: Field): boolean =>
   args.some(({ type, defaultValue }) => isNonNullType(type) && defaultValue === undefined);
 
+/** A `cluster` that may be left out only because it defaults to the only visible one. */
+const isDefaultedCluster = ({ name, description }: Field['args'][number]): boolean =>
+  name === 'cluster' && /exactly one cluster/.test(description ?? '');
+
 /** All that can be selected without arguments, so deep; null: nothing. */
 const selectionOf = (type: GraphQLOutputType, depth: number): string | null => {
   const named = getNamedType(type);
@@ -85,6 +89,9 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     logs: `cluster: "${theirs}", service: "${theirService}"`,
     stacks: `cluster: "${theirs}"`,
     planStack: `input: { cluster: "${theirs}", stack: "shop", files: [{ name: "a.yml", content: "services: {web: {image: x}}" }] }`,
+    exportStack: `cluster: "${theirs}", stack: "shop"`,
+    whatIf: `cluster: "${theirs}", nodes: ["${theirNode}"]`,
+    singleFailures: `cluster: "${theirs}"`,
     stackVersions: `cluster: "${theirs}", stack: "shop"`,
     serviceVersions: `cluster: "${theirs}", service: "their-web"`,
     versionContent: `cluster: "${theirs}", kind: SERVICE, name: "their-web", number: 1`,
@@ -213,7 +220,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
 
   it('every query that needs an argument has one here', () => {
     const needing = fieldsOf('Query')
-      .filter(needsArgs)
+      .filter((field) => needsArgs(field) || field.args.some(isDefaultedCluster))
       .map(({ name }) => name);
     expect(Object.keys(given()).sort()).toEqual(needing.sort());
   });
@@ -245,6 +252,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         // Their service has no tasks and no stack.
         'logs',
         'planStack',
+        'exportStack',
         'stackVersions',
         'versionDiff',
         'stacks',
@@ -441,7 +449,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       {},
     );
     const streams = fieldsOf('Subscription')
-      .filter((field) => !needsArgs(field))
+      .filter((field) => !needsArgs(field) && !field.args.some(isDefaultedCluster))
       .map(({ name, type }) => ({
         name,
         stream: subscribeSse(

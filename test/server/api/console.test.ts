@@ -84,7 +84,11 @@ describe('the console', () => {
   it('is never served for an API request or for another method', async () => {
     expect(String((await get(app, '/healthz', asPage)).bytes)).toBe('ok\n');
     expect(String((await get(app, '/readyz', asPage)).bytes)).toBe('ready\n');
-    for (const path of ['/graphql', '/audit/export', '/session', '/agent', '/agent?x=1']) {
+    expect(await get(app, '/graphql', asPage)).toMatchObject({
+      status: 302,
+      headers: { location: expect.stringMatching(/graphiql$/) },
+    });
+    for (const path of ['/audit/export', '/session', '/agent', '/agent?x=1']) {
       const { bytes, status } = await get(app, path, asPage);
       expect(status, path).toBeGreaterThanOrEqual(400);
       expect(String(bytes), path).not.toContain('<!doctype');

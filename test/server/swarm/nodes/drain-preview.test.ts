@@ -75,7 +75,14 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     expect((await listRunningTasks(manager, at(ids, 1))).map(({ ID }) => ID)).toEqual(there);
 
     const done = await perform('drainNodes', { cluster, nodes: [at(ids, 1)] });
-    expect(done).toMatchObject({ state: 'SUCCEEDED', impact: dry.impact, warnings: dry.warnings });
+    expect(done).toMatchObject({
+      state: 'SUCCEEDED',
+      impact: dry.impact,
+      warnings: [
+        ...dry.warnings,
+        { code: 'REPLACEMENTS_PENDING', message: expect.stringContaining('here runs 0 of 1 tasks') },
+      ],
+    });
     // 2 that moved, and the one of `each`, of which there is none any more.
     expect(there).toHaveLength(3);
     expect(done.progress).toEqual({ done: 3, total: 3, unit: 'tasks' });
