@@ -9,6 +9,7 @@ import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { allocationGraceMs } from '../nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { findCrashLoopLifetimesMs } from './crash-loop.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
 import {
   createJobFailure,
@@ -29,7 +30,7 @@ import {
   lacksImage,
 } from './rollout-status.ts';
 import type { Service } from './swarm-service.ts';
-import { createTaskAges } from './task-ages.ts';
+import { createTaskAges, type TaskAges } from './task-ages.ts';
 import { findFailedTask, summarizeTaskErrors } from './task-errors.ts';
 
 const pollIntervalMs = 250;
@@ -62,13 +63,19 @@ const getMonitorMs = (service: Service, rollingBack: boolean): number =>
   ((rollingBack ? service.rollbackConfig : service.updateConfig)?.monitorSeconds ?? 0) * 1_000 ||
   defaultMonitorMs;
 
+const areTasksStable = (read: ServiceRead, ages: TaskAges, rollingBack: boolean): boolean => {
+  const monitorMs = getMonitorMs(read.service, rollingBack);
+  const lifetimesMs = findCrashLoopLifetimesMs(read);
+  return getRolloutStatus(read).running.every(
+    (id) => ages.getAgeMs(id) >= monitorMs + (lifetimesMs.get(id) ?? 0),
+  );
+};
+
 /** Whether `converge` would accept an unchanged service on this read alone. */
 export const hasConverged = (clock: Clock, read: ServiceRead): boolean => {
-  const { running, isReached } = getRolloutStatus(read);
   const ages = createTaskAges(clock, () => true);
   ages.record(read);
-  const monitorMs = getMonitorMs(read.service, false);
-  return isReached && (isJob(read.service) || running.every((id) => ages.getAgeMs(id) >= monitorMs));
+  return getRolloutStatus(read).isReached && (isJob(read.service) || areTasksStable(read, ages, false));
 };
 
 /** Returns a function that tells for how many milliseconds a condition has held without interruption. */
@@ -180,13 +187,12 @@ export const converge = async (
 
   const hasSucceeded = (read: ServiceRead): boolean => {
     const { service } = read;
-    const { running, desired, isReached } = getRolloutStatus(read);
+    const { desired, isReached } = getRolloutStatus(read);
     // A global service has no tasks if no node fits, but also until the orchestrator has created them.
     const isEmpty = !unchanged && isGlobal(service) && desired === 0;
     if (timeEmpty(isEmpty) < orchestratorGraceMs && isEmpty) return false;
     if (isJob(service)) return isReached;
-    const monitorMs = getMonitorMs(service, rollingBack);
-    return isReached && running.every((id) => ages.getAgeMs(id) >= monitorMs);
+    return isReached && areTasksStable(read, ages, rollingBack);
   };
 
   const resumeIfIgnored = async (read: ServiceRead): Promise<void> => {

@@ -154,6 +154,23 @@ describe.concurrent(`success means that it runs, on ${enginesLabel}`, () => {
     });
   });
 
+  it('deploying a crash loop again fails, although its tasks outlast the monitor time', async () => {
+    const crashing = {
+      command: script('sleep 12; exit 1'),
+      deploy: { restart_policy: { delay: '1s' }, update_config: { monitor: '5s' } },
+    };
+    await deploy('slowloop', crashing, { detach: true });
+    await until(
+      async () => (await listStates('slowloop_app')).filter((state) => state === 'failed').length >= 2,
+      'two tasks have failed',
+      60_000,
+    );
+    expect(await deploy('slowloop', crashing, { deadlineSeconds: 25 })).toMatchObject({
+      state: 'FAILED',
+      failure: { message: expect.stringContaining('exit (1)') },
+    });
+  });
+
   it('an update to a crash loop fails, although Docker continues and calls it completed', async () => {
     const restartPolicy = { delaySeconds: 0.1, maxAttempts: 4 };
     expect(await create('careless', { restartPolicy })).toMatchObject({ state: 'SUCCEEDED' });
