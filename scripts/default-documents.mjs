@@ -16,16 +16,18 @@ import {
  * @typedef {ReturnType<typeof createDefaultDocuments>} DefaultDocuments
  */
 
-/** These fields call the engine or read a history. A caller who needs one writes a document. */
+/** These fields call the engine, read a history, or would make a page too costly. A caller who needs one writes a document. */
 const excludedFields = new Set([
   'Cluster.cleanup',
   'Host.disk',
   'Host.usageHistory',
+  'Impact.services',
   'Node.lastAvailabilityChange',
   'Node.lastRoleChange',
   'Node.tasks',
   'Node.tlsInfo',
   'Node.usageHistory',
+  'Operation.stackReport',
   'Service.usageHistory',
   'Task.ports',
   'Task.usageHistory',
