@@ -4,12 +4,12 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 /** Vitest starts files by size, but a long-running file that starts late delays the end of the whole run. */
 const longestFiles = [
   'web/pages.slow',
-  'backup/refusals.slow',
+  'backup/refusals.long',
   'maintenance/roll.slow',
   'web/main-job.slow',
-  'restart/services-killed.slow',
+  'restart/services-killed.long',
   'web/live.slow',
-  'cli/docker-flags.slow',
+  'cli/docker-flags.long',
   'docs/operating.slow',
   'docs/two-servers.slow',
   'api/slow-connections.slow',
