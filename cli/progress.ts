@@ -15,13 +15,16 @@ export type ProgressReporter = { show(operation: OperationFieldsFragment): void;
  * Describes what the operation is waiting for, such as tasks that are not running or a host under
  * maintenance.
  */
-const formatWaitReason = ({ steps }: OperationFieldsFragment): string => {
+const formatWaitReason = ({ steps, targets }: OperationFieldsFragment): string => {
+  const isAnyTargetRunning = targets.some(({ state }) => state === 'RUNNING');
   const reasons = steps.flatMap(({ name, state, detail, waitReason }) => {
     if (state !== 'RUNNING' || detail === null) return [];
     if (name === 'converge')
       return (waitReason === undefined ? parseOlderServerWaitReason(detail) : waitReason) ?? [];
     if (['await empty', 'move tasks', 'await services'].includes(name)) return detail;
-    return ['go-ahead', 'back', 'await turn'].includes(name) ? toCliWording(detail) : [];
+    // While a node is in maintenance, it is the reason why the next one waits.
+    if (name === 'await turn') return isAnyTargetRunning ? [] : toCliWording(detail);
+    return name === 'go-ahead' || name === 'back' ? toCliWording(detail) : [];
   });
   return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
 };
