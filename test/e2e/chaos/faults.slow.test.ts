@@ -13,7 +13,14 @@ describe.skipIf(postgresLacks('a file to read all rows of'))(
     }, async () => {
       const random = createRandom();
       console.log(`SKEP_TEST_SEED=${random.seed}`);
-      const result = await runFaults({ engines, random, durationMs: 30_000, withLong: false, print });
+      const result = await runFaults({
+        engines,
+        random,
+        durationMs: 30_000,
+        minFaults: 4,
+        withLong: false,
+        print,
+      });
       expect(result.violations).toEqual([]);
       expect(sumCounts(result.faults)).toBeGreaterThan(3);
       expect(result.outcomes.get('SUCCEEDED')).toBeGreaterThan(5);

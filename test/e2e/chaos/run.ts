@@ -132,11 +132,15 @@ const runChaos = async ({
   }
 };
 
-/** Injects random faults one after the other for `durationMs`, `perRound` in each round. */
+/**
+ * Injects random faults one after the other for `durationMs`, `perRound` in each round.
+ * @param minFaults extends the run on a slow machine until that many were injected.
+ */
 export const runFaults = ({
   engines,
   random,
   durationMs,
+  minFaults = 0,
   perRound = 20,
   withLong = true,
   print,
@@ -144,11 +148,14 @@ export const runFaults = ({
   engines: EngineKind;
   random: Random;
   durationMs: number;
+  minFaults?: number;
   perRound?: number;
   withLong?: boolean;
   print: (line: string) => void;
 }): Promise<ChaosResult> => {
   const deadline = performance.now() + durationMs;
+  let injected = 0;
+  const shouldContinue = (): boolean => injected < minFaults || performance.now() < deadline;
   const weightedFaults = listFaults(engines.kind === 'simulated')
     .filter(({ isLong }) => withLong || !isLong)
     .flatMap((fault) => Array<Fault>(fault.weight).fill(fault));
@@ -157,13 +164,14 @@ export const runFaults = ({
     random,
     print,
     play: async (arena, clients, count) => {
-      for (let faultCount = 0; faultCount < perRound && performance.now() < deadline; faultCount += 1) {
+      for (let faultCount = 0; faultCount < perRound && shouldContinue(); faultCount += 1) {
         const { name, play } = random.pick(weightedFaults);
         arena.appendHistory('faults', { fault: name });
         await play(arena, clients);
         count(name, clients.inFlight());
+        injected += 1;
       }
-      return performance.now() < deadline;
+      return shouldContinue();
     },
   });
 };

@@ -122,8 +122,9 @@ describe('drainNodes, on SIMULATED engines', () => {
       state: 'SUCCEEDED',
       progress: { done: 1, total: 1, unit: 'tasks' },
       impact: { tasksMoving: 1, servicesWithGap: [], unplaceable: [], standaloneContainers: 0 },
-      warnings: [],
     });
+    // A plain drain does not wait for the replacement, which may or may not run by then.
+    expect(done.warnings.filter(({ code }: any) => code !== 'REPLACEMENTS_PENDING')).toEqual([]);
     expect(done.steps.map(({ name, state }: any) => `${name}: ${state}`)).toEqual([
       'update: SUCCEEDED',
       'observe: SUCCEEDED',
