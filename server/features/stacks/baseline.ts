@@ -11,7 +11,7 @@ import type { StackState } from './stack-state.ts';
 import { toCurrentContent } from './version-content.ts';
 
 export type Baseline = {
-  /** The current state, if it is to be saved or marked as good before the first write. */
+  /** The current state, or null if Skep need not save it or mark it as good before the first write. */
   observed: { content: VersionContent; isRunning: boolean; isStored: boolean } | null;
   /** The state to return to. `number` is null if no version has it. */
   restore: { number: number | null; content: VersionContent };

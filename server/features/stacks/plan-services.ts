@@ -162,9 +162,9 @@ export const planServices = async (
 
   const planOrphan = (service: DeployedService): StackStep => {
     const step = createRemoveStep('SERVICE', service);
-    const kept = { ...step, does: 'KEEP' as const, image: getSpecImage(service.spec) };
-    if (isRollback && isJobSpec(service.spec)) return { ...kept, reason: 'JOB_LEFT_ALONE' };
-    return prune ? { ...step, restarts: service.runningTasks, stops: service.runningTasks } : kept;
+    const keepStep = { ...step, does: 'KEEP' as const, image: getSpecImage(service.spec) };
+    if (isRollback && isJobSpec(service.spec)) return { ...keepStep, reason: 'JOB_LEFT_ALONE' };
+    return prune ? { ...step, restarts: service.runningTasks, stops: service.runningTasks } : keepStep;
   };
 
   return [

@@ -73,7 +73,7 @@ export const assertNotDeploying = async (db: Database, clusterId: string, stack:
 /**
  * Returns the last deployment that changed a service, or null if Skep has no record of one. `done` leaves out
  * what a rollback has restored since, because its previous spec is now the deployment's own.
- * @param current stands in for the record: each service that has a previous spec counts as updated.
+ * @param current is used if no deployment was recorded: each service that has a previous spec counts as updated.
  */
 export const findLastDeployment = async (
   db: Database,

@@ -24,10 +24,10 @@ export const compareWithVersions = async (
   { id, name, clusterId, changes, operations }: ChangedObject,
 ): Promise<VersionComparison> => {
   const all = await versions.list(toServiceSubject(clusterId, name));
-  const made = all.filter(
+  const ownVersions = all.filter(
     ({ cause, operationId }) => cause !== 'OBSERVED' && operations.some((item) => item.id === operationId),
   );
-  const [last, first] = [made[0], made.at(-1)];
+  const [last, first] = [ownVersions[0], ownVersions.at(-1)];
   if (!last || !first) {
     const wouldBeStored = operations.every(
       ({ endedAt, warnings, state }) =>
@@ -44,9 +44,9 @@ export const compareWithVersions = async (
   if (first.cause === 'CREATE' || (earlier && before?.id !== id)) return { status: 'CREATED' };
   if (!earlier || !before) return { status: 'NOT_STORED' };
   const current = (await services.one(clusterId, name))?.stored.spec;
-  const isAsMade = after && current ? isSameUserSpec(after.spec, current) : !after && !current;
+  const isUnchanged = after && current ? isSameUserSpec(after.spec, current) : !after && !current;
   return {
-    status: current && isSameUserSpec(before.spec, current) ? 'BACK' : isAsMade ? 'AS_MADE' : 'OTHER',
+    status: current && isSameUserSpec(before.spec, current) ? 'BACK' : isUnchanged ? 'AS_MADE' : 'OTHER',
     before: earlier.number,
     wasRemoved: last.cause === 'REMOVE',
     isJob: Object.keys(Object(before.spec.Mode)).some((mode) => mode.endsWith('Job')),

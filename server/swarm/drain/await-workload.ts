@@ -93,9 +93,9 @@ export const createWorkloadCheck = (
     stable: number,
   ): Promise<Shortfall | null> => {
     const { id, name, isGlobal } = before;
-    const wanted = isGlobal ? 1 : before.running;
-    const read = running >= wanted ? null : await deps.services.one(clusterId, id).catch(ignoreFailure);
-    const needed = isGlobal ? 1 : Math.min(wanted, read?.service.replicas ?? wanted);
+    const desired = isGlobal ? 1 : before.running;
+    const read = running >= desired ? null : await deps.services.one(clusterId, id).catch(ignoreFailure);
+    const needed = isGlobal ? 1 : Math.min(desired, read?.service.replicas ?? desired);
     if (stable >= needed) return null;
     const slots = (read ? listReplacements(read, nodeId) : []).filter(
       ([newest]) => newest && newest.state !== 'RUNNING' && (!isGlobal || newest.nodeId === nodeId),

@@ -17,7 +17,7 @@ export const versionCauses = [
 ] as const;
 export type VersionCause = (typeof versionCauses)[number];
 
-/** UNVERIFIED means that nobody saw whether the tasks run, for example after a detached deployment. */
+/** UNVERIFIED means that Skep did not check whether the tasks run, for example after a detached deployment. */
 export const versionOutcomes = ['IN_PROGRESS', 'SUCCEEDED', 'FAILED', 'CANCELLED', 'UNVERIFIED'] as const;
 export type VersionOutcome = (typeof versionOutcomes)[number];
 

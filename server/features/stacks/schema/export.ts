@@ -44,7 +44,7 @@ builder.queryField('exportStack', (t) =>
     nullable: true,
     ...withPermission(
       'service:write',
-      'A stack file for a running stack, whoever deployed it. Each export is recorded in the audit log. Null if the cluster or stack does not exist or you may not see it. Codes: FORBIDDEN, AUDIT_UNAVAILABLE, and those of `services`.',
+      'A stack file for a running stack, also one that docker deployed. Each export is recorded in the audit log. Null if the cluster or stack does not exist or you may not see it. Codes: FORBIDDEN, AUDIT_UNAVAILABLE, and those of `services`.',
     ),
     extensions: { cost: 1_000 },
     args: {

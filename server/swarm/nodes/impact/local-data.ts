@@ -61,14 +61,14 @@ export const classifyMounts = (mounts: readonly Json[], disposable: string | und
     // The engine's default type is bind.
     const type = String(mount.Type || 'bind').toLowerCase();
     if (source === '' || perTaskTemplate.test(source)) return [];
-    const isKept = !isDisposable(disposable, mount);
+    const isPersistent = !isDisposable(disposable, mount);
     if (type === 'bind') {
       const isEngine = isEngineFile(source);
       return [
         {
           kind: 'BIND',
           source,
-          holdsData: isKept && mount.ReadOnly !== true && !isEngine && !isSystemPath(source),
+          holdsData: isPersistent && mount.ReadOnly !== true && !isEngine && !isSystemPath(source),
           isDeclaredShared: false,
           mustExist: !isEngine && getAtPath(mount, 'BindOptions.CreateMountpoint') !== true,
         },
@@ -78,7 +78,7 @@ export const classifyMounts = (mounts: readonly Json[], disposable: string | und
     const options = (getAtPath(mount, 'VolumeOptions.DriverConfig.Options') ?? {}) as Record<string, string>;
     if (type !== 'volume' || options.type === 'tmpfs') return [];
     const isDeclaredShared = isNetworkVolume(driver, options);
-    return [{ kind: 'VOLUME', source, holdsData: isKept, isDeclaredShared, mustExist: false }];
+    return [{ kind: 'VOLUME', source, holdsData: isPersistent, isDeclaredShared, mustExist: false }];
   });
 
 /** Whether the spec alone says that the service has local data. `findLocalData` also asks the hosts. */

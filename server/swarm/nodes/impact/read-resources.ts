@@ -13,7 +13,7 @@ export type ResourceDeps = Pick<HostDeps, 'hosts' | 'agentConnections'> & Pick<M
 /** A host that is slower counts as unchecked. */
 const resourcesTimeoutMs = 3_000;
 
-type Wanted = { service: ImpactService; mount: StorageMount; slots: readonly (number | null)[] };
+type MountQuery = { service: ImpactService; mount: StorageMount; slots: readonly (number | null)[] };
 
 /**
  * A node is missing from the result if its agent is not connected, is too old or may not read the disk.
@@ -25,8 +25,8 @@ export const readHostResources = async (
   services: readonly ImpactService[],
 ): Promise<Map<string, HostResources>> => {
   const images = [...new Set(services.map(({ image }) => image).filter(needsImageCheck))];
-  const wanted = (
-    await mapInSlices(services, (service): Wanted[] =>
+  const mountQueries = (
+    await mapInSlices(services, (service): MountQuery[] =>
       service.mounts
         .filter(({ holdsData, mustExist }) => holdsData || mustExist)
         .map((mount) => ({
@@ -39,12 +39,12 @@ export const readHostResources = async (
     )
   ).flat();
   const resources = new Map<string, HostResources>();
-  if (images.length + wanted.length === 0) return resources;
+  if (images.length + mountQueries.length === 0) return resources;
   await startInSlices(nodes, async (node) => {
     const host = hosts.findByNode(node.id);
     if (!host?.report?.allow.includes('ReadLocalResources') || !agentConnections.get(host.id)) return;
     const sources = { VOLUME: new Set<string>(), BIND: new Set<string>() };
-    for (const { service, mount, slots } of wanted)
+    for (const { service, mount, slots } of mountQueries)
       for (const slot of slots) sources[mount.kind].add(expandSource(mount.source, { service, node, slot }));
     const body = { volumes: [...sources.VOLUME], paths: [...sources.BIND], images };
     if (Object.values(body).some(({ length }) => length > maxLocalResources)) return;
