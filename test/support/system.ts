@@ -31,7 +31,7 @@ export type System = {
   /** Returns a requester for another API key. */
   as(key: string): GraphQLRequester;
   /** Enrols a machine and waits until its agent has reported. */
-  enrol(host: LabHost): Promise<Member>;
+  enrol(host: LabHost, launchAgent?: typeof startAgent): Promise<Member>;
   /**
    * Forms a swarm of all members. The first `managers` of them become managers, the rest workers.
    * @returns the cluster's id.
@@ -51,6 +51,7 @@ const isInProcessServer = (server: ServerProcess): server is InProcessServer => 
 /**
  * @param engines see engines.ts for those of the current run.
  * @param launch starts the server; by default the built one.
+ * @param launchAgent starts each agent, for example `startUnitAgent`.
  * @param processes what runs as a separate process, which a test can kill and give failpoints; slower by
  * seconds.
  * @param canFreezeClock prepares a server process for `withFrozenClock`.
@@ -69,6 +70,7 @@ export const startSystem = async ({
   canFreezeClock = false,
   env = {},
   launch = processes === undefined ? startInProcessServer : startServer,
+  launchAgent,
   agentEnv = () => ({}),
   agentEntry,
   syncClocks = true,
@@ -81,6 +83,7 @@ export const startSystem = async ({
   canFreezeClock?: boolean;
   env?: NodeJS.ProcessEnv;
   launch?: typeof startServer;
+  launchAgent?: typeof startAgent;
   agentEnv?: (host: LabHost) => NodeJS.ProcessEnv;
   agentEntry?: string;
   syncClocks?: boolean;
@@ -108,14 +111,14 @@ export const startSystem = async ({
   const members: Member[] = [];
   const agents: AgentProcess[] = [];
 
-  const startMember = async (host: LabHost): Promise<Member> => {
+  const startMember = async (host: LabHost, launchOwnAgent = launchAgent): Promise<Member> => {
     const { createEnrolment } = await graphql(
       'mutation($name: String) { createEnrolment(input: { name: $name }) { secret } }',
       { name: host.hostname },
     );
     // A real host has its own network namespace, which only a separate process can enter.
     const isInProcess = processes !== 'all' && agentEntry === undefined && host.netns === undefined;
-    const agent = await (isInProcess ? startInProcessAgent : startAgent)({
+    const agent = await (launchOwnAgent ?? (isInProcess ? startInProcessAgent : startAgent))({
       dir,
       host,
       server: await resolveAgentUrl(server.agentUrl, host),
@@ -162,8 +165,8 @@ export const startSystem = async ({
     },
     graphql,
     as: (key) => createRequester(() => server.url, key),
-    enrol: async (host) => {
-      const member = await startMember(host);
+    enrol: async (host, launchOwnAgent) => {
+      const member = await startMember(host, launchOwnAgent);
       members.push(member);
       return member;
     },
@@ -203,7 +206,7 @@ export const startSystem = async ({
     },
   };
   try {
-    members.push(...(await Promise.all(machines.hosts.map(startMember))));
+    members.push(...(await Promise.all(machines.hosts.map((host) => startMember(host)))));
   } catch (error) {
     await system.stop();
     throw error;
