@@ -49,12 +49,19 @@ describeContract('events', (lab) => {
   test('has the same timestamp on every manager, and comes from no worker', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
     await promoteNode(first, second);
+    const id = await getNodeId(third);
+    // A new manager reports past changes while it catches up with the Raft log, so wait until it reports a new one.
+    const catchingUp = await second.api.watchNodes();
+    await updateNodeSpec(first, id, { Name: 'caught-up' });
+    await until(() => expect(attributesOf(catchingUp, id).at(-1)).toMatchObject({ name: 'caught-up' }));
+    catchingUp.close();
     const streams = await Promise.all([first, second, third].map(({ api }) => api.watchNodes()));
     const [onFirst, onSecond, onThird] = streams;
-    const id = await getNodeId(third);
-    for (const zone of ['a', 'b', 'c']) await updateNodeSpec(second, id, { Labels: { zone } });
+    for (const zone of ['a', 'b', 'c']) await updateNodeSpec(second, id, { Name: '', Labels: { zone } });
     const keys = (stream: EventStream | undefined) =>
-      stream?.events.filter((event) => event.Actor.ID === id).map((event) => event.timeNano);
+      stream?.events
+        .filter(({ Actor }) => Actor.ID === id && Actor.Attributes.name !== 'caught-up')
+        .map((event) => event.timeNano);
     await until(() => {
       expect(keys(onFirst)?.length).toBeGreaterThanOrEqual(3);
       expect(keys(onSecond)).toEqual(keys(onFirst));
