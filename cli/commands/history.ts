@@ -81,7 +81,7 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
       }
       const number = requested ?? newest.number;
       const missing = [number, from ?? number].find(
-        (wanted) => !versions.some((item) => item.number === wanted),
+        (candidate) => !versions.some((item) => item.number === candidate),
       );
       const notStored = notFoundError(
         `Version ${missing ?? number} of ${name} is not stored.`,

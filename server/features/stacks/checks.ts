@@ -148,7 +148,7 @@ export const checkServiceAcceptable = async (
   before: Service | null,
   stacks: readonly string[] | null,
 ): Promise<Failure | null> =>
-  findServiceValidationFailure(deps, { clusterId, name, given: toServiceInput(spec), before, stacks });
+  findServiceValidationFailure(deps, { clusterId, name, options: toServiceInput(spec), before, stacks });
 
 /**
  * Returns why the service's new tasks would stay pending forever, or null if they would not or the service no

@@ -10,8 +10,7 @@ import { formatChangedValue } from '../../swarm/services/differences.ts';
 import { indexByName } from './by-name.ts';
 import { diffServiceSpec, isSameServiceSpec } from './compare.ts';
 import type { ExecutionContext } from './deployment.ts';
-import { createNetworkNameResolver } from './plan.ts';
-import { type DeployedService, readStackServices } from './stack-state.ts';
+import { createNetworkNameResolver, type DeployedService, readStackServices } from './stack-state.ts';
 import { isServiceStep, type StackStep, withLocation } from './step.ts';
 import { withNetworkNames } from './version-content.ts';
 

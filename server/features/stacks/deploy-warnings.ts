@@ -4,17 +4,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../protocol/results/networks.ts';
-import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import { getAtPath, getListAt, isObject, type Json } from '../../../shared/json.ts';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../stack-file/value.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { indexByName } from './by-name.ts';
 import { getStackLabel, type StackState } from './stack-state.ts';
-
-const getListAt = (source: unknown, path: string): readonly unknown[] => {
-  const found = getAtPath(source, path);
-  return Array.isArray(found) ? found : [];
-};
 
 const findChangedNetworkFields = ({ spec }: DesiredObject, found: Network): string[] => {
   const isEncrypted = isObject(spec.Options) && 'encrypted' in spec.Options;

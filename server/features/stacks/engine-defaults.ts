@@ -1,7 +1,7 @@
 // Normalizes a ServiceSpec to the form that an engine returns: with its defaults filled in, and with names
 // instead of ids. Otherwise a service would differ from the spec that created it.
 
-import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import { getListAt, getObjectAt, isObject, type Json } from '../../../shared/json.ts';
 import {
   defaultRestartPolicy,
   defaultStopGracePeriodNs,
@@ -14,14 +14,6 @@ const modeDefaults: Record<string, Json> = {
   ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 },
 };
 
-const getObjectAt = (source: unknown, path: string): Json => {
-  const found = getAtPath(source, path);
-  return isObject(found) ? found : {};
-};
-export const getListAt = (source: unknown, path: string): readonly Json[] => {
-  const found = getAtPath(source, path);
-  return Array.isArray(found) ? found : [];
-};
 const omit = ({ ...source }: Record<string, unknown>, ...keys: string[]): Json => {
   for (const key of keys) delete source[key];
   return source;

@@ -9,6 +9,7 @@ import { startInSlices } from '../../platform/time-slices.ts';
 import { type ConvergeOptions, converge } from '../../swarm/services/converge.ts';
 import { pickHostAccessGrants } from '../../swarm/services/privileged.ts';
 import { createProgressAggregator } from '../../swarm/services/progress-aggregator.ts';
+import { splitEnv } from '../../swarm/services/split-env.ts';
 import type { VersionOutcome } from '../../swarm/versions/version.ts';
 import { removedDuringDeployment } from './concurrent-changes.ts';
 import { createNetwork, recreateMissingNetwork } from './create-network.ts';
@@ -19,7 +20,6 @@ import type { StackPlan } from './plan-stack.ts';
 import { type ReferenceKind, withReferenceIds } from './references.ts';
 import { removeStackObject } from './remove-object.ts';
 import { sendDeployCommand } from './send.ts';
-import { splitEnv } from './split-env.ts';
 import { isCleanupStep, isServiceStep, type StackStep, type StepWrite, withLocation } from './step.ts';
 
 type TaskProgressListener = (id: string, done: number, total: number) => void;

@@ -1,7 +1,7 @@
 // Versions secrets and configs, because Docker cannot change their values. A new value becomes a new object,
 // such as shop_key-v2, and the services move to it. An unchanged value keeps its object, so that no task
 // restarts.
-import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import { getAtPath, getListAt, isObject, type Json } from '../../../shared/json.ts';
 import type { DesiredSecretOrConfig, Stack } from '../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -36,10 +36,8 @@ const isVersionOf = (base: string, stack: string, { name, ...object }: SecretOrC
     name.startsWith(`${base}-v`) &&
     /^\d{1,9}$/.test(name.slice(base.length + 2)));
 
-export const getFileReferences = (spec: Json, kind: SecretOrConfigKind): readonly Json[] => {
-  const found = getAtPath(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].typeName}s`);
-  return Array.isArray(found) ? found : [];
-};
+export const getFileReferences = (spec: Json, kind: SecretOrConfigKind): readonly Json[] =>
+  getListAt(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].typeName}s`);
 
 /** Lists the existing versions, with those in use first: if one of them matches, no task restarts. */
 const findVersions = (

@@ -12,8 +12,8 @@ import {
 } from '../../swarm/versions/version.ts';
 import { indexByName } from './by-name.ts';
 import { isSameServiceSpec } from './compare.ts';
-import { createNetworkNameResolver } from './plan.ts';
 import type { StackState } from './stack-state.ts';
+import { createNetworkNameResolver } from './stack-state.ts';
 
 export type StackHistory = {
   subject: VersionSubject;

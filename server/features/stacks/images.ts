@@ -90,7 +90,7 @@ export const withDigests = async (
       const auth = resolveRegistryAuth(deps.registries, clusterId, {
         after,
         before: null,
-        given: credentials,
+        credentials,
       });
       const result = await lookUpImage(deps, clusterId, image, auth);
       if ('digest' in result) return void resolved.set(image, result);

@@ -8,8 +8,8 @@ import { indexByName } from './by-name.ts';
 import { diffServiceSpec } from './compare.ts';
 import { fileKinds, getFileReferences } from './file-versions.ts';
 import type { Drift } from './history.ts';
-import { createNetworkNameResolver } from './plan.ts';
 import type { StackState } from './stack-state.ts';
+import { createNetworkNameResolver } from './stack-state.ts';
 import { changesService, type StackStep } from './step.ts';
 
 /** Sets `overwrites` of each step. Without a stored version, it is unknown who made a difference. */

@@ -1,8 +1,9 @@
 // Parses the caller's files into a stack. This runs in a parser thread.
+
+import { toAbsolutePath } from '../../../stack-file/path.ts';
 import { readStack, type Stack } from '../../../stack-file/stack.ts';
 import { StackFileError } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
-import { toAbsolutePath } from '../../swarm/versions/attachment-path.ts';
 import type { AttachmentInput, StackFileInput, StackSource, VariableInput } from './source.ts';
 
 export type SourceTexts = Pick<
@@ -18,7 +19,7 @@ export const parseSource = (name: string, source: SourceTexts): Stack => {
   const folder = source.folder ?? '/';
   const contents = new Map(
     attachments.map(({ path, content, encoding }) => [
-      toAbsolutePath(path, folder),
+      toAbsolutePath(folder, path),
       Buffer.from(content, encoding === 'BASE64' ? 'base64' : 'utf8'),
     ]),
   );

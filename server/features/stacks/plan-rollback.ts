@@ -9,10 +9,9 @@ import { indexByName } from './by-name.ts';
 import type { StacksDeps } from './checks.ts';
 import { isSameServiceSpec } from './compare.ts';
 import { warnOfRevertedRotations } from './overwrites.ts';
-import { createNetworkNameResolver } from './plan.ts';
 import { type ClusterState, type PlanStackOptions, planStack, type StackPlan } from './plan-stack.ts';
 import { getReferencedIds, listReferences } from './references.ts';
-import { getStackLabel, isJobSpec, type StackState } from './stack-state.ts';
+import { createNetworkNameResolver, getStackLabel, isJobSpec, type StackState } from './stack-state.ts';
 import { createRemoveStep, createStep, isCleanupStep, isServiceStep, type StackStep } from './step.ts';
 
 /** The state to restore. `number` is null if it is not a stored version. */

@@ -16,8 +16,13 @@ import { getSpecImage } from '../../swarm/versions/content.ts';
 import { indexByName } from './by-name.ts';
 import type { StacksDeps } from './checks.ts';
 import { diffServiceSpec, withDeployedImage } from './compare.ts';
-import { createNetworkNameResolver } from './plan.ts';
-import { type DeployedService, getSpecMode, isJobSpec, type StackState } from './stack-state.ts';
+import {
+  createNetworkNameResolver,
+  type DeployedService,
+  getSpecMode,
+  isJobSpec,
+  type StackState,
+} from './stack-state.ts';
 import { createRemoveStep, createStep, type StackStep, type StepReason, type StepWrite } from './step.ts';
 
 export type ServicePlanOptions = {
@@ -90,7 +95,7 @@ export const planServices = async (
     const registryAuth = resolveRegistryAuth(deps.registries, clusterId, {
       after: getServiceImage(desired),
       before: found && getServiceImage(found.spec),
-      given: credentials,
+      credentials,
     });
     const lacksAuth = registryAuth === null || registryAuth === emptyRegistryAuth;
     const previousAuthImage =

@@ -27,7 +27,7 @@ import {
   withVersions,
 } from './file-versions.ts';
 import { createVolumeCheck } from './foreign-volume.ts';
-import { planObjects } from './plan.ts';
+import { planObjects } from './plan-objects.ts';
 import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
 import {
   createForeignPrefixTest,

@@ -1,7 +1,6 @@
 // The networks, secrets and configs that a service spec references.
-import { getAtPath, type Json } from '../../../shared/json.ts';
+import { getAtPath, getListAt, type Json } from '../../../shared/json.ts';
 import { isPredefinedNetwork } from '../../../stack-file/conversion.ts';
-import { getListAt } from './engine-defaults.ts';
 
 export type ReferenceKind = 'NETWORK' | 'SECRET' | 'CONFIG';
 

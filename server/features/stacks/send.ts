@@ -18,7 +18,7 @@ type SendArgs<Name extends CommandName> = [
   target: Target,
   body: NamedCommand<Name>,
   needs?: readonly string[],
-  again?: string,
+  stepSuffix?: string,
 ];
 
 /**

@@ -4,10 +4,10 @@
 import * as z from 'zod';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
-import type { Json } from '../../../shared/json.ts';
+import { getListAt, type Json } from '../../../shared/json.ts';
 import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts';
 import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
-import { namespaceLabel } from '../../../stack-file/conversion.ts';
+import { isPredefinedNetwork, namespaceLabel } from '../../../stack-file/conversion.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import { readSecretsOrConfigs, type SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
@@ -52,6 +52,20 @@ export const isJobSpec = (spec: Json): boolean => getSpecMode(spec).endsWith('Jo
 
 export const getStackLabel = ({ labels }: { labels: Readonly<Record<string, string>> }): string | null =>
   labels[namespaceLabel] ?? null;
+
+/** Returns a function that resolves a network's id or name to its name. */
+export const createNetworkNameResolver = ({
+  networks,
+  services,
+}: Pick<StackState, 'networks' | 'services'>): ((target: string) => string) => {
+  const names = new Map(networks.map(({ id, name }) => [id, name]));
+  // The swarm's predefined host and bridge networks are not listed, but services reference them by id.
+  for (const { spec, isInHostNetwork } of services)
+    for (const { Target } of getListAt(spec, 'TaskTemplate.Networks'))
+      if (!names.has(String(Target)) && !isPredefinedNetwork(String(Target)))
+        names.set(String(Target), isInHostNetwork ? 'host' : 'bridge');
+  return (target) => names.get(target) ?? target;
+};
 
 /** @throws Failure as `queryManager` does. */
 export const readStackServices = async (

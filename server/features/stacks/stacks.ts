@@ -4,8 +4,7 @@ import type { Service } from '../../swarm/services/swarm-service.ts';
 
 /** Sorts names as Docker does: a2 before a10. */
 const collator = new Intl.Collator('en', { numeric: true });
-export const byNaturalName = (a: { name: string }, b: { name: string }): number =>
-  collator.compare(a.name, b.name);
+const byNaturalName = (a: { name: string }, b: { name: string }): number => collator.compare(a.name, b.name);
 
 export const groupByStack = <Item extends Pick<Service, 'name' | 'labels'>>(
   services: readonly Item[],

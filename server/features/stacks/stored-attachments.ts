@@ -1,6 +1,7 @@
 // Implements `reuseAttachments`: the files that a caller leaves out come from the stack's last stored source.
+
+import { toAbsolutePath } from '../../../stack-file/path.ts';
 import type { DesiredSecretOrConfig, Stack } from '../../../stack-file/stack.ts';
-import { toAbsolutePath } from '../../swarm/versions/attachment-path.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { VersionSource } from '../../swarm/versions/version.ts';
 import { readStackHistory } from './history.ts';
@@ -24,9 +25,9 @@ export const readStoredSource = async (
 export const withStoredEnvFiles = (source: SentFiles, stored: VersionSource): SentFiles => {
   const folder = source.folder ?? stored.folder;
   const sent: { path: string }[] = JSON.parse(source.attachments) ?? [];
-  const paths = new Set(sent.map(({ path }) => toAbsolutePath(path, folder)));
+  const paths = new Set(sent.map(({ path }) => toAbsolutePath(folder ?? '/', path)));
   const added = stored.attachments
-    .filter(({ kind, path }) => kind === 'ENV_FILE' && !paths.has(toAbsolutePath(path, folder)))
+    .filter(({ kind, path }) => kind === 'ENV_FILE' && !paths.has(toAbsolutePath(folder ?? '/', path)))
     .map(({ path, content }) => ({ path, content, encoding: 'BASE64' }));
   return { folder, attachments: JSON.stringify([...added, ...sent]) };
 };
@@ -43,7 +44,7 @@ export const withStoredFiles = (
   const omitted = new Set([...stack.secrets, ...stack.configs].map(({ missingFile }) => missingFile));
   const reused = new Map(
     stored.attachments
-      .map((attachment) => [toAbsolutePath(attachment.path, sent.folder), attachment] as const)
+      .map((attachment) => [toAbsolutePath(sent.folder ?? '/', attachment.path), attachment] as const)
       .filter(([path]) => omitted.has(path)),
   );
   const withData = (config: DesiredSecretOrConfig): DesiredSecretOrConfig => {

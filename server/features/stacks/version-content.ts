@@ -1,16 +1,14 @@
 // Builds the content of a stack's version. Its specs refer to networks by name, because ids change when a
 // network is created again.
 import type { Network } from '../../../protocol/results/networks.ts';
-import type { Json } from '../../../shared/json.ts';
+import { getListAt, type Json } from '../../../shared/json.ts';
 import { isPredefinedNetwork, omitEmpty } from '../../../stack-file/conversion.ts';
 import type { Target } from '../../operations/operation.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { VersionContent, VersionService } from '../../swarm/versions/version.ts';
 import { indexByName } from './by-name.ts';
-import { getListAt } from './engine-defaults.ts';
-import { createNetworkNameResolver } from './plan.ts';
 import { listReferences, type ReferenceKind } from './references.ts';
-import { getStackLabel, type StackState } from './stack-state.ts';
+import { createNetworkNameResolver, getStackLabel, type StackState } from './stack-state.ts';
 import { isServiceStep, type StackStep } from './step.ts';
 
 export const withNetworkNames = (spec: Json, networkName: (target: string) => string): Json => {

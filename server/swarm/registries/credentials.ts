@@ -56,16 +56,20 @@ export const emptyRegistryAuth = 'e30=';
 
 /**
  * Returns Docker's X-Registry-Auth header, or null to keep the service's credentials. `before` is the current
- * service, or null if it is new. `given` holds the caller's credentials, as serialized by
+ * service, or null if it is new. `credentials` holds the caller's credentials, as serialized by
  * `credentialsListSchema`.
  */
 export const resolveRegistryAuth = (
   registries: Pick<Registries, 'authFor'>,
   clusterId: string,
-  { after, before, given }: { after: ServiceImage; before: ServiceImage | null; given: string | null },
+  {
+    after,
+    before,
+    credentials,
+  }: { after: ServiceImage; before: ServiceImage | null; credentials: string | null },
 ): string | null => {
   const found =
-    findCallerAuth(after.image, given) ??
+    findCallerAuth(after.image, credentials) ??
     (usesSavedCredentials(after) ? registries.authFor(clusterId, after.image) : null);
   if (found !== null || before === null) return found;
   // Docker would send the credentials of the old registry to the new one.

@@ -63,7 +63,7 @@ const withRegistryAuth = (
       ? changedLabels
       : null;
   const after = getPullContext({ image, labels }, before);
-  const authContext = { after, before: getPullContext({}, before), given: credentials };
+  const authContext = { after, before: getPullContext({}, before), credentials };
   const registryAuth = resolveRegistryAuth(registries, clusterId, authContext);
   return registryAuth === null ? body : { ...body, registryAuth, ...(renewAuth && { renewAuth }) };
 };

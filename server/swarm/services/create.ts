@@ -143,7 +143,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
     const credentials = run.secrets.credentials ?? null;
     if ((plan.envGiven && env === null) || (plan.credentialsGiven && credentials === null))
       return findPreviouslyCreated(run, plan);
-    const authContext = { after: getPullContext(options, null), before: null, given: credentials };
+    const authContext = { after: getPullContext(options, null), before: null, credentials };
     const registryAuth = resolveRegistryAuth(deps.registries, clusterId, authContext);
     const body = {
       kind: 'CreateService' as const,
@@ -195,7 +195,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
       const { image, ...otherFields } = optionFields;
       if (spec) assertSpecOnly(otherFields);
       const options = spec ? { ...specToOptions(spec), image } : optionFields;
-      const pinned = await pinImage(deps, id, { wanted: options, before: null, credentials, resolveImage });
+      const pinned = await pinImage(deps, id, { desired: options, before: null, credentials, resolveImage });
       return {
         clusterId: id,
         plan: {
@@ -229,7 +229,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
       const validationFailure = await findServiceValidationFailure(deps, {
         clusterId,
         name,
-        given: desired,
+        options: desired,
         before: null,
       });
       if (validationFailure) throw validationFailure;
@@ -245,7 +245,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
           plan.clusterId,
           { dryRun, actor },
           {
-            wanted: desired,
+            desired,
             replicas: plan.everyNode ? null : (desired.replicas ?? 1),
             before: null,
           },

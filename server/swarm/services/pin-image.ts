@@ -34,23 +34,23 @@ export const pinImage = async (
   deps: ManagerDeps & { registries: Registries },
   clusterId: string,
   {
-    wanted,
+    desired,
     before,
     credentials,
     resolveImage,
   }: {
-    wanted: { image: string; labels: readonly Label[] | null };
+    desired: { image: string; labels: readonly Label[] | null };
     before: Service | null;
     credentials: string | null;
     resolveImage: boolean;
   },
 ): Promise<PinnedImage> => {
-  const image = toFamiliarImage(wanted.image);
+  const image = toFamiliarImage(desired.image);
   // The platforms of a digest never change, so those that the service has are still right.
   const isSameDigest = hasDigest(image) && image === before?.image;
   if (!resolveImage) return { image, ...(!isSameDigest && { platforms: null }), warnings: [] };
-  const [after, old] = [getPullContext(wanted, before), before && getPullContext({}, before)];
-  const auth = resolveRegistryAuth(deps.registries, clusterId, { after, before: old, given: credentials });
+  const [after, old] = [getPullContext(desired, before), before && getPullContext({}, before)];
+  const auth = resolveRegistryAuth(deps.registries, clusterId, { after, before: old, credentials });
   const found = await readImage(deps, clusterId, image, auth);
   if (typeof found !== 'string')
     return { image: withDigest(image, found), platforms: found.platforms, warnings: [] };

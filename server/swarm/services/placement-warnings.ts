@@ -8,24 +8,24 @@ import { mergeSpecChange, type ServiceOptionsInput, toSpecChange } from './optio
 import type { ServiceRead } from './read.ts';
 
 /**
- * `wanted` holds the desired options, or is null if the tasks do not change. `replicas` is null for one task
+ * `desired` holds the desired options, or is null if the tasks do not change. `replicas` is null for one task
  * per node. `before` is null for a new service.
  */
 type PlacementChange = {
-  wanted: ServiceOptionsInput | null;
+  desired: ServiceOptionsInput | null;
   replicas: number | null;
   before: Pick<ServiceRead, 'service' | 'tasks'> | null;
 };
 
-const getRequirementsAfter = ({ wanted, before }: PlacementChange): TaskRequirements => {
-  const template = (wanted ? (toSpecChange(wanted).TaskTemplate ?? {}) : {}) as Json;
+const getRequirementsAfter = ({ desired, before }: PlacementChange): TaskRequirements => {
+  const template = (desired ? (toSpecChange(desired).TaskTemplate ?? {}) : {}) as Json;
   const newest = before?.tasks.toSorted((a, b) => (a.createdAt < b.createdAt ? 1 : -1))[0];
   const requirements = getTaskRequirements(
     mergeSpecChange(newest?.spec ?? {}, template),
-    wanted?.ports ?? before?.service.ports ?? [],
+    desired?.ports ?? before?.service.ports ?? [],
   );
   // A different image may support different platforms.
-  return wanted?.image ? { ...requirements, platforms: [] } : requirements;
+  return desired?.image ? { ...requirements, platforms: [] } : requirements;
 };
 
 /** A dry run also names the excluded nodes that are not needed. */

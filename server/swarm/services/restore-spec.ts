@@ -1,5 +1,5 @@
 // Validates and writes an earlier spec of a service, where Docker's own rollback cannot restore it.
-import { getAtPath, type Json } from '../../../shared/json.ts';
+
 import { listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
@@ -27,6 +27,7 @@ import { specToOptions } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
 import { changeServiceWithVersion, recordCreation } from './record-version.ts';
 import { cannotRollBack } from './rollback-target.ts';
+import { splitEnv } from './split-env.ts';
 import { getUserSetFields } from './swarm-service.ts';
 import { findServiceValidationFailure } from './validate-service.ts';
 
@@ -76,20 +77,11 @@ export const validateRestore = async (
   const allowances = authorizeHostAccess(await findHostAccess(deps, clusterId, target.spec, stored), grants);
   const command = current ? 'ReplaceService' : 'CreateService';
   findSuitableManagers(deps.managers, requireCluster(deps.clusters, clusterId), [command, ...allowances]);
-  const given = { ...specToOptions(target.spec), networks: null, secrets: null, configs: null };
+  const options = { ...specToOptions(target.spec), networks: null, secrets: null, configs: null };
   const before = current?.service ?? null;
-  const failure = await findServiceValidationFailure(deps, { clusterId, name, given, before, stacks });
+  const failure = await findServiceValidationFailure(deps, { clusterId, name, options, before, stacks });
   if (failure) throw failure;
   return allowances;
-};
-
-/** The environment is a separate argument, because commands store their spec. */
-const splitEnvironment = (spec: Json): { spec: Json; env: string[] | null } => {
-  const { Env: env = null, ...ContainerSpec } = Object(getAtPath(spec, 'TaskTemplate.ContainerSpec'));
-  return {
-    spec: withPlacement({ ...spec, TaskTemplate: { ...Object(spec.TaskTemplate), ContainerSpec } }),
-    env,
-  };
 };
 
 type RestoreOptions = HostAccessGrants & {
@@ -112,9 +104,9 @@ export const restoreSpec = async (
   const registryAuth = resolveRegistryAuth(deps.registries, clusterId, {
     after: getServiceImage(spec),
     before: current && getServiceImage(current.stored.spec),
-    given: credentials,
+    credentials,
   });
-  const fields = { ...splitEnvironment(spec), registryAuth, ...pickHostAccessGrants(options) };
+  const fields = { ...splitEnv(withPlacement(spec)), registryAuth, ...pickHostAccessGrants(options) };
   const version = { clusterId, cause: 'ROLLBACK', detach, restoredFrom } as const;
   if (current) {
     const body = { kind: 'ReplaceService', service: current.service.id, ...fields } as const;
@@ -144,14 +136,7 @@ export const restoreSpec = async (
         deps.services,
         run,
         target,
-        {
-          clusterId,
-          serviceId,
-          deadline,
-
-          previousTaskIds: new Set(),
-          detach,
-        },
+        { clusterId, serviceId, deadline, previousTaskIds: new Set(), detach },
         updateStep,
         (done, total) => run.progress({ done, total, unit: 'tasks' }),
       ),

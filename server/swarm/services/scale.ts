@@ -74,7 +74,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
             deps,
             clusterId,
             { dryRun, actor },
-            { wanted: null, replicas: desiredReplicas, before: read },
+            { desired: null, replicas: desiredReplicas, before: read },
           ),
         );
       }

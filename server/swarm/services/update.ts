@@ -136,7 +136,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         const { service: before } = await requireService(deps, cluster, plan.serviceId, resolved.targets);
         const labels = edit ? applyLabelEdit(before.labels, edit.from, edit.spec) : options.labels;
         plan.pinned = await pinImage(deps, cluster, {
-          wanted: { image, labels },
+          desired: { image, labels },
           before,
           credentials,
           resolveImage,
@@ -184,7 +184,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       const validationFailure = await findServiceValidationFailure(deps, {
         clusterId,
         name: service.name,
-        given: desired,
+        options: desired,
         before: service,
       });
       if (validationFailure) throw validationFailure;
@@ -207,7 +207,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
           clusterId,
           { dryRun, actor },
           {
-            wanted: desired,
+            desired,
             replicas: service.mode === 'REPLICATED' ? (desired.replicas ?? service.replicas) : null,
             before: read,
           },

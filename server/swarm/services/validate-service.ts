@@ -16,13 +16,13 @@ import type { ServiceOptionsInput } from './options.ts';
 import type { Service } from './swarm-service.ts';
 
 /**
- * The service to validate. `given` holds the requested options. For an existing service, the other options
+ * The service to validate. `options` holds the requested options. For an existing service, the other options
  * come from `before`.
  */
 export type ServiceCandidate = {
   clusterId: string;
   name: string;
-  given: ServiceOptionsInput;
+  options: ServiceOptionsInput;
   before: Service | null;
   /** The stacks that the caller is limited to. Messages name no service outside them. */
   stacks?: readonly string[] | null;
@@ -53,11 +53,11 @@ const findImageError = (image: string | null): string | null => {
 };
 
 const findPortError = (
-  { given, before, stacks = null }: ServiceCandidate,
+  { options, before, stacks = null }: ServiceCandidate,
   services: readonly Service[],
 ): string | Failure | null => {
-  const ports = given.ports ?? before?.ports ?? [];
-  const endpointMode = given.endpointMode ?? before?.endpointMode;
+  const ports = options.ports ?? before?.ports ?? [];
+  const endpointMode = options.endpointMode ?? before?.endpointMode;
   if (endpointMode === 'dnsrr' && ports.some(({ mode }) => mode === 'ingress'))
     return 'ingress ports do not work with endpoint mode dnsrr; publish them in host mode';
   const publishedPorts = ports.filter(({ published }) => published !== null);
@@ -89,7 +89,7 @@ const findPortError = (
 
 const findNetworkError = async (
   deps: ManagerDeps,
-  { clusterId, given: { networks }, before }: ServiceCandidate,
+  { clusterId, options: { networks }, before }: ServiceCandidate,
 ) => {
   // The swarm does not list the predefined networks, which a stored spec has by id.
   const newNetworks =
@@ -104,7 +104,7 @@ const findNetworkError = async (
 
 const findFileReferenceError = async (
   deps: ManagerDeps,
-  { clusterId, given: options }: ServiceCandidate,
+  { clusterId, options }: ServiceCandidate,
   kind: SecretOrConfigKind,
 ) => {
   const { singular, plural } = secretOrConfigKinds[kind];
@@ -123,8 +123,8 @@ export const findServiceValidationFailure = async (
   deps: ServicesDeps,
   candidate: ServiceCandidate,
 ): Promise<Failure | null> => {
-  const { clusterId, name, given, before } = candidate;
-  const needsOtherServices = before === null || given.ports !== null;
+  const { clusterId, name, options, before } = candidate;
+  const needsOtherServices = before === null || options.ports !== null;
   const services = needsOtherServices ? await deps.services.all(clusterId) : [];
   const taken =
     before === null ? services.find((other) => other.name.toLowerCase() === name.toLowerCase()) : undefined;
@@ -141,11 +141,11 @@ export const findServiceValidationFailure = async (
       `choose another name, or change the existing one: skep service update ${taken.name}`,
       { conflictingService: taken.name },
     );
-  const duplicateMount = findDuplicate((given.mounts ?? []).map(({ target }) => target));
+  const duplicateMount = findDuplicate((options.mounts ?? []).map(({ target }) => target));
   const error =
-    findImageError(given.image) ??
+    findImageError(options.image) ??
     (duplicateMount === undefined ? null : `two mounts have the same target: ${duplicateMount}`) ??
-    (given.ports || given.endpointMode ? findPortError(candidate, services) : null) ??
+    (options.ports || options.endpointMode ? findPortError(candidate, services) : null) ??
     (await findNetworkError(deps, candidate)) ??
     (await findFileReferenceError(deps, candidate, 'SECRET')) ??
     (await findFileReferenceError(deps, candidate, 'CONFIG'));

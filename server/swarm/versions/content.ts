@@ -1,18 +1,13 @@
 // Builds the content of a version from the engine's specs and from the files of a deployment.
 import { isDeepStrictEqual } from 'node:util';
-import { getAtPath, type Json } from '../../../shared/json.ts';
+import { getAtPath, getListAt, type Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
+import { toAbsolutePath } from '../../../stack-file/path.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
-import { toAbsolutePath } from './attachment-path.ts';
 import type { VersionContent, VersionSecret, VersionService, VersionSource } from './version.ts';
 
 export const getSpecImage = (spec: Json): string =>
   String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image') ?? '');
-
-const listAt = (spec: Json, path: string): Json[] => {
-  const list = getAtPath(spec, path);
-  return Array.isArray(list) ? list : [];
-};
 
 const uniqueByName = <Item extends { name: string }>(items: readonly Item[]): Item[] => [
   ...new Map(items.map((item) => [item.name, item])).values(),
@@ -24,28 +19,17 @@ const listFileReferences = (
 ): VersionSecret[] =>
   uniqueByName(
     services.flatMap(({ spec }) =>
-      listAt(spec, `TaskTemplate.ContainerSpec.${type}s`).map((reference) => ({
+      getListAt(spec, `TaskTemplate.ContainerSpec.${type}s`).map((reference) => ({
         name: String(reference[`${type}Name`]),
         id: String(reference[`${type}ID`] ?? '') || null,
       })),
     ),
   );
 
-/**
- * Returns the content of services as the engine stores them, with references to the objects that they use.
- * @param networks the cluster's networks, which give names to the ids in the specs.
- */
-export const toServicesContent = (
-  services: readonly VersionService[],
-  networks: readonly { id: string; name: string }[] = [],
-): VersionContent => ({
+/** Returns the content of services as the engine stores them, with the secrets and configs that they use. */
+export const toServicesContent = (services: readonly VersionService[]): VersionContent => ({
   services: services.map(({ name, id, spec }) => ({ name, id, spec })),
-  networks: uniqueByName(
-    services
-      .flatMap(({ spec }) => [...listAt(spec, 'TaskTemplate.Networks'), ...listAt(spec, 'Networks')])
-      .flatMap(({ Target }) => networks.filter(({ id, name }) => id === Target || name === Target))
-      .map(({ id, name }) => ({ name, id, spec: null })),
-  ),
+  networks: [],
   configs: listFileReferences(services, 'Config').map((config) => ({ ...config, spec: null, data: null })),
   secrets: listFileReferences(services, 'Secret'),
   source: null,
@@ -72,7 +56,7 @@ export const toVersionSource = (
       if (hasData(secrets, bytes)) return [{ path, kind: 'SECRET', content: null }];
       const kind = hasData(configs, bytes) ? 'CONFIG' : 'ENV_FILE';
       // A file that nothing refers to may be a secret that has become external.
-      if (kind === 'ENV_FILE' && !envFiles.includes(toAbsolutePath(path, source.folder ?? null))) return [];
+      if (kind === 'ENV_FILE' && !envFiles.includes(toAbsolutePath(source.folder ?? '/', path))) return [];
       return [{ path, kind, content: bytes.toString('base64') }];
     }),
     variables: variables.map(({ name, value }) => ({
@@ -110,11 +94,3 @@ export const toStackContent = (stack: Stack, source: VersionSource | null): Vers
 /** Compares two specs that the engine returned. An absent Placement equals an empty one. */
 export const isSameSpec = (a: Json, b: Json): boolean =>
   isDeepStrictEqual(withPlacement(a), withPlacement(b));
-
-export const hasSameServices = (a: VersionContent, b: VersionContent): boolean => {
-  const specs = new Map(b.services.map(({ name, spec }) => [name, spec]));
-  return (
-    a.services.length === specs.size &&
-    a.services.every(({ name, spec }) => specs.has(name) && isSameSpec(spec, specs.get(name) ?? {}))
-  );
-};

@@ -36,7 +36,7 @@ const inferOutcome = (state: string | undefined): VersionOutcome => {
 /** Returns the matching versions, highest number first. */
 export const readVersions = async (
   client: Database['read'] | Transaction,
-  where: Partial<VersionSubject & Pick<Version, 'operationId'>>,
+  where: VersionSubject,
 ): Promise<Version[]> => {
   const rows = await client.version.findMany({
     where,

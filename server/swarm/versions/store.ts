@@ -6,16 +6,9 @@ import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { getSpecImage, hasSameServices } from './content.ts';
+import { getSpecImage } from './content.ts';
 import { fromRow, listExpiredNumbers, readVersions, toSubject } from './rows.ts';
-import {
-  isGoodVersion,
-  type Version,
-  type VersionCause,
-  type VersionContent,
-  type VersionOutcome,
-  type VersionSubject,
-} from './version.ts';
+import type { Version, VersionCause, VersionContent, VersionOutcome, VersionSubject } from './version.ts';
 
 export type VersionStore = Awaited<ReturnType<typeof createVersionStore>>;
 
@@ -125,11 +118,6 @@ export const createVersionStore = async ({
     isEnabled,
     /** Returns the versions without their content, newest first. */
     list,
-    /** Returns the versions that an operation made or saved, highest number first. */
-    listByOperation: (operationId: string): Promise<Version[]> => readVersions(db.read, { operationId }),
-    /** Returns the newest good version, or with `before` the newest one with a lower number. */
-    findLastGood: async (subject: VersionSubject, before = Infinity): Promise<Version | null> =>
-      (await list(subject)).find((version) => version.number < before && isGoodVersion(version)) ?? null,
     /**
      * Decrypts a version. It checks no permission and writes no audit record.
      * @throws Failure NOT_FOUND if the version was deleted, or was encrypted with another server key.
@@ -160,19 +148,19 @@ export const createVersionStore = async ({
     /**
      * Saves the current state before it is overwritten, unless it is the newest version already.
      * @param isRunning whether its tasks run. That makes a new or UNVERIFIED version a good one.
-     * @param matches compares the newest version with the state. By default, the specs must be equal.
+     * @param matches compares the newest version with the state.
      * @returns the version that has this state, or null if it has no services.
      */
     saveObserved: async (
       subject: VersionSubject,
       operation: Pick<Author, 'id'>,
       content: VersionContent,
-      { isRunning, matches }: { isRunning: boolean; matches?: (stored: VersionContent) => boolean },
+      { isRunning, matches }: { isRunning: boolean; matches: (stored: VersionContent) => boolean },
     ): Promise<Version | null> => {
       if (!isEnabled || content.services.length === 0) return null;
       const [newest] = await list(subject);
       const stored = newest ? await findContent(newest) : null;
-      if (newest && stored && (matches ? matches(stored) : hasSameServices(stored, content))) {
+      if (newest && stored && matches(stored)) {
         if (newest.outcome !== 'UNVERIFIED' || !isRunning) return newest;
         await finish(newest, 'SUCCEEDED');
         return { ...newest, outcome: 'SUCCEEDED' };

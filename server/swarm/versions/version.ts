@@ -6,20 +6,10 @@ import type { Actor } from '../../audit/actor.ts';
 export type VersionSubject = { clusterId: string; kind: 'STACK' | 'SERVICE'; name: string };
 
 /** OBSERVED is a state that Skep found and saved before overwriting it. */
-export const versionCauses = [
-  'DEPLOY',
-  'CREATE',
-  'UPDATE',
-  'SCALE',
-  'ROLLBACK',
-  'REMOVE',
-  'OBSERVED',
-] as const;
-export type VersionCause = (typeof versionCauses)[number];
+export type VersionCause = 'DEPLOY' | 'CREATE' | 'UPDATE' | 'SCALE' | 'ROLLBACK' | 'REMOVE' | 'OBSERVED';
 
 /** UNVERIFIED means that Skep did not check whether the tasks run, for example after a detached deployment. */
-export const versionOutcomes = ['IN_PROGRESS', 'SUCCEEDED', 'FAILED', 'CANCELLED', 'UNVERIFIED'] as const;
-export type VersionOutcome = (typeof versionOutcomes)[number];
+export type VersionOutcome = 'IN_PROGRESS' | 'SUCCEEDED' | 'FAILED' | 'CANCELLED' | 'UNVERIFIED';
 
 /** The part of a version that is not encrypted. It contains nothing that a viewer may not read. */
 export type Version = VersionSubject & {

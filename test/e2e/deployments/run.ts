@@ -47,16 +47,16 @@ export const runDeployments = async (options: DeploymentRunOptions): Promise<Dep
   const lab = await startDeploymentLab(engines);
 
   const record = (place: string, step: Step, { outcome, violations }: StepResult): void => {
-    const ending = outcome ? [outcome.state, outcome.failure?.code ?? ''].join(' ').trim() : 'done';
+    const summary = outcome ? [outcome.state, outcome.failure?.code ?? ''].join(' ').trim() : 'done';
     const isKilled = step.kind !== 'toggleCredentials' && isExclusive(step);
-    const key = `${isKilled ? 'killed server' : step.label}: ${ending}`;
+    const key = `${isKilled ? 'killed server' : step.label}: ${summary}`;
     result.outcomes.set(key, (result.outcomes.get(key) ?? 0) + 1);
     const notes = [
       outcome?.failure,
       ...(outcome?.warnings.filter(({ code }) => code === 'NOT_RESTORED') ?? []),
     ];
     print(
-      `${place} ${describeStep(step)} -> ${ending} ${notes.map((note) => note?.message ?? '').join(' | ')}`,
+      `${place} ${describeStep(step)} -> ${summary} ${notes.map((note) => note?.message ?? '').join(' | ')}`,
     );
     for (const violation of violations) {
       result.violations.push(`${place} ${step.label}: ${violation}`);

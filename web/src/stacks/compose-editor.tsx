@@ -13,11 +13,11 @@ export type LineDiagnostic = { line: number; message: string; isError: boolean }
 
 export default ({
   text,
-  remarks,
+  diagnostics,
   onChange,
 }: {
   text: string;
-  remarks: readonly LineDiagnostic[];
+  diagnostics: readonly LineDiagnostic[];
   onChange: (text: string) => void;
 }) => {
   const containerRef = useRef<HTMLDivElement>(null);
@@ -55,13 +55,13 @@ export default ({
     const view = editorRef.current;
     if (!view) return;
     const { doc } = view.state;
-    const diagnostics = remarks
+    const marks = diagnostics
       .filter(({ line }) => line >= 1 && line <= doc.lines)
       .map(({ line, message, isError }) => {
         const { from, to } = doc.line(line);
         return { from, to, message, severity: isError ? ('error' as const) : ('warning' as const) };
       });
-    view.dispatch(setDiagnostics(view.state, diagnostics));
-  }, [remarks]);
+    view.dispatch(setDiagnostics(view.state, marks));
+  }, [diagnostics]);
   return <div ref={containerRef} className="compose" />;
 };

@@ -85,7 +85,7 @@ export const StackEditor = ({
   );
   const [fileIndex, setFileIndex] = useState(0);
   const { name: fileName = '', content = '' } = source.files[fileIndex] ?? {};
-  const remarks = useMemo(() => listDiagnostics(fileName, plan, errors), [fileName, plan, errors]);
+  const diagnostics = useMemo(() => listDiagnostics(fileName, plan, errors), [fileName, plan, errors]);
   const setContent = (next: string): void =>
     update(({ files }) => ({ files: files.with(fileIndex, { name: fileName, content: next }) }));
   const missingVariable = opened.hiddenVariables.find(
@@ -202,7 +202,7 @@ export const StackEditor = ({
               />
             )}
             <Suspense fallback={<Loading what="the editor" />}>
-              <ComposeEditor key={fileIndex} text={content} remarks={remarks} onChange={setContent} />
+              <ComposeEditor key={fileIndex} text={content} diagnostics={diagnostics} onChange={setContent} />
             </Suspense>
           </Section>
           {variableDefaults.size > 0 && (

@@ -1,10 +1,10 @@
 // Converts Docker's ContainerSpec to the keys of a service in a stack file. It reverses container-spec.ts.
 import { Scalar } from 'yaml';
-import type { Json } from '../../../../shared/json.ts';
+import { getListAt, getObjectAt, type Json } from '../../../../shared/json.ts';
 import { omitEmpty, omitEmptyMap } from '../../../../stack-file/conversion.ts';
 import { formatDuration } from '../../../../stack-file/string-formats.ts';
 import type { Declarations } from './declarations.ts';
-import { compact, listAt, objectAt, toUserLabels } from './fields.ts';
+import { compact, toUserLabels } from './fields.ts';
 
 export const toDuration = (nanoseconds: unknown): string | undefined =>
   typeof nanoseconds === 'number' ? formatDuration(nanoseconds) : undefined;
@@ -41,7 +41,7 @@ const toShortVolume = ({ type, source, target, read_only, ...options }: Json): s
 const toVolume = (mount: Json, declarations: Declarations): Json | string => {
   const type = mount.Type || 'bind';
   const source = String(mount.Source ?? '');
-  const options = objectAt(mount, 'VolumeOptions');
+  const options = getObjectAt(mount, 'VolumeOptions');
   const isDeclared =
     source !== '' && (type === 'volume' || (type === 'cluster' && !source.startsWith('group:')));
   const volume = omitEmpty({
@@ -50,8 +50,8 @@ const toVolume = (mount: Json, declarations: Declarations): Json | string => {
     target: mount.Target,
     read_only: mount.ReadOnly,
     volume: omitEmptyMap(omitEmpty({ nocopy: options.NoCopy, subpath: options.Subpath })),
-    bind: mount.BindOptions && omitEmpty({ propagation: objectAt(mount, 'BindOptions').Propagation }),
-    tmpfs: mount.TmpfsOptions && omitEmpty({ size: objectAt(mount, 'TmpfsOptions').SizeBytes }),
+    bind: mount.BindOptions && omitEmpty({ propagation: getObjectAt(mount, 'BindOptions').Propagation }),
+    tmpfs: mount.TmpfsOptions && omitEmpty({ size: getObjectAt(mount, 'TmpfsOptions').SizeBytes }),
   });
   return toShortVolume(volume) ?? volume;
 };
@@ -67,8 +67,8 @@ const toFileReference = (source: string, { Name, UID, GID, Mode = 0 }: Json): Js
 };
 
 const toCredentialSpec = (container: Json, declarations: Declarations): Json => {
-  const { Config, File, Registry } = objectAt(container, 'Privileges.CredentialSpec');
-  const used = listAt(container, 'Configs').find(({ ConfigID, ConfigName }) =>
+  const { Config, File, Registry } = getObjectAt(container, 'Privileges.CredentialSpec');
+  const used = getListAt(container, 'Configs').find(({ ConfigID, ConfigName }) =>
     [ConfigID, ConfigName].includes(Config || null),
   );
   const config = used && declarations.declareConfig(String(used.ConfigName));
@@ -82,28 +82,28 @@ export const toContainerKeys = (container: Json, declarations: Declarations): Js
     hostname: container.Hostname,
     user: container.User,
     working_dir: container.Dir,
-    environment: omitEmptyMap(toEnvironment(listAt<string>(container, 'Env'))),
+    environment: omitEmptyMap(toEnvironment(getListAt<string>(container, 'Env'))),
     labels: toUserLabels(container.Labels),
-    volumes: listAt(container, 'Mounts').map((mount) => toVolume(mount, declarations)),
-    secrets: listAt(container, 'Secrets').map((secret) =>
-      toFileReference(declarations.declareSecret(String(secret.SecretName)), objectAt(secret, 'File')),
+    volumes: getListAt(container, 'Mounts').map((mount) => toVolume(mount, declarations)),
+    secrets: getListAt(container, 'Secrets').map((secret) =>
+      toFileReference(declarations.declareSecret(String(secret.SecretName)), getObjectAt(secret, 'File')),
     ),
-    configs: listAt(container, 'Configs')
+    configs: getListAt(container, 'Configs')
       .filter(({ File }) => File != null)
       .map((config) =>
-        toFileReference(declarations.declareConfig(String(config.ConfigName)), objectAt(config, 'File')),
+        toFileReference(declarations.declareConfig(String(config.ConfigName)), getObjectAt(config, 'File')),
       ),
     credential_spec: omitEmptyMap(toCredentialSpec(container, declarations)),
-    healthcheck: container.Healthcheck && toHealthcheck(objectAt(container, 'Healthcheck')),
-    extra_hosts: listAt<string>(container, 'Hosts').map((line) => line.replace(/^(\S*) (.*)$/, '$2:$1')),
-    dns: listAt(container, 'DNSConfig.Nameservers'),
-    dns_search: listAt(container, 'DNSConfig.Search'),
+    healthcheck: container.Healthcheck && toHealthcheck(getObjectAt(container, 'Healthcheck')),
+    extra_hosts: getListAt<string>(container, 'Hosts').map((line) => line.replace(/^(\S*) (.*)$/, '$2:$1')),
+    dns: getListAt(container, 'DNSConfig.Nameservers'),
+    dns_search: getListAt(container, 'DNSConfig.Search'),
     cap_add: container.CapabilityAdd,
     cap_drop: container.CapabilityDrop,
-    sysctls: omitEmptyMap(objectAt(container, 'Sysctls')),
+    sysctls: omitEmptyMap(getObjectAt(container, 'Sysctls')),
     ulimits: omitEmptyMap(
       Object.fromEntries(
-        listAt(container, 'Ulimits').map(({ Name, Soft = 0, Hard = 0 }) => [
+        getListAt(container, 'Ulimits').map(({ Name, Soft = 0, Hard = 0 }) => [
           Name,
           Soft === Hard ? Soft : { soft: Soft, hard: Hard },
         ]),

@@ -1,7 +1,7 @@
 // Collects the top-level networks, volumes, secrets and configs that the exported services use.
-import type { Json } from '../../../../shared/json.ts';
+import { getListAt, getObjectAt, type Json } from '../../../../shared/json.ts';
 import { namespaceLabel, omitEmpty, omitEmptyMap } from '../../../../stack-file/conversion.ts';
-import { compact, listAt, objectAt, toUserLabels } from './fields.ts';
+import { compact, toUserLabels } from './fields.ts';
 
 /** `spec` is a network creation request. Without it, the network is external. */
 export type ExportedNetwork = { name: string; id: string | null; spec: Json | null };
@@ -25,11 +25,11 @@ type SectionName = (typeof sectionNames)[number];
 const external = { external: true };
 
 const toNetworkDeclaration = (spec: Json): Json => {
-  const { Driver } = objectAt(spec, 'IPAM');
-  const config = listAt(spec, 'IPAM.Config').map(({ Subnet }) => ({ subnet: Subnet }));
+  const { Driver } = getObjectAt(spec, 'IPAM');
+  const config = getListAt(spec, 'IPAM.Config').map(({ Subnet }) => ({ subnet: Subnet }));
   return omitEmpty({
     driver: spec.Driver === 'overlay' ? undefined : spec.Driver,
-    driver_opts: omitEmptyMap(objectAt(spec, 'Options')),
+    driver_opts: omitEmptyMap(getObjectAt(spec, 'Options')),
     attachable: spec.Attachable,
     internal: spec.Internal,
     ipam: omitEmptyMap(compact({ driver: Driver === 'default' ? undefined : Driver, config })),
@@ -39,8 +39,8 @@ const toNetworkDeclaration = (spec: Json): Json => {
 
 const toVolumeDeclaration = (options: Json): Json => {
   // A volume that a stack declares has labels in each mount.
-  if (!omitEmptyMap(objectAt(options, 'Labels')) && options.DriverConfig == null) return external;
-  const { Name, Options } = objectAt(options, 'DriverConfig');
+  if (!omitEmptyMap(getObjectAt(options, 'Labels')) && options.DriverConfig == null) return external;
+  const { Name, Options } = getObjectAt(options, 'DriverConfig');
   const driverOptions = Options ?? (options.DriverConfig != null && !Name ? {} : undefined);
   return compact({ driver: Name, driver_opts: driverOptions, labels: toUserLabels(options.Labels) });
 };
@@ -55,7 +55,7 @@ export const createDeclarations = ({ name: stack, networks, configs }: ExportedO
   );
   const configByName = new Map(configs.map((config) => [config.name, config]));
   const isOwn = (spec: Json | null | undefined): spec is Json =>
-    objectAt(spec, 'Labels')[namespaceLabel] === stack;
+    getObjectAt(spec, 'Labels')[namespaceLabel] === stack;
 
   const declare = (section: SectionName, name: string, declaration: Json): string => {
     const identity = JSON.stringify([section, name, declaration]);
@@ -87,7 +87,7 @@ export const createDeclarations = ({ name: stack, networks, configs }: ExportedO
       if (!isOwn(spec) || data == null) return declare('configs', name, external);
       const file = `configs/${name}`;
       attachments.set(file, data);
-      const template_driver = objectAt(spec, 'Templating').Name;
+      const template_driver = getObjectAt(spec, 'Templating').Name;
       const labels = toUserLabels(spec.Labels);
       return declare('configs', baseName, compact({ file: `./${file}`, template_driver, labels }));
     },

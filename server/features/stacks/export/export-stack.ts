@@ -10,9 +10,9 @@ import type { ManagerDeps } from '../../../swarm/clusters/managers/query-manager
 import { indexByName } from '../by-name.ts';
 import { normalizeStack } from '../checks.ts';
 import { diffServiceSpec, withDeployedImage } from '../compare.ts';
-import { createNetworkNameResolver } from '../plan.ts';
 import type { ParseStack } from '../source.ts';
 import type { DeployedService } from '../stack-state.ts';
+import { createNetworkNameResolver } from '../stack-state.ts';
 import { readRunningStack } from './read-specs.ts';
 import type { ExportedStackFile, StackSpecs } from './to-stack-file.ts';
 

@@ -1,16 +1,6 @@
 // Reads the fields of Docker specs, and builds the mappings of a stack file from them.
-import { getAtPath, isObject, type Json } from '../../../../shared/json.ts';
+import { isObject, type Json } from '../../../../shared/json.ts';
 import { namespaceLabel, omitEmptyMap } from '../../../../stack-file/conversion.ts';
-
-export const objectAt = (source: unknown, path: string): Json => {
-  const found = getAtPath(source, path);
-  return isObject(found) ? found : {};
-};
-
-export const listAt = <Item = Json>(source: unknown, path: string): Item[] => {
-  const found = getAtPath(source, path);
-  return Array.isArray(found) ? found : [];
-};
 
 /** Drops absent values and empty strings and lists. Zero, false and empty mappings stay: they can be settings. */
 export const compact = (values: Json): Json =>

@@ -4,9 +4,8 @@ import { subnetContains } from '../../../platform/subnet.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { type ManagerDeps, queryManager } from '../../../swarm/clusters/managers/query-manager.ts';
 import { readSecretsOrConfigs, rotationLabel } from '../../../swarm/secrets/secret-or-config.ts';
-import { createNetworkNameResolver } from '../plan.ts';
 import { getReferencedIds } from '../references.ts';
-import { type DeployedService, getStackLabel } from '../stack-state.ts';
+import { createNetworkNameResolver, type DeployedService, getStackLabel } from '../stack-state.ts';
 import type { ExportedConfig, ExportedNetwork } from './declarations.ts';
 import type { StackSpecs } from './to-stack-file.ts';
 

@@ -1,17 +1,17 @@
 // Converts Docker's ServiceSpec to a service of a stack file. It reverses service-spec.ts. Settings in the task
 // template are written even if they equal Docker's default, because Swarm replaces tasks when one disappears.
-import type { Json } from '../../../../shared/json.ts';
+import { getListAt, getObjectAt, type Json } from '../../../../shared/json.ts';
 import { defaultUpdateConfig } from '../../../../shared/service-defaults.ts';
 import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
 import { imageLabel, omitEmpty, omitEmptyMap } from '../../../../stack-file/conversion.ts';
 import { toContainerKeys, toDuration } from './container.ts';
 import type { Declarations } from './declarations.ts';
-import { compact, formatSize, listAt, objectAt, toUserLabels } from './fields.ts';
+import { compact, formatSize, toUserLabels } from './fields.ts';
 
 /** Returns the image as the stack's file named it, unless the service runs another one now. */
 const toImage = (spec: Json): string => {
-  const running = String(objectAt(spec, 'TaskTemplate.ContainerSpec').Image ?? '');
-  const named = objectAt(spec, 'Labels')[imageLabel];
+  const running = String(getObjectAt(spec, 'TaskTemplate.ContainerSpec').Image ?? '');
+  const named = getObjectAt(spec, 'Labels')[imageLabel];
   if (typeof named !== 'string') return running;
   const forms = [running, running.replace(/@.*/, '')].map(toFamiliarImage);
   return forms.includes(toFamiliarImage(named)) ? named : running;
@@ -30,7 +30,7 @@ const toAmounts = (amounts: Json): Json =>
     cpus: amounts.NanoCPUs && String(Number(amounts.NanoCPUs) / 1e9),
     memory: amounts.MemoryBytes && formatSize(Number(amounts.MemoryBytes)),
     pids: amounts.Pids,
-    generic_resources: listAt(amounts, 'GenericResources').flatMap(({ DiscreteResourceSpec }) => {
+    generic_resources: getListAt(amounts, 'GenericResources').flatMap(({ DiscreteResourceSpec }) => {
       const { Kind, Value } = Object(DiscreteResourceSpec);
       return DiscreteResourceSpec ? [{ discrete_resource_spec: { kind: Kind, value: Value ?? 0 } }] : [];
     }),
@@ -61,21 +61,21 @@ const toRestartPolicy = ({ Condition, Delay, MaxAttempts, Window }: Json): Json 
   });
 
 const toDeploy = (spec: Json): Json => {
-  const task = objectAt(spec, 'TaskTemplate');
-  const { Limits, Reservations } = objectAt(task, 'Resources');
-  const mode = toMode(objectAt(spec, 'Mode'));
+  const task = getObjectAt(spec, 'TaskTemplate');
+  const { Limits, Reservations } = getObjectAt(task, 'Resources');
+  const mode = toMode(getObjectAt(spec, 'Mode'));
   const isJob = String(mode.mode).endsWith('-job');
   return compact({
     ...mode,
-    endpoint_mode: objectAt(spec, 'EndpointSpec').Mode === 'dnsrr' ? 'dnsrr' : null,
+    endpoint_mode: getObjectAt(spec, 'EndpointSpec').Mode === 'dnsrr' ? 'dnsrr' : null,
     labels: toUserLabels(spec.Labels, imageLabel),
     placement: omitEmptyMap(
       omitEmpty({
-        constraints: listAt(task, 'Placement.Constraints'),
-        preferences: listAt(task, 'Placement.Preferences').map((preference) => ({
-          spread: objectAt(preference, 'Spread').SpreadDescriptor ?? '',
+        constraints: getListAt(task, 'Placement.Constraints'),
+        preferences: getListAt(task, 'Placement.Preferences').map((preference) => ({
+          spread: getObjectAt(preference, 'Spread').SpreadDescriptor ?? '',
         })),
-        max_replicas_per_node: objectAt(task, 'Placement').MaxReplicas,
+        max_replicas_per_node: getObjectAt(task, 'Placement').MaxReplicas,
       }),
     ),
     resources: omitEmptyMap(
@@ -85,8 +85,8 @@ const toDeploy = (spec: Json): Json => {
       }),
     ),
     restart_policy: task.RestartPolicy && toRestartPolicy(Object(task.RestartPolicy)),
-    update_config: isJob ? null : toUpdateConfig(objectAt(spec, 'UpdateConfig')),
-    rollback_config: toUpdateConfig(objectAt(spec, 'RollbackConfig')),
+    update_config: isJob ? null : toUpdateConfig(getObjectAt(spec, 'UpdateConfig')),
+    rollback_config: toUpdateConfig(getObjectAt(spec, 'RollbackConfig')),
   });
 };
 
@@ -99,14 +99,14 @@ const toPort = ({ TargetPort, PublishedPort, Protocol, PublishMode }: Json): Jso
 
 const toNetworks = (key: string, spec: Json, declarations: Declarations): Json | string[] => {
   // Services created before API 1.25 have their networks outside the task template.
-  const current = listAt(spec, 'TaskTemplate.Networks');
-  const attachments = (current.length > 0 ? current : listAt(spec, 'Networks')).map((attachment) => {
-    const aliases = listAt<string>(attachment, 'Aliases');
+  const current = getListAt(spec, 'TaskTemplate.Networks');
+  const attachments = (current.length > 0 ? current : getListAt(spec, 'Networks')).map((attachment) => {
+    const aliases = getListAt<string>(attachment, 'Aliases');
     // A deployment appends the service's key to the aliases.
     const index = aliases.lastIndexOf(key);
     const options = compact({
       aliases: [...new Set(aliases.filter((_, other) => other !== index))],
-      driver_opts: omitEmptyMap(objectAt(attachment, 'DriverOpts')),
+      driver_opts: omitEmptyMap(getObjectAt(attachment, 'DriverOpts')),
     });
     return [declarations.declareNetwork(String(attachment.Target)), options] as const;
   });
@@ -117,13 +117,13 @@ const toNetworks = (key: string, spec: Json, declarations: Declarations): Json |
 
 /** @param key the service's name without the stack's prefix */
 export const toFileService = (key: string, spec: Json, declarations: Declarations): Json => {
-  const { Name, Options } = objectAt(spec, 'TaskTemplate.LogDriver');
+  const { Name, Options } = getObjectAt(spec, 'TaskTemplate.LogDriver');
   return compact({
     image: toImage(spec),
-    ...toContainerKeys(objectAt(spec, 'TaskTemplate.ContainerSpec'), declarations),
-    ports: listAt(spec, 'EndpointSpec.Ports').map(toPort),
+    ...toContainerKeys(getObjectAt(spec, 'TaskTemplate.ContainerSpec'), declarations),
+    ports: getListAt(spec, 'EndpointSpec.Ports').map(toPort),
     networks: toNetworks(key, spec, declarations),
-    logging: objectAt(spec, 'TaskTemplate').LogDriver && compact({ driver: Name, options: Options }),
+    logging: getObjectAt(spec, 'TaskTemplate').LogDriver && compact({ driver: Name, options: Options }),
     deploy: toDeploy(spec),
   });
 };

@@ -1,11 +1,10 @@
 // Converts the specs of a stack to a stack file. The specs may come from the engine or from a stored version.
 import { isScalar } from 'yaml';
-import type { Json } from '../../../../shared/json.ts';
+import { getObjectAt, type Json } from '../../../../shared/json.ts';
 import { stripTemporaryChanges } from '../../../../shared/temporary-changes.ts';
 import { compareUtf8 } from '../../../../stack-file/value.ts';
 import { createYamlDocument, formatYamlDocument } from '../../../../stack-file/write-yaml.ts';
 import { createDeclarations, type ExportedObjects } from './declarations.ts';
-import { objectAt } from './fields.ts';
 import { toFileService } from './service.ts';
 
 export type StackSpecs = ExportedObjects & { services: readonly { name: string; spec: Json }[] };
@@ -32,7 +31,7 @@ export const toStackFile = (stack: StackSpecs): ExportedStackFile => {
   );
   for (const { key, spec } of services) {
     const node = document.getIn(['services', key, 'image'], true);
-    const digest = /@(\w+:\w+)$/.exec(String(objectAt(spec, 'TaskTemplate.ContainerSpec').Image))?.[1];
+    const digest = /@(\w+:\w+)$/.exec(String(getObjectAt(spec, 'TaskTemplate.ContainerSpec').Image))?.[1];
     if (digest && isScalar(node) && !String(node.value).includes('@'))
       node.comment = ` exported at ${digest}`;
   }

@@ -32,7 +32,7 @@ const readContents = async (
 ): Promise<VersionContent[] | null> => {
   const { requester, principals, recordAccess, versions } = context;
   const visible = (await listVisibleVersions(context, subject)) ?? [];
-  const found = numbers.flatMap((wanted) => visible.find(({ number }) => number === wanted) ?? []);
+  const found = numbers.flatMap((number) => visible.find((version) => version.number === number) ?? []);
   const [first] = found;
   if (!first || found.length < numbers.length) return null;
   const { clusterId, kind, name } = first;

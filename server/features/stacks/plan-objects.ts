@@ -1,8 +1,5 @@
-// Computes the steps for the networks, secrets and configs of a stack by comparing them with the cluster.
-import { isPredefinedNetwork } from '../../../stack-file/conversion.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
 import { indexByName } from './by-name.ts';
-import { getListAt } from './engine-defaults.ts';
 import { getStackLabel, type StackState } from './stack-state.ts';
 import { createStep, type StackStep } from './step.ts';
 
@@ -68,19 +65,6 @@ const planSecretsOrConfigs = (
       write: changes.length > 0 ? { spec, data } : null,
     };
   });
-};
-
-export const createNetworkNameResolver = ({
-  networks,
-  services,
-}: Pick<StackState, 'networks' | 'services'>) => {
-  const names = new Map(networks.map(({ id, name }) => [id, name]));
-  // The swarm's predefined host and bridge networks are not listed, but services reference them by id.
-  for (const { spec, isInHostNetwork } of services)
-    for (const { Target } of getListAt(spec, 'TaskTemplate.Networks'))
-      if (!names.has(String(Target)) && !isPredefinedNetwork(String(Target)))
-        names.set(String(Target), isInHostNetwork ? 'host' : 'bridge');
-  return (target: string): string => names.get(target) ?? target;
 };
 
 const planMissingExternals = ({ external }: Stack, current: StackState): StackStep[] => {
