@@ -15,14 +15,21 @@ const formatStep = ({ kind, name, action, note, image }: Step): string => {
   return `${kind.toLowerCase()} ${name} ${pastTense[action]}${details.length > 0 ? ` (${details.join('; ')})` : ''}`;
 };
 
-const formatReport = (stack: string, isRollback: boolean, report: StackReportFieldsFragment): string[] => {
+const formatReport = (
+  stack: string,
+  { action, warnings }: ActionResult<Payload>['operation'],
+  report: StackReportFieldsFragment,
+): string[] => {
   const { steps, version, restoredVersion } = report;
   const target = restoredVersion === null ? 'its previous specs' : `version ${restoredVersion}`;
-  const summary = isRollback
-    ? [`Rolled ${stack} back to ${target}.`]
-    : version === null
-      ? []
-      : [`Deployed ${stack} as version ${version}.`];
+  if (warnings.some(({ code }) => code === 'NOTHING_CHANGED'))
+    return [...steps.map(formatStep), `Nothing changed: ${stack} already runs ${target}.`];
+  const summary =
+    action === 'rollbackStack'
+      ? [`Rolled ${stack} back to ${target}.`]
+      : version === null
+        ? []
+        : [`Deployed ${stack} as version ${version}.`];
   return [...steps.map(formatStep), ...summary];
 };
 
@@ -31,7 +38,7 @@ export const reportStackResult = async (
   stack: string,
   result: ActionResult<Payload>,
 ): Promise<ExitStatus> => {
-  const { id, action, state } = result.operation;
+  const { id, state } = result.operation;
   const isPrinted = state === 'SUCCEEDED' && session.format !== 'json' && !session.quiet;
   // The response to the mutation lacks the version if the operation was still waiting to start.
   const known = result.payload.stackReport;
@@ -40,6 +47,6 @@ export const reportStackResult = async (
       ? ((await session.request(StackReportDocument, { id })).operation?.stackReport ?? known)
       : known;
   return reportResult(session, result, () =>
-    isPrinted && report ? formatReport(stack, action === 'rollbackStack', report) : [stack],
+    isPrinted && report ? formatReport(stack, result.operation, report) : [stack],
   );
 };

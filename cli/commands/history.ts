@@ -35,12 +35,21 @@ const columns: Column<VersionRowFragment>[] = [
   ['REASON', ({ reason }) => reason ?? ''],
 ];
 
+const formatDriftWarning = (
+  stack: string,
+  { number, cause }: VersionRowFragment,
+  services: string[],
+): string => {
+  const command = cause === 'REMOVE' ? `services ${stack}` : `rollback ${stack} --to ${number} --dry-run`;
+  return `Warning: version ${number} is not what runs now. These services differ: ${services.join(', ')}. See: skep stack ${command}`;
+};
+
 export const fetchVersions = async (
   session: Session,
   noun: Noun,
   cluster: string,
   name: string,
-): Promise<VersionRowFragment[]> => {
+): Promise<(VersionRowFragment & { differingServices?: string[] | null })[]> => {
   const document = noun === 'stack' ? StackVersionsDocument : ServiceVersionsDocument;
   return (await session.request(document, { cluster, name })).versions ?? [];
 };
@@ -77,6 +86,8 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
         );
       if (requested === undefined && from === undefined) {
         printList(session, versions, columns);
+        if (newest.differingServices?.length && !session.quiet)
+          session.err(formatDriftWarning(name, newest, newest.differingServices));
         return 'succeeded';
       }
       const number = requested ?? newest.number;

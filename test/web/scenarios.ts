@@ -1,6 +1,8 @@
 // End-to-end scenarios of operators in the console. Each one uses the same controls with either the mouse or
 // the keyboard.
+
 import { expect } from 'vitest';
+import { waitForOutcome } from '../support/console-actions.ts';
 import { downloadFile } from '../support/download.ts';
 import type { InputDevice } from '../support/input-devices.ts';
 import { until } from '../support/until.ts';
@@ -64,6 +66,8 @@ export const deployAndRollBack = async (device: InputDevice, stack: string): Pro
   const deploy = async (): Promise<void> => {
     await device.press(page.getByRole('button', { name: 'Deploy', exact: true }));
     await confirmDialog(device, 'Deploy', 'release');
+    // The tasks run before the deployment ends, and until then the next change is refused.
+    expect(await waitForOutcome(getDialog(device))).toBe('SUCCEEDED');
   };
   await openPage(device, 'Stacks');
   await device.press(page.getByRole('link', { name: 'Deploy a stack' }));
@@ -71,16 +75,16 @@ export const deployAndRollBack = async (device: InputDevice, stack: string): Pro
   await device.type(editor, createStackFile(stack, 3));
   await getPlanStep('CREATE').waitFor();
   await deploy();
-  await page.getByText('3 tasks are running.').waitFor();
+  await page.getByText('3 tasks are running.', { exact: true }).waitFor();
   await device.press(page.getByRole('link', { name: 'Edit', exact: true }));
   await device.type(editor, createStackFile(stack, 2));
   await getPlanStep('UPDATE').waitFor();
   await deploy();
-  await page.getByText('2 tasks are running.').waitFor();
+  await page.getByText('2 tasks are running.', { exact: true }).waitFor();
   await device.press(page.getByRole('button', { name: 'More actions' }));
   await device.press(page.getByRole('menuitem', { name: /^Roll back/ }));
   await confirmDialog(device, 'Roll back', 'it was worse');
-  await page.getByText('3 tasks are running.').waitFor();
+  await page.getByText('3 tasks are running.', { exact: true }).waitFor();
 };
 
 /**

@@ -120,9 +120,9 @@ export const waitForChild = async (operations: Operations, run: Run, id: string)
 };
 
 /** Converts a child's outcome to the failure of its parent's target. Returns null if the child succeeded. */
-export const toChildFailure = ({ id, action, state, failure }: Operation): Failure | null => {
+export const toChildFailure = ({ id, state, failure }: Operation): Failure | null => {
   if (state === 'SUCCEEDED') return null;
-  const message = `${action} ${id} is ${state}${failure ? `: ${failure.message}` : ''}`;
+  const message = `operation ${id} is ${state}${failure ? `: ${failure.message}` : ''}`;
   const hint = failure?.hint ?? 'check that operation, then try again; finished steps are not repeated';
   if (state === 'UNRESOLVED') return new Failure('OUTCOME_UNKNOWN', message, hint);
   return new Failure(failure?.code ?? 'CANCELLED', message, hint);

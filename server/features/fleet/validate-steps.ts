@@ -57,6 +57,8 @@ export const validateSteps = async (
   operations: Operations,
   { steps, unchangeable }: FleetPlan,
   operation: Operation,
+  formatRefusal = ({ mutation, name }: FleetStep, message: string): string =>
+    `${mutation} ${name}: ${message}`,
 ): Promise<Required<Pick<ValidationResult, 'guards' | 'warnings'>>> => {
   if (unchangeable.length > 0)
     throw new Failure(
@@ -87,11 +89,7 @@ export const validateSteps = async (
       warnings.push(...child.warnings);
     } else if (!failure || !isPermanentDenial(failure.code, steps)) continue;
     if (failure && !guardNames.some((name) => name === failure.code))
-      refusal ??= new Failure(
-        failure.code,
-        `${step.mutation} ${step.name}: ${failure.message}`,
-        failure.hint,
-      );
+      refusal ??= new Failure(failure.code, formatRefusal(step, failure.message), failure.hint);
   }
   const result = { guards: mergeGuards(guards), warnings };
   if (refusal === null) return result;

@@ -1,24 +1,52 @@
 // The state of a stack before a change: whether it must be saved, and to which state a failure returns.
+
 import type { Run } from '../../operations/action.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { hasConverged } from '../../swarm/services/converge.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import { hasFailed, isPaused } from '../../swarm/services/rollout-status.ts';
-import { emptyContent, isGoodVersion, type VersionContent } from '../../swarm/versions/version.ts';
+import {
+  emptyContent,
+  isGoodVersion,
+  type ObservedOutcome,
+  type VersionContent,
+} from '../../swarm/versions/version.ts';
 import type { StacksDeps } from './checks.ts';
+import { diffServiceSpec } from './compare.ts';
 import { type Drift, findLastGood, type StackHistory } from './history.ts';
-import type { StackState } from './stack-state.ts';
+import { createNetworkNameResolver, isJobSpec, type StackState } from './stack-state.ts';
 import { toCurrentContent } from './version-content.ts';
 
 export type Baseline = {
   /** The current state, or null if Skep need not save it or mark it as good before the first write. */
-  observed: { content: VersionContent; isRunning: boolean; isStored: boolean } | null;
+  observed: { content: VersionContent; outcome: ObservedOutcome; isStored: boolean } | null;
   /** The state to return to. `number` is null if no version has it. */
   restore: { number: number | null; content: VersionContent };
 };
 
 const isFailing = ({ service, tasks, upToDate }: ServiceRead): boolean =>
   isPaused(service) || tasks.some((task) => upToDate.has(task.id) && hasFailed(task));
+
+/**
+ * Whether the newest version is good, and others have since deployed tasks that fail. A change that replaces no
+ * tasks, such as scaling, is not the cause of a failure.
+ */
+export const hasFailingDrift = async (
+  { services, clock }: StacksDeps,
+  { subject, versions: [newest] }: StackHistory,
+  current: StackState,
+  drift: Drift,
+): Promise<boolean> => {
+  if (!newest || !isGoodVersion(newest) || drift.newest === null) return false;
+  const networkName = createNetworkNameResolver(current);
+  const replaced = current.services.filter(({ name, spec }) => {
+    if (!drift.services.has(name) || isJobSpec(spec)) return false;
+    const stored = drift.services.get(name);
+    return !stored || diffServiceSpec({ spec: stored }, spec, networkName).restartsTasks;
+  });
+  const reads = await Promise.all(replaced.map(({ id }) => services.one(subject.clusterId, id)));
+  return reads.some((read) => read !== null && isFailing(read) && !hasConverged(clock, read));
+};
 
 /** @param verify whether to read the tasks of a state that is not known to be good. */
 export const planBaseline = async (
@@ -48,7 +76,8 @@ export const planBaseline = async (
   // A version that failed keeps its outcome. If it runs by now, the running state is a version of its own.
   const isStored = drift.isNewest && (!isRunning || newest?.outcome === 'UNVERIFIED');
   const isSaved = isOverwritten && !isPartial && (isRunning || !isStored);
-  const observed = isSaved ? { content, isRunning, isStored } : null;
+  const outcome: ObservedOutcome = isRunning ? 'SUCCEEDED' : 'UNVERIFIED';
+  const observed = isSaved ? { content, outcome, isStored } : null;
 
   // What docker changed in a good version is restored too, unless it fails. Its tasks may only be too young to tell.
   const lastGood = isRunning || (isNewestGood && !isBroken) ? null : findLastGood(history);
@@ -66,6 +95,6 @@ export const saveBaseline = async (
   { observed }: Baseline,
 ): Promise<void> => {
   if (!observed) return;
-  const { content, isRunning, isStored } = observed;
-  await versions.saveObserved(subject, run.operation, content, { isRunning, matches: () => isStored });
+  const { content, outcome, isStored } = observed;
+  await versions.saveObserved(subject, run.operation, content, { outcome, matches: () => isStored });
 };

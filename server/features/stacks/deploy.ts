@@ -11,8 +11,8 @@ import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/fi
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
+import type { LocalDataDeps } from '../../swarm/services/local-data-warnings.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
-import type { SwarmState } from '../../swarm/services/state.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
@@ -83,7 +83,7 @@ type DeployInput = Pick<Input, 'credentials' | 'rerunJobs' | 'baseVersion'> & {
 };
 
 export const deployStackAction = (
-  deps: { db: Database; state: Pick<SwarmState, 'services'>; parseStack: ParseStack } & StacksDeps,
+  deps: { db: Database; parseStack: ParseStack } & LocalDataDeps & StacksDeps,
 ): Action<Input, DeployPlan> => {
   const inputsByPlan = new WeakMap<DeployPlan, DeployInput>();
   return {

@@ -42,6 +42,17 @@ export type DeployPlan = StackOperationPlan & {
   restored?: boolean;
 };
 
+export type RollbackPlan = StackOperationPlan & {
+  /** The version that the caller chose. */
+  to?: number | null;
+  /** The version to restore, as validation found it. */
+  version?: number | null;
+  /** Without such a version: the changes to revert with Docker's previous specs. */
+  done: AppliedChange[];
+  /** Whether a key for stacks may use what the target used of other stacks. Absent in earlier releases, which did. */
+  isDefaultTarget?: boolean;
+};
+
 export type ExecutionOptions = {
   deps: StacksDeps;
   run: Run;

@@ -12,8 +12,7 @@ import {
 } from '../../swarm/versions/version.ts';
 import { indexByName } from './by-name.ts';
 import { isSameServiceSpec } from './compare.ts';
-import type { StackState } from './stack-state.ts';
-import { createNetworkNameResolver } from './stack-state.ts';
+import { createNetworkNameResolver, type StackState } from './stack-state.ts';
 
 export type StackHistory = {
   subject: VersionSubject;
@@ -73,6 +72,8 @@ export const findLatestChange = async ({ versions, read }: StackHistory): Promis
 export type Drift = {
   /** The services that others changed, added or removed, with their spec in the newest version, if any. */
   services: ReadonlyMap<string, Json | undefined>;
+  /** The names of all services that differ from the newest version, whatever the cause. */
+  differing: readonly string[];
   /** The running services are exactly those of the newest version. */
   isNewest: boolean;
   /** The content of the newest version, or null if there is none. */
@@ -113,6 +114,7 @@ export const findDrift = async (history: StackHistory, current: StackState): Pro
   );
   return {
     services: new Map(drifted.map((name) => [name, stored.get(name)?.spec])),
+    differing,
     isNewest: newest !== null && differing.length === 0,
     newest,
   };

@@ -1,7 +1,7 @@
 // Resolves a stack's images to their current digests, so that all nodes run the same image.
 // https://github.com/docker/cli/blob/master/cli/command/stack/deploy_composefile.go
 import * as z from 'zod';
-import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import { isObject, type Json } from '../../../shared/json.ts';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
@@ -14,6 +14,7 @@ import {
   withDigest,
 } from '../../swarm/registries/read-image.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
+import { getSpecImage } from '../../swarm/versions/content.ts';
 import { indexByName } from './by-name.ts';
 import { runsImageOf } from './compare.ts';
 import type { DeployedService } from './stack-state.ts';
@@ -23,9 +24,6 @@ export const resolveImageSchema = optional(z.enum(['ALWAYS', 'CHANGED', 'NEVER']
   (mode) => mode ?? 'ALWAYS',
 );
 export type ResolveImage = z.output<typeof resolveImageSchema>;
-
-const getImage = ({ spec }: { spec: Json }): string =>
-  String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image'));
 
 const withImage = <Service extends DesiredObject>(
   service: Service,
@@ -58,10 +56,10 @@ export const withDigests = async (
   {
     when,
     credentials,
-    current: present,
+    current,
   }: { when: ResolveImage; credentials: string | null; current: readonly DeployedService[] },
 ): Promise<{ stack: Stack; missingImages: ReadonlySet<string> }> => {
-  const deployedByName = indexByName(present);
+  const deployedByName = indexByName(current);
   const shouldResolve = (service: DesiredObject): boolean => {
     if (when === 'NEVER') return false;
     return when === 'ALWAYS' || !runsImageOf(deployedByName.get(service.name), service.spec);
@@ -73,13 +71,15 @@ export const withDigests = async (
   const isDeployed = (image: string): boolean =>
     hasDigest(image) &&
     stack.services
-      .filter((service) => getImage(service) === image)
+      .filter((service) => getSpecImage(service.spec) === image)
       .every(({ name }) => {
         const deployed = deployedByName.get(name);
-        return deployed !== undefined && getImage(deployed) === image;
+        return deployed !== undefined && getSpecImage(deployed.spec) === image;
       });
-  const images = [...new Set(stack.services.filter(shouldResolve).map(getImage))];
-  const firstUsers = new Map(stack.services.toReversed().map((service) => [getImage(service), service]));
+  const images = [...new Set(stack.services.filter(shouldResolve).map(({ spec }) => getSpecImage(spec)))];
+  const firstUsers = new Map(
+    stack.services.toReversed().map((service) => [getSpecImage(service.spec), service]),
+  );
   const warnings = [...stack.warnings];
   const resolved = new Map<string, RegistryImage>();
   const missingImages = new Set<string>();
@@ -104,9 +104,9 @@ export const withDigests = async (
     }),
   );
   const services = stack.services.map((service) => {
-    const image = resolved.get(getImage(service));
+    const image = resolved.get(getSpecImage(service.spec));
     return image && shouldResolve(service)
-      ? withImage(service, withDigest(getImage(service), image), image.platforms)
+      ? withImage(service, withDigest(getSpecImage(service.spec), image), image.platforms)
       : service;
   });
   return { stack: { ...stack, services, warnings }, missingImages };

@@ -8,9 +8,8 @@ import { indexByName } from './by-name.ts';
 import { diffServiceSpec } from './compare.ts';
 import { fileKinds, getFileReferences } from './file-versions.ts';
 import type { Drift } from './history.ts';
-import type { StackState } from './stack-state.ts';
-import { createNetworkNameResolver } from './stack-state.ts';
-import { changesService, type StackStep } from './step.ts';
+import { createNetworkNameResolver, type StackState } from './stack-state.ts';
+import { changesService, isCleanupStep, type StackStep } from './step.ts';
 
 /** Sets `overwrites` of each step. Without a stored version, it is unknown who made a difference. */
 export const markOverwrites = (steps: readonly StackStep[], current: StackState, drift: Drift): void => {
@@ -49,6 +48,8 @@ export const warnOfRevertedRotations = (
   deployed: ReadonlyMap<string, { spec: Json }> | null,
 ): Warning[] => {
   const live = indexByName(current.services);
+  // A failed deployment that is rolled back takes its own secrets and configs with it. They were no rotation.
+  const removed = new Set(steps.filter(isCleanupStep).map(({ id }) => id));
   return (['SECRET', 'CONFIG'] as const).flatMap((kind) => {
     const { listKey, typeName } = fileKinds[kind];
     const objects = indexByName(current[listKey]);
@@ -60,7 +61,11 @@ export const warnOfRevertedRotations = (
       const stored = deployed?.get(name)?.spec;
       return getFileReferences(found.spec, kind).flatMap((reference): Warning[] => {
         const rotated = objects.get(getName(reference));
-        if (rotated?.labels[rotationLabel] === undefined || listNames(desired).includes(rotated.name))
+        if (
+          rotated?.labels[rotationLabel] === undefined ||
+          removed.has(rotated.id) ||
+          listNames(desired).includes(rotated.name)
+        )
           return [];
         const replacement = getFileReferences(desired, kind).find((other) =>
           isDeepStrictEqual(getAtPath(other, 'File.Name'), getAtPath(reference, 'File.Name')),

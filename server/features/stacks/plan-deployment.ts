@@ -1,8 +1,10 @@
 // Plans the deployment of stack files, using the stack's versions. The planStack query shows this plan, and
 // deployStack executes it.
+
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import type { LocalDataDeps } from '../../swarm/services/local-data-warnings.ts';
 import { toStackContent } from '../../swarm/versions/content.ts';
 import { emptyContent, type VersionContent } from '../../swarm/versions/version.ts';
 import { type Baseline, planBaseline } from './baseline.ts';
@@ -17,6 +19,7 @@ import {
   readStackHistory,
   type StackHistory,
 } from './history.ts';
+import { warnOfLeftData } from './local-data.ts';
 import { refuseMissingImages } from './missing-images.ts';
 import { describeOverwrites, markOverwrites, warnOfRevertedRotations } from './overwrites.ts';
 import { type PlanStackOptions, planStack, readClusterState, type StackPlan } from './plan-stack.ts';
@@ -42,7 +45,7 @@ const readRollbackTargets = async (
   { observed, restore }: Baseline,
   isChange: boolean,
 ): Promise<(VersionContent | null)[]> => {
-  if (observed?.isRunning) return [restore.content];
+  if (observed?.outcome === 'SUCCEEDED') return [restore.content];
   const before = isChange ? Infinity : (await findLatestChange(history))?.number;
   const target =
     findLastGood(history, before) ?? history.versions.find(({ number }) => number < (before ?? 0));
@@ -51,7 +54,7 @@ const readRollbackTargets = async (
 
 /** @throws Failure OUTDATED_VERSION, or if a read fails. */
 export const planDeployment = async (
-  unlimitedDeps: StacksDeps,
+  unlimitedDeps: StacksDeps & LocalDataDeps,
   clusterId: string,
   { stack, missingImages }: LoadedSource,
   options: PlanStackOptions & { baseVersion: number | null },
@@ -82,6 +85,7 @@ export const planDeployment = async (
         }),
       ),
     ...warnOfRevertedRotations(plan.steps, current, drift.newest && indexByName(drift.newest.services)),
+    ...(await warnOfLeftData(deps, clusterId, plan)),
   ];
 
   const isOverwritten = plan.steps.some(changesService);

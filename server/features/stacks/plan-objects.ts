@@ -1,3 +1,4 @@
+// Computes the steps for the networks, secrets and configs of a stack by comparing them with the cluster.
 import type { Stack } from '../../../stack-file/stack.ts';
 import { indexByName } from './by-name.ts';
 import { getStackLabel, type StackState } from './stack-state.ts';

@@ -12,7 +12,7 @@ import { warnOfRevertedRotations } from './overwrites.ts';
 import { type ClusterState, type PlanStackOptions, planStack, type StackPlan } from './plan-stack.ts';
 import { getReferencedIds, listReferences } from './references.ts';
 import { createNetworkNameResolver, getStackLabel, isJobSpec, type StackState } from './stack-state.ts';
-import { createRemoveStep, createStep, isCleanupStep, isServiceStep, type StackStep } from './step.ts';
+import { createRemoveStep, createStep, isCleanupStep, type StackStep } from './step.ts';
 
 /** The state to restore. `number` is null if it is not a stored version. */
 export type RollbackTarget = { number: number | null; content: VersionContent };
@@ -85,7 +85,7 @@ const toStack = (name: string, target: RollbackTarget, current: StackState): [St
   throw new Failure(
     'NO_PREVIOUS_SPEC',
     `${describeTarget(target)} of ${name} needs what was removed and is not stored: ${missing.join(', ')}`,
-    'deploy the stack file of that version, with the files that it names',
+    `deploy its stack file again, with the files that it names${target.number === null ? '' : `; see it: skep stack history ${name} ${target.number}`}`,
   );
 };
 
@@ -171,7 +171,7 @@ export const planRollback = async (
       ...plan.warnings,
       ...referenceWarnings,
       ...jobWarnings,
-      ...warnOfRevertedRotations(steps.filter(isServiceStep), plan.current, null),
+      ...warnOfRevertedRotations(steps, plan.current, null),
     ],
   };
 };

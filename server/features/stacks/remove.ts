@@ -1,14 +1,16 @@
 // The removeStack action: `docker stack rm`. It removes services, secrets, configs and networks. Volumes
 // stay, as with Docker.
+
 import * as z from 'zod';
+import type { Actor } from '../../audit/actor.ts';
 import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
-import type { Target } from '../../operations/operation.ts';
+import type { Target, Warning } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
-import { getServiceLock } from '../../swarm/services/deps.ts';
+import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
 import type { RemoveDeps } from '../../swarm/services/remove.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
@@ -28,7 +30,7 @@ import { toVersionOutcome } from './execute-steps.ts';
 import { readRunningStack } from './export/read-specs.ts';
 import { findDrift, readStackHistory } from './history.ts';
 import { removeStackObject } from './remove-object.ts';
-import { stackLockKey } from './stack-lock.ts';
+import { getServiceLockKeys, serviceLockTimeoutMs, stackLockKey } from './stack-lock.ts';
 import { getStackLabel, readStackState, type StackState } from './stack-state.ts';
 import { createRemoveStep, isServiceStep, type StackStep } from './step.ts';
 
@@ -106,6 +108,39 @@ const beginRemoval = async (deps: StacksDeps, run: Run, plan: Plan): Promise<Ver
   return deps.versions.begin(history.subject, run.operation, { cause: 'REMOVE', content: emptyContent });
 };
 
+/** @throws Failure NOT_FOUND, FORBIDDEN */
+const listStackObjects = async (
+  deps: StacksDeps,
+  clusterId: string,
+  stack: string,
+  actor: Actor,
+): Promise<Pick<Target, 'kind' | 'id' | 'name'>[]> => {
+  const { services, secrets, configs, networks } = await readStackState(deps, clusterId, stack);
+  const toRemoveSteps = (
+    kind: StackStep['kind'],
+    objects: readonly { id: string; name: string }[],
+  ): StackStep[] => objects.map((object) => createRemoveStep(kind, object));
+  const belongsToStack = (object: { labels: Record<string, string> }): boolean =>
+    getStackLabel(object) === stack;
+  const steps = [
+    ...toRemoveSteps('SERVICE', services),
+    ...toRemoveSteps('SECRET', secrets.filter(belongsToStack)),
+    ...toRemoveSteps('CONFIG', configs.filter(belongsToStack)),
+    ...toRemoveSteps('NETWORK', networks.filter(belongsToStack)),
+  ];
+  if (steps.length === 0)
+    throw new Failure('NOT_FOUND', `nothing found in stack ${stack}`, 'see: skep stack ls');
+  const missing = findMissingPermissions(steps, (permission) => deps.authorize(actor, permission, clusterId));
+  if (missing.length > 0) throw missingPermissionsFailure(missing);
+  return steps.map(({ kind, id, name }) => ({ kind, id, name }));
+};
+
+const warnOfLostSecrets = (targets: readonly Target[]): Warning[] => {
+  const names = targets.filter(({ kind }) => kind === 'SECRET').map(({ name }) => name);
+  const message = `the values of secrets are not stored, so neither an undo nor a rollback can restore ${formatNames(names)}. To bring the stack back, deploy it with their files`;
+  return names.length === 0 ? [] : [{ code: 'SECRETS_NOT_STORED', message, target: null }];
+};
+
 export const removeStackAction = (deps: StacksDeps & RemoveDeps): Action<Input, Plan> => ({
   name: 'removeStack',
   permission: 'service:write',
@@ -113,39 +148,32 @@ export const removeStackAction = (deps: StacksDeps & RemoveDeps): Action<Input, 
   namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack, detach, deadlineSeconds }, requester) => {
     const { id: clusterId } = findWritableCluster(deps, ref, requester);
-    const { services, secrets, configs, networks } = await readStackState(deps, clusterId, stack);
-    const toRemoveSteps = (
-      kind: StackStep['kind'],
-      objects: readonly { id: string; name: string }[],
-    ): StackStep[] => objects.map((object) => createRemoveStep(kind, object));
-    const belongsToStack = (object: { labels: Record<string, string> }): boolean =>
-      getStackLabel(object) === stack;
-    const steps = [
-      ...toRemoveSteps('SERVICE', services),
-      ...toRemoveSteps('SECRET', secrets.filter(belongsToStack)),
-      ...toRemoveSteps('CONFIG', configs.filter(belongsToStack)),
-      ...toRemoveSteps('NETWORK', networks.filter(belongsToStack)),
-    ];
-    if (steps.length === 0)
-      throw new Failure('NOT_FOUND', `nothing found in stack ${stack}`, 'see: skep stack ls');
-    const missing = findMissingPermissions(steps, (permission) =>
-      deps.authorize(requester.actor, permission, clusterId),
-    );
-    if (missing.length > 0) throw missingPermissionsFailure(missing);
+    const targets = await listStackObjects(deps, clusterId, stack, requester.actor);
     return {
       clusterId,
       plan: { clusterId, stack, detach, deadlineSeconds },
-      targets: steps.map(({ kind, id, name }) => ({ kind, id, name })),
-      locks: [stackLockKey(clusterId, stack), ...services.map(({ id }) => getServiceLock(id))],
+      targets,
+      locks: [stackLockKey(clusterId, stack), ...getServiceLockKeys(targets)],
     };
   },
   interrupts: isStuck(deps),
   isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
-  validate: async ({ clusterId }) => ({ warnings: warnOfMixedEngines(getWritableCluster(deps, clusterId)) }),
+  validate: async ({ clusterId, stack }, operation) => {
+    const cluster = getWritableCluster(deps, clusterId);
+    // A deployment that held the stack's lock may have added objects since they were listed.
+    if (stack !== undefined)
+      operation.targets = (await listStackObjects(deps, clusterId, stack, operation.actor)).map((target) => ({
+        ...target,
+        state: 'PENDING',
+        failure: null,
+      }));
+    return { warnings: [...warnOfLostSecrets(operation.targets), ...warnOfMixedEngines(cluster)] };
+  },
   execute: async (run, plan) => {
     const { clusterId, detach = false, deadlineSeconds = defaultDeadlineSeconds } = plan;
     const { targets, startedAt } = run.operation;
     const remove = (target: Target): Promise<void> => removeStackObject(deps, run, clusterId, target);
+    await run.acquireLocks(getServiceLockKeys(targets), serviceLockTimeoutMs);
     const version = await beginRemoval(withConcurrencyLimits(deps), run, plan);
     const services = targets.filter(isServiceStep);
     for (const target of services) await run.runTarget(target, remove);

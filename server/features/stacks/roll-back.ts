@@ -1,42 +1,38 @@
 // The rollbackStack action: deploys an earlier version of a stack.
+
 import * as z from 'zod';
-import type { Action, Run } from '../../operations/action.ts';
+import type { Action } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
-import type { Guard, Operation, Warning } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
-import type { Database } from '../../platform/database/database.ts';
-import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { credentialsListSchema } from '../../swarm/registries/credentials.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
+import type { LocalDataDeps } from '../../swarm/services/local-data-warnings.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
-import { isGoodVersion, type Version } from '../../swarm/versions/version.ts';
-import { type Baseline, planBaseline, saveBaseline } from './baseline.ts';
-import { indexByName } from './by-name.ts';
-import { findMissingPermissions, getCallerRights, type StacksDeps } from './checks.ts';
+import { isGoodVersion } from '../../swarm/versions/version.ts';
+import { type Baseline, hasFailingDrift, planBaseline, saveBaseline } from './baseline.ts';
+import { getCallerRights } from './checks.ts';
+import { chooseTarget, planTarget, type RollbackDeps } from './choose-rollback.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
-import type { AppliedChange, StackOperationPlan } from './deployment.ts';
+import type { RollbackPlan } from './deployment.ts';
 import { executeRollback } from './execute-rollback.ts';
-import { toTargets } from './execute-steps.ts';
-import { findDrift, findLastGood, readStackHistory, type StackHistory } from './history.ts';
+import { executeSteps, toTargets } from './execute-steps.ts';
+import { findDrift, readStackHistory, type StackHistory } from './history.ts';
+import { warnOfLeftData } from './local-data.ts';
 import { describeOverwrites, markOverwrites } from './overwrites.ts';
-import { describeTarget, listAddedNetworks, planRollback, type RollbackTarget } from './plan-rollback.ts';
-import { type ClusterState, readClusterState, type StackPlan } from './plan-stack.ts';
-import {
-  assertNotDeploying,
-  findLastDeployment,
-  findServicesChangedSince,
-  listCreatedObjects,
-  readRolledBackIds,
-  toPreviousSpecsTarget,
-} from './previous-specs.ts';
+import { describeTarget, type RollbackTarget } from './plan-rollback.ts';
+import { readClusterState, type StackPlan } from './plan-stack.ts';
+import { assertNotDeploying } from './previous-specs.ts';
 import { createReport, updateReport } from './report.ts';
-import { createRefusal, findDefaultTarget, findNumberedTarget } from './rollback-target.ts';
+import { resumeRollback } from './resume-rollback.ts';
+import { createRefusal } from './rollback-target.ts';
 import { getServiceLockKeys, serviceLockTimeoutMs, stackLockKey } from './stack-lock.ts';
+import { isJobSpec } from './stack-state.ts';
 import { isServiceStep, isWriting } from './step.ts';
 import { findPlanRefusal, listPlanWarnings } from './validate-plan.ts';
 
@@ -49,134 +45,45 @@ const inputSchema = z.object({
 });
 type Input = z.output<typeof inputSchema>;
 
-type Plan = StackOperationPlan & {
-  /** The version that the caller chose. */
-  to?: number | null;
-  /** The version to restore, as validation found it. */
-  version?: number | null;
-  /** Without such a version: the changes to revert with Docker's previous specs. */
-  done: AppliedChange[];
-  /** Whether a key for stacks may use what the target used of other stacks. Absent in earlier releases, which did. */
-  isDefaultTarget?: boolean;
-};
-type Deps = StacksDeps & { db: Database };
-type Choice = { target: RollbackTarget; guards: Guard[]; warnings: Warning[] };
-type Validated = { planned: StackPlan; target: RollbackTarget; history: StackHistory; baseline: Baseline };
-
-const chooseVersion = async ({ versions }: Deps, version: Version): Promise<Choice> => {
-  const message = `version ${version.number} is not known to have run: its outcome is ${version.outcome.toLowerCase()}`;
-  return {
-    target: { number: version.number, content: await versions.readContent(version) },
-    guards: [],
-    warnings: isGoodVersion(version) ? [] : [{ code: 'VERSION_NOT_GOOD', message, target: null }],
-  };
+/** `baseline` is null if the stack already has the target's specs. */
+type Validated = {
+  planned: StackPlan;
+  target: RollbackTarget;
+  history: StackHistory;
+  baseline: Baseline | null;
 };
 
-/** @throws Failure NO_PREVIOUS_SPEC */
-const choosePreviousSpecs = async ({ db }: Deps, plan: Plan, { objects }: ClusterState): Promise<Choice> => {
-  const { clusterId, stack } = plan;
-  const { deployment, done, wasRolledBack } = await findLastDeployment(db, clusterId, stack, objects);
-  const target = await toPreviousSpecsTarget(stack, objects, done);
-  if (wasRolledBack && !done.some((change) => isServiceStep(change) && change.did !== 'REMOVE'))
-    throw createRefusal(stack, `the last change of ${stack} was a rollback`);
-  if (target.content.services.length === 0)
+/**
+ * A rollback to a chosen version can be repeated, so that a script can be retried. The default target is meant to
+ * differ from what runs.
+ * @throws Failure NO_PREVIOUS_SPEC
+ */
+const assertRepeatable = (
+  { stack, to }: RollbackPlan,
+  target: RollbackTarget,
+  { steps }: StackPlan,
+): void => {
+  const { services } = target.content;
+  if (target.number !== null && services.every(({ spec }) => isJobSpec(spec)))
     throw new Failure(
       'NO_PREVIOUS_SPEC',
-      `${stack} has no earlier version`,
-      `see: skep stack history ${stack}`,
+      `version ${target.number} of ${stack} has only jobs, and restoring a job would run it`,
+      `to run them, deploy their stack file; see it: skep stack history ${stack} ${target.number}`,
     );
-  plan.done = done;
-  const changed = deployment ? await findServicesChangedSince(db, { ...deployment, done }) : [];
-  return {
-    target,
-    guards: [
-      ...changed.map((name) => ({
-        guard: 'CHANGED_SINCE' as const,
-        message: `${name} was changed after the deployment, and Docker keeps only the version before that change`,
-      })),
-      ...done
-        .filter((change) => isServiceStep(change) && change.did === 'REMOVE')
-        .map(({ name }) => ({
-          guard: 'SERVICE_NOT_STORED' as const,
-          message: `the deployment removed ${name}, which cannot be restored because its spec is not stored`,
-        })),
-    ],
-    warnings: [],
-  };
+  if (to != null) return;
+  const jobs = steps.some(({ reason }) => reason === 'JOB_LEFT_ALONE')
+    ? ', apart from jobs, which a rollback leaves alone'
+    : '';
+  const source = target.number === null ? 'Docker’s previous specs' : describeTarget(target);
+  throw createRefusal(stack, `nothing would change: ${stack} does not differ from ${source}${jobs}`);
 };
 
-const planTarget = (
-  deps: Deps,
-  operation: Operation,
-  plan: Plan,
-  {
-    state,
-    history,
-    target,
-    credentials,
-  }: { state: ClusterState; history: StackHistory; target: RollbackTarget; credentials: string | null },
-): Promise<StackPlan> => {
-  const rights = getCallerRights(deps, operation, plan.clusterId);
-  const added =
-    target.number === null
-      ? listCreatedObjects(plan.done, state.objects)
-      : listAddedNetworks(plan.stack, target, state.objects);
-  return planRollback(deps, plan.clusterId, plan.stack, state, target, {
-    ...rights,
-    credentials,
-    trustsReferences: plan.isDefaultTarget ?? true,
-    removable: added.filter((step) => findMissingPermissions([step], rights.hasPermission).length === 0),
-    readLastGoodServices: async () =>
-      indexByName(((await history.read(findLastGood(history))) ?? target.content).services),
-  });
-};
-
-/** Plans what is left after a restart, once the commands of the earlier process have ended. */
-const resumeRollback = async (deps: Deps, run: Run, plan: Plan): Promise<number | null> => {
-  const { clusterId, stack } = plan;
-  const { operation } = run;
-  const sent = await deps.commands.listPrevious(run);
-  const state = await readClusterState(deps, clusterId, stack);
-  const history = await readStackHistory(deps.versions, clusterId, stack);
-  const own = history.versions.find((item) => item.operationId === operation.id && item.cause === 'ROLLBACK');
-  const stored = await history.read(own ?? history.versions.find(({ number }) => number === plan.version));
-  const rolledBack = new Set(await readRolledBackIds(deps.db, operation.id));
-  const target = stored
-    ? { number: plan.version ?? null, content: stored }
-    : await toPreviousSpecsTarget(
-        stack,
-        state.objects,
-        plan.done.filter(({ id }) => !rolledBack.has(id)),
-      );
-  const planned = await planTarget(deps, operation, plan, { state, history, target, credentials: null });
-  const refusal = findPlanRefusal(planned, getCallerRights(deps, operation, clusterId).hasPermission);
-  if (refusal) throw refusal;
-  // A target that has ended keeps its result. One without a step was removed or created before the restart.
-  const remaining = new Map(toTargets(planned.steps).map((item) => [`${item.kind} ${item.name}`, item]));
-  const targets = operation.targets.map((item): Operation['targets'][number] => {
-    const next = remaining.get(`${item.kind} ${item.name}`);
-    if (item.state !== 'PENDING' && item.state !== 'RUNNING') return item;
-    return next ? { ...item, id: next.id } : { ...item, state: 'SUCCEEDED' };
-  });
-  operation.targets = targets;
-  if (!own) {
-    const drift = await findDrift(history, planned.current);
-    const options = { isOverwritten: sent.length === 0, verify: false };
-    await saveBaseline(
-      deps,
-      run,
-      history,
-      await planBaseline(deps, history, planned.current, drift, options),
-    );
-  }
-  const deadline = computeDeadline(run.clock, operation.startedAt, plan.deadlineSeconds);
-  return executeRollback({ deps, run, plan, targets, deadline }, planned, target, sent.length);
-};
-
-export const rollbackStackAction = (unlimitedDeps: Deps): Action<Input, Plan> => {
+export const rollbackStackAction = (
+  unlimitedDeps: RollbackDeps & LocalDataDeps,
+): Action<Input, RollbackPlan> => {
   /** Credentials and specs are held only in memory, for the lifetime of the operation. */
-  const credentialsByPlan = new WeakMap<Plan, string | null>();
-  const validatedByPlan = new WeakMap<Plan, Validated>();
+  const credentialsByPlan = new WeakMap<RollbackPlan, string | null>();
+  const validatedByPlan = new WeakMap<RollbackPlan, Validated>();
   return {
     name: 'rollbackStack',
     permission: 'service:write',
@@ -216,15 +123,9 @@ export const rollbackStackAction = (unlimitedDeps: Deps): Action<Input, Plan> =>
         readClusterState(deps, clusterId, stack),
         readStackHistory(deps.versions, clusterId, stack),
       ]);
-      const version =
-        plan.to == null ? await findDefaultTarget(history) : findNumberedTarget(history, plan.to);
-      const defaultVersion =
-        plan.to == null ? version : await findDefaultTarget(history).catch(ignoreFailure);
-      plan.version = version?.number ?? null;
-      plan.isDefaultTarget = version === defaultVersion;
-      const { target, guards, warnings } = version
-        ? await chooseVersion(deps, version)
-        : await choosePreviousSpecs(deps, plan, state);
+      const drift = await findDrift(history, state.objects);
+      const isDriftFailing = await hasFailingDrift(deps, history, state.objects, drift);
+      const { target, guards, warnings } = await chooseTarget(deps, plan, state, history, isDriftFailing);
       const credentials = credentialsByPlan.get(plan) ?? null;
       const planned = await planTarget(deps, operation, plan, { state, history, target, credentials });
       const { steps, current } = planned;
@@ -234,25 +135,27 @@ export const rollbackStackAction = (unlimitedDeps: Deps): Action<Input, Plan> =>
       const [newest] = history.versions;
       const isRetry = newest?.cause === 'ROLLBACK' && !isGoodVersion(newest);
       if (!isRetry && !steps.some((step) => isServiceStep(step) && isWriting(step))) {
-        const jobs = steps.some(({ reason }) => reason === 'JOB_LEFT_ALONE')
-          ? ', apart from jobs, which a rollback leaves alone'
-          : '';
-        throw createRefusal(
-          stack,
-          `nothing would change: ${stack} does not differ from ${version ? describeTarget(target) : 'Docker’s previous specs'}${jobs}`,
-        );
+        assertRepeatable(plan, target, planned);
+        const unchanged = { ...planned, steps: steps.filter((step) => !isWriting(step)) };
+        validatedByPlan.set(plan, { planned: unchanged, target, history, baseline: null });
+        operation.targets = toTargets(unchanged.steps);
+        operation.report = createReport(operation, unchanged.steps, target.number);
+        const message = `${stack} already has the services of ${describeTarget(target)}, so nothing changes`;
+        return {
+          warnings: [{ code: 'NOTHING_CHANGED', message, target: null }, ...listPlanWarnings(planned)],
+        };
       }
-      const drift = await findDrift(history, current);
-      if (version) markOverwrites(steps, current, drift);
+      if (target.number !== null) markOverwrites(steps, current, drift);
       const baseline = await planBaseline(deps, history, current, drift, {
         isOverwritten: true,
         verify: false,
       });
+      if (baseline.observed && isDriftFailing) baseline.observed.outcome = 'FAILED';
       const savedNumber = deps.versions.isEnabled ? (newest?.number ?? 0) + (baseline.observed ? 1 : 0) : 0;
       plan.fromVersion = current.services.length > 0 && savedNumber > 0 ? savedNumber : null;
       validatedByPlan.set(plan, { planned, target, history, baseline });
       const revertOnlyHint =
-        newest && isGoodVersion(newest) && newest !== version
+        newest && isGoodVersion(newest) && newest.number !== target.number
           ? `; to revert only that, roll back to version ${newest.number}`
           : '';
       operation.targets = toTargets(steps);
@@ -267,7 +170,12 @@ export const rollbackStackAction = (unlimitedDeps: Deps): Action<Input, Plan> =>
               message: `${describeOverwrites(step)}, and the rollback would revert that${revertOnlyHint}`,
             })),
         ],
-        warnings: [...warnings, ...listPlanWarnings(planned), ...warnOfMixedEngines(cluster)],
+        warnings: [
+          ...warnings,
+          ...listPlanWarnings(planned),
+          ...(await warnOfLeftData(deps, clusterId, planned)),
+          ...warnOfMixedEngines(cluster),
+        ],
       };
     },
     execute: async (run, plan) => {
@@ -275,17 +183,15 @@ export const rollbackStackAction = (unlimitedDeps: Deps): Action<Input, Plan> =>
       const { targets, startedAt } = run.operation;
       await run.acquireLocks(getServiceLockKeys(targets), serviceLockTimeoutMs);
       const validated = validatedByPlan.get(plan);
-      if (validated) await saveBaseline(deps, run, validated.history, validated.baseline);
       const deadline = computeDeadline(run.clock, startedAt, plan.deadlineSeconds);
-      const version = validated
-        ? await executeRollback(
-            { deps, run, plan, targets, deadline },
-            validated.planned,
-            validated.target,
-            0,
-          )
-        : await resumeRollback(deps, run, plan);
-      updateReport(run, { version });
+      const options = { deps, run, plan, targets, deadline };
+      if (!validated) updateReport(run, { version: await resumeRollback(deps, run, plan) });
+      else if (validated.baseline) {
+        await saveBaseline(deps, run, validated.history, validated.baseline);
+        updateReport(run, {
+          version: await executeRollback(options, validated.planned, validated.target, 0),
+        });
+      } else await executeSteps({ ...options, done: [], restoreAttempt: 0 }, validated.planned);
       run.observed(deps.clock.now());
     },
   };

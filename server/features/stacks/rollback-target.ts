@@ -15,7 +15,8 @@ export const createRefusal = (stack: string, message: string): Failure =>
  */
 export const isRejected = ({ versions }: StackHistory, version: Version): boolean => {
   const origin = versions.find(
-    (other) => other.number <= version.number && (other.cause !== 'OBSERVED' || isGoodVersion(other)),
+    (other) =>
+      other.number <= version.number && (other.cause !== 'OBSERVED' || other.outcome !== 'UNVERIFIED'),
   );
   return version.cause === 'REMOVE' || origin?.outcome === 'FAILED' || origin?.outcome === 'CANCELLED';
 };
@@ -52,7 +53,7 @@ export const findDefaultTarget = async (history: StackHistory): Promise<Version 
   return target;
 };
 
-/** @throws Failure NOT_FOUND, NO_PREVIOUS_SPEC */
+/** @throws Failure NO_PREVIOUS_SPEC */
 export const findNumberedTarget = ({ subject: { name }, versions }: StackHistory, to: number): Version => {
   const version = versions.find(({ number }) => number === to);
   if (!version)

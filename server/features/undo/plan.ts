@@ -66,7 +66,7 @@ export const createUndoPlanner = ({ db, change, services, versions }: UndoDeps) 
       default:
         return {
           restores: [],
-          left: [`${object.operations[0]?.action} of ${object.name} cannot be undone`],
+          left: [`this change of ${object.name} cannot be undone`],
           since: [],
         };
     }

@@ -21,13 +21,14 @@ const cannotUndo = (reason: string): UndoSteps => ({ restores: [], left: [reason
 
 export const planStackUndo = async (
   { db, versions }: { db: Database; versions: Pick<VersionStore, 'list' | 'readContent' | 'isEnabled'> },
-  { id, action, clusterId, plan, targets }: Operation,
+  { id, action, clusterId, plan, targets, warnings }: Operation,
 ): Promise<UndoSteps> => {
   const { stack, fromVersion, done = [] } = (plan ?? {}) as Partial<DeployPlan>;
   if (stack === undefined || clusterId === null) return cannotUndo('no version of the stack is stored');
   const isDeployment = action === 'deployStack';
   const services = (isDeployment ? done : targets).filter(isServiceStep);
-  if (services.length === 0) return cannotUndo(`it changed no service of ${stack}`);
+  if (services.length === 0 || warnings.some(({ code }) => code === 'NOTHING_CHANGED'))
+    return cannotUndo(`it changed no service of ${stack}`);
   const toSteps = (to: number | null, text: string, since: string[] = []): UndoSteps => ({
     restores: [
       {

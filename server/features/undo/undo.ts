@@ -32,6 +32,12 @@ export type UndoPlan = UndoSteps & {
   begun: Record<string, ChildRecord>;
 };
 
+const createNothingToRestore = (id: string, reasons: readonly string[]): Failure =>
+  new Failure(
+    'NOT_UNDOABLE',
+    `operation ${id} has nothing to restore${reasons.length === 0 ? '' : `: ${reasons.join('; ')}`}`,
+  );
+
 const toFleetStep = ({ mutation, input, kind, things }: UndoStep, index: number): FleetStep => ({
   key: String(index),
   // All steps share one stage, so that all are validated against the current state.
@@ -100,11 +106,7 @@ export const undoOperationAction = ({
           'wait for it, or cancel it: skep op cancel',
         );
       const planned = await planUndo(operation, find);
-      if (planned.restores.length === 0)
-        throw new Failure(
-          'NOT_UNDOABLE',
-          `${operation.action} ${id} has nothing to restore${planned.left.length === 0 ? '' : `: ${planned.left.join('; ')}`}`,
-        );
+      if (planned.restores.length === 0) throw createNothingToRestore(id, planned.left);
       const plan: UndoPlan = { id, clusterId: operation.clusterId, begun: {}, ...planned };
       return {
         clusterId: operation.clusterId,
@@ -127,7 +129,14 @@ export const undoOperationAction = ({
         undeclared: [],
         unchangeable: [],
       };
-      const result = await validateSteps(operations(), steps, operation);
+      // A refusal names its object already, and the user did not ask for the step's mutation.
+      const result = await validateSteps(operations(), steps, operation, (_, message) => message);
+      const unchanged = result.warnings.filter(({ code }) => code === 'NOTHING_CHANGED');
+      if (unchanged.length === restores.length)
+        throw createNothingToRestore(
+          id,
+          result.warnings.map(({ message }) => message),
+        );
       const leftBySteps = result.warnings.filter(({ code }) => notRestoredCodes.has(code));
       plan.left = [...new Set([...plan.left, ...leftBySteps.map(({ message }) => message)])];
       return {

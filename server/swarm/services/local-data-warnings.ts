@@ -1,11 +1,14 @@
 // Warns before an update that can start a task on another node than the one with its data.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../shared/json.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import type { Warning } from '../../operations/operation.ts';
+import type { ServiceImpact } from '../../operations/service-impact.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import { computeImpact } from '../nodes/impact/impact.ts';
-import { isGlobal, toImpactService } from '../nodes/impact/state.ts';
+import { buildClusterModel } from '../nodes/impact/cluster-model.ts';
+import { analyzeChange } from '../nodes/impact/impact.ts';
+import { type ImpactService, isGlobal, toImpactService } from '../nodes/impact/state.ts';
 import { warnAboutLocalData } from '../nodes/impact/warnings.ts';
 import type { WorkloadReader } from '../nodes/workload.ts';
 import { getCachedImpactState, toImpactTasks } from './impact-state.ts';
@@ -20,46 +23,73 @@ const getTaskSettings = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
   return [template, Object(EndpointSpec).Ports ?? []];
 };
 
+/** `spec` is the ServiceSpec afterwards. Unless `replacesAll`, only tasks that no longer fit their node stop. */
+export type ServiceUpdate = { read: ServiceRead; spec: Json; replacesAll: boolean };
+
+/** Returns the updated service with only the mounts that hold data, or null if it cannot leave any behind. */
+export const toServiceWithData = (id: string, before: Json, after: Json): ImpactService | null => {
+  const [current, updated] = [toImpactService(id, before), toImpactService(id, after)];
+  // A mount that this update adds has no data yet.
+  const mounts = updated.mounts.filter(
+    ({ source, holdsData }) => holdsData && current.mounts.some((mount) => mount.source === source),
+  );
+  return mounts.length === 0 || isGlobal(updated) ? null : { ...updated, mounts, image: null };
+};
+
+/** @param formatAdvice says how to keep a service on its node with a constraint. */
+export const warnOfUpdatesLeavingData = async (
+  { state, workload }: LocalDataDeps,
+  cluster: Cluster,
+  allUpdates: readonly ServiceUpdate[],
+  formatAdvice: (constraint: string) => string,
+): Promise<Warning[]> => {
+  const updates = allUpdates.flatMap(({ read, spec, replacesAll }) => {
+    const service = toServiceWithData(read.service.id, read.stored.spec, spec);
+    return service ? [{ read, service, replacesAll }] : [];
+  });
+  if (updates.length === 0) return [];
+  const ids = new Set<string | null>(updates.map(({ service }) => service.id));
+  const ownTasks = updates.flatMap(({ read }) => read.tasks);
+  const cached = await getCachedImpactState(state, cluster);
+  const services = [
+    ...cached.services.filter(({ id }) => !ids.has(id)),
+    ...updates.map(({ read }) => toImpactService(read.service.id, read.stored.spec)),
+  ];
+  const tasks = [...cached.tasks.filter(({ serviceId }) => !ids.has(serviceId)), ...toImpactTasks(ownTasks)];
+  const nodeIds = new Set(ownTasks.map(({ nodeId }) => nodeId));
+  const resources = await workload.readResources(
+    { nodes: cached.nodes.filter(({ id }) => nodeIds.has(id)), tasks },
+    updates.map(({ service }) => service),
+  );
+  const model = await buildClusterModel({ ...cached, services, tasks, resources });
+  const impacts: ServiceImpact[] = [];
+  for (const { service, replacesAll } of updates)
+    impacts.push(...(await analyzeChange(model, { kind: 'REPLACE', service, replacesAll })).services);
+  return warnAboutLocalData({ services: impacts }, ({ tasksStopping, isCertain, localData: [data] }) =>
+    tasksStopping === 1 && !isCertain && data
+      ? formatAdvice(`node.hostname==${data.hostname}`)
+      : 'Limit it to the nodes with its data, or move the data first',
+  );
+};
+
 /**
  * @param spec the ServiceSpec after the update.
  * @param restarts whether the update replaces the tasks for a reason that `spec` does not show.
  */
-export const warnOfLocalData = async (
-  { state, workload }: LocalDataDeps,
+export const warnOfLocalData = (
+  deps: LocalDataDeps,
   cluster: Cluster,
-  { service, stored, tasks }: ServiceRead,
+  read: ServiceRead,
   spec: Json,
   restarts: boolean,
 ): Promise<Warning[]> => {
-  const before = toImpactService(service.id, stored.spec);
-  const updated = toImpactService(service.id, spec);
-  // A mount that this update adds has no data yet.
-  const mounts = updated.mounts.filter(
-    ({ source, holdsData }) => holdsData && before.mounts.some((mount) => mount.source === source),
-  );
-  if (mounts.length === 0 || isGlobal(updated)) return [];
-  const replacesAll = restarts || !isDeepStrictEqual(getTaskSettings(stored.spec), getTaskSettings(spec));
-  const after = { ...updated, mounts, image: null };
-  const cached = await getCachedImpactState(state, cluster);
-  const current = {
-    ...cached,
-    services: [...cached.services.filter(({ id }) => id !== service.id), before],
-    tasks: [...cached.tasks.filter(({ serviceId }) => serviceId !== service.id), ...toImpactTasks(tasks)],
-  };
-  const nodeIds = new Set(tasks.map(({ nodeId }) => nodeId));
-  const nodes = current.nodes.filter(({ id }) => nodeIds.has(id));
-  const resources = await workload.readResources({ nodes, tasks: current.tasks }, [after]);
-  const analysis = await computeImpact(
-    { ...current, resources },
-    { kind: 'REPLACE', service: after, replacesAll },
-  );
-  const [impact] = analysis.services;
-  const hostname =
-    impact?.tasksStopping === 1 && !impact.isCertain ? impact.localData[0]?.hostname : undefined;
-  return warnAboutLocalData(
-    analysis,
-    hostname === undefined
-      ? 'Limit it to the nodes with its data, or move the data first'
-      : `To keep it there, run: ${sh`skep service update --constraint-add ${`node.hostname==${hostname}`} ${service.name}`}`,
+  const replacesAll =
+    restarts || !isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec));
+  return warnOfUpdatesLeavingData(
+    deps,
+    cluster,
+    [{ read, spec, replacesAll }],
+    (constraint) =>
+      `To keep it there, run: ${sh`skep service update --constraint-add ${constraint} ${read.service.name}`}`,
   );
 };

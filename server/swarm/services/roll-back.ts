@@ -1,17 +1,21 @@
 // rollbackService: like `docker service rollback`, reverts to the previous spec. Housekeeping writes do not
 // count, and `to` selects a stored version. https://docs.docker.com/reference/cli/docker/service/rollback/
+
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { assertCanRollBack } from './authorize-rollback.ts';
+import { converge } from './converge.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { warnOfRollbackChanges } from './differences.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
+import { type LocalDataDeps, warnOfLocalData } from './local-data-warnings.ts';
 import {
   getHostAccessGrants,
   type HostAccessGrants,
@@ -81,7 +85,7 @@ const warnOfChanges = async (
   ];
 };
 
-export const rollbackServiceAction = (deps: ServicesDeps) =>
+export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
   defineAction({
     name: 'rollbackService',
     permission: 'service:write',
@@ -120,6 +124,13 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
           : await findRequestedSource(deps, subject, to, actor);
       const target = await readRollbackTarget(deps, subject, plan.source, current);
       plan.method = chooseRollbackMethod(current, target.spec, plan.credentialsGiven ?? false);
+      if (plan.method === 'NONE') {
+        // A rollback to a chosen version can be repeated, so that a script can be retried.
+        if (to === null)
+          throw cannotRollBack(subject.name, 'has this spec already, so a rollback would change nothing');
+        const message = `${subject.name} already has the spec of version ${to}, so nothing changes`;
+        return { warnings: [{ code: 'NOTHING_CHANGED', message, target: serviceId }] };
+      }
       if (current && plan.method === 'NATIVE') {
         const { name, missingToRollBack: missing } = current.service;
         if (missing.length > 0)
@@ -132,7 +143,12 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
         const stacks = deps.principals.getStackScope(actor);
         plan.allowances = await validateRestore(deps, { ...subject, target, current }, plan, stacks);
       }
-      const changeWarnings = current ? await warnOfChanges(deps, plan, current, target) : [];
+      const changeWarnings = current
+        ? [
+            ...(await warnOfChanges(deps, plan, current, target)),
+            ...(await warnOfLocalData(deps, cluster, current, target.spec, false)),
+          ]
+        : [];
       return { warnings: [...changeWarnings, ...warnOfMixedEngines(cluster)] };
     },
     execute: (run, plan) =>
@@ -146,6 +162,23 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
           method = 'NATIVE',
         } = plan;
         const options = { clusterId, deadlineSeconds, detach, restoredFrom: plan.to ?? null };
+        if (serviceId !== null && method === 'NONE') {
+          const deadline = computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);
+          const expected = {
+            clusterId,
+            serviceId,
+            deadline,
+            previousTaskIds: new Set<string>(),
+            unchanged: true,
+            detach,
+          };
+          await run.step('converge', serviceId, (updateStep) =>
+            converge(deps.services, run, target, expected, updateStep, (done, total) =>
+              run.progress({ done, total, unit: 'tasks' }),
+            ),
+          );
+          return;
+        }
         if (serviceId !== null && method === 'NATIVE')
           return changeServiceWithVersion(deps, run, target, {
             ...options,

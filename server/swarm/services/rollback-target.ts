@@ -19,8 +19,11 @@ import { toEngineSpecs } from './record-version.ts';
 
 /** A stored version. With `isPrevious`, the target is the previous spec that was saved with it. */
 export type RollbackSource = { number: number; isPrevious: boolean };
-/** NATIVE is Docker's own rollback, which also restores the registry credentials and uses the RollbackConfig. */
-export type RollbackMethod = 'NATIVE' | 'REPLACE' | 'CREATE';
+/**
+ * NATIVE is Docker's own rollback, which also restores the registry credentials and uses the RollbackConfig. NONE
+ * means that the service has the spec already.
+ */
+export type RollbackMethod = 'NATIVE' | 'REPLACE' | 'CREATE' | 'NONE';
 
 type Subject = { clusterId: string; name: string };
 
@@ -109,7 +112,7 @@ const withoutForceUpdate = (spec: Json): Json => ({
 
 /**
  * @param hasCredentials whether the caller sent registry credentials, which Docker's rollback would drop.
- * @throws Failure NO_PREVIOUS_SPEC if the rollback would change nothing, or would change the service's mode.
+ * @throws Failure NO_PREVIOUS_SPEC if the rollback would change the service's mode.
  */
 export const chooseRollbackMethod = (
   current: ServiceRead | null,
@@ -129,7 +132,7 @@ export const chooseRollbackMethod = (
   const isUnchanged = isNative
     ? isSameUserSpec(spec, target)
     : isSameUserSpec(withoutForceUpdate(spec), withoutForceUpdate(target));
-  if (isUnchanged) throw cannotRollBack(name, 'has this spec already, so a rollback would change nothing');
+  if (isUnchanged) return 'NONE';
   if (Object.keys(Object(spec.Mode))[0] !== Object.keys(Object(target.Mode))[0])
     throw cannotRollBack(
       name,

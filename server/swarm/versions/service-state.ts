@@ -67,6 +67,6 @@ export const saveServiceState = (
   isRunning: boolean,
 ): Promise<Version | null> =>
   versions.saveObserved(toServiceSubject(clusterId, service.name), operation, toServiceContent(service), {
-    isRunning,
+    outcome: isRunning ? 'SUCCEEDED' : 'UNVERIFIED',
     matches: (stored) => matchesService(stored, service),
   });

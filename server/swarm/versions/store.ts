@@ -8,7 +8,14 @@ import type { Seal } from '../../platform/seal.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { getSpecImage } from './content.ts';
 import { fromRow, listExpiredNumbers, readVersions, toSubject } from './rows.ts';
-import type { Version, VersionCause, VersionContent, VersionOutcome, VersionSubject } from './version.ts';
+import type {
+  ObservedOutcome,
+  Version,
+  VersionCause,
+  VersionContent,
+  VersionOutcome,
+  VersionSubject,
+} from './version.ts';
 
 export type VersionStore = Awaited<ReturnType<typeof createVersionStore>>;
 
@@ -147,7 +154,7 @@ export const createVersionStore = async ({
     finish,
     /**
      * Saves the current state before it is overwritten, unless it is the newest version already.
-     * @param isRunning whether its tasks run. That makes a new or UNVERIFIED version a good one.
+     * @param outcome SUCCEEDED also applies to a stored version that is UNVERIFIED.
      * @param matches compares the newest version with the state.
      * @returns the version that has this state, or null if it has no services.
      */
@@ -155,18 +162,17 @@ export const createVersionStore = async ({
       subject: VersionSubject,
       operation: Pick<Author, 'id'>,
       content: VersionContent,
-      { isRunning, matches }: { isRunning: boolean; matches: (stored: VersionContent) => boolean },
+      { outcome, matches }: { outcome: ObservedOutcome; matches: (stored: VersionContent) => boolean },
     ): Promise<Version | null> => {
       if (!isEnabled || content.services.length === 0) return null;
       const [newest] = await list(subject);
       const stored = newest ? await findContent(newest) : null;
       if (newest && stored && matches(stored)) {
-        if (newest.outcome !== 'UNVERIFIED' || !isRunning) return newest;
+        if (newest.outcome !== 'UNVERIFIED' || outcome !== 'SUCCEEDED') return newest;
         await finish(newest, 'SUCCEEDED');
         return { ...newest, outcome: 'SUCCEEDED' };
       }
       const author = { id: operation.id, actor: externalActor, reason: null };
-      const outcome = isRunning ? 'SUCCEEDED' : 'UNVERIFIED';
       return append(subject, author, { cause: 'OBSERVED', content, outcome });
     },
   };

@@ -11,6 +11,8 @@ export type VersionCause = 'DEPLOY' | 'CREATE' | 'UPDATE' | 'SCALE' | 'ROLLBACK'
 /** UNVERIFIED means that Skep did not check whether the tasks run, for example after a detached deployment. */
 export type VersionOutcome = 'IN_PROGRESS' | 'SUCCEEDED' | 'FAILED' | 'CANCELLED' | 'UNVERIFIED';
 
+export type ObservedOutcome = Extract<VersionOutcome, 'SUCCEEDED' | 'FAILED' | 'UNVERIFIED'>;
+
 /** The part of a version that is not encrypted. It contains nothing that a viewer may not read. */
 export type Version = VersionSubject & {
   /** Counts from 1 for each subject. */

@@ -93,6 +93,16 @@ export const describeService = ({ spec, updateState, tasks }: ServiceState): str
     )
     .join(', ')}`;
 
+/** Lists every task with its times, as the evidence for a violation. */
+export const listTaskDetails = ({ services }: StackState): string[] =>
+  [...services].flatMap(([name, { version, updateState, tasks }]) => [
+    `${name} at index ${version} (${updateState})`,
+    ...tasks.map(
+      ({ ID, Slot, Spec, CreatedAt, DesiredState, Status }) =>
+        `  ${ID.slice(0, 6)} slot ${Slot} ${Spec.ContainerSpec.Env} created ${CreatedAt}, ${DesiredState}/${Status.State} since ${Status.Timestamp} ${Status.Err ?? ''}`,
+    ),
+  ]);
+
 /** Changes the stack's worker, if it exists. */
 export const changeWithDocker = async (
   host: LabHost,

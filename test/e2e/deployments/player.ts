@@ -13,7 +13,7 @@ import type { DeploymentLab, Outcome } from './lab.ts';
 import { isGoodRelease, listServiceDefinitions, toStackSource } from './release.ts';
 import type { DeployStep, Step } from './steps.ts';
 
-export type StepResult = { outcome: Outcome | null; violations: string[] };
+export type StepResult = { outcome: Outcome | null; violations: string[]; transition?: Transition };
 
 const deadlineSeconds = 120;
 const override = { override: ['CHANGED_SINCE'], reason: 'the changes made since are not needed' };
@@ -140,7 +140,7 @@ export const createPlayer = (
     return { outcome, violations };
   };
 
-  return async (step) => {
+  const play = async (step: Step): Promise<StepResult> => {
     switch (step.kind) {
       case 'deploy':
         return deploy(step);
@@ -179,5 +179,9 @@ export const createPlayer = (
         await lab.toggleSavedCredentials();
         return { outcome: null, violations: [] };
     }
+  };
+  return async (step) => {
+    const before = state;
+    return { ...(await play(step)), transition: { before, after: state } };
   };
 };

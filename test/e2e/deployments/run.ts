@@ -2,6 +2,7 @@
 import type { EngineKind } from '../../../lab/machines.ts';
 import { callDocker } from '../../support/docker.ts';
 import { createRandom } from '../../support/random.ts';
+import { listTaskDetails } from './engine-state.ts';
 import { type DeploymentLab, startDeploymentLab } from './lab.ts';
 import { createPlayer, type StepResult } from './player.ts';
 import { describeStep, generateSteps, isExclusive, type Step } from './steps.ts';
@@ -46,7 +47,7 @@ export const runDeployments = async (options: DeploymentRunOptions): Promise<Dep
   const schedule = createScheduler();
   const lab = await startDeploymentLab(engines);
 
-  const record = (place: string, step: Step, { outcome, violations }: StepResult): void => {
+  const record = (place: string, step: Step, { outcome, violations, transition }: StepResult): void => {
     const summary = outcome ? [outcome.state, outcome.failure?.code ?? ''].join(' ').trim() : 'done';
     const isKilled = step.kind !== 'toggleCredentials' && isExclusive(step);
     const key = `${isKilled ? 'killed server' : step.label}: ${summary}`;
@@ -62,6 +63,9 @@ export const runDeployments = async (options: DeploymentRunOptions): Promise<Dep
       result.violations.push(`${place} ${step.label}: ${violation}`);
       print(`VIOLATION ${result.violations.at(-1)}`);
     }
+    if (violations.length > 0)
+      for (const [when, state] of Object.entries(transition ?? {}))
+        for (const line of listTaskDetails(state)) print(`  ${when}: ${line}`);
   };
 
   const playStack = async (index: number): Promise<void> => {

@@ -736,8 +736,9 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'OUTDATED_VERSION',
     'OVERWRITES_CHANGES',
     'ROTATION_REVERTED',
+    'LOCAL_DATA',
   ],
-  removeStack: ['NOT_FOUND'],
+  removeStack: ['NOT_FOUND', 'SECRETS_NOT_STORED'],
   rollbackStack: [
     'NO_PREVIOUS_SPEC',
     'CHANGED_SINCE',
@@ -746,6 +747,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'ROTATION_REVERTED',
     'JOB_NOT_ROLLED_BACK',
     'VERSION_NOT_GOOD',
+    'NOTHING_CHANGED',
+    'LOCAL_DATA',
   ],
   // fleet/apply.test.ts
   applyFleet: ['FORBIDDEN', 'NOT_FOUND', 'FLEET_UNCHANGEABLE', 'NOT_BEGUN', 'NOT_OBSERVED', 'BAD_USER_INPUT'],

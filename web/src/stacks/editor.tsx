@@ -93,6 +93,7 @@ export const StackEditor = ({
   );
   const disabledReason =
     usePermission()('service:write') ??
+    (versions[0]?.outcome === 'IN_PROGRESS' ? 'Wait until the change in progress ends, or stop it' : null) ??
     (newestVersion > baseVersion ? `First choose between version ${newestVersion} and your files` : null) ??
     (missingVariable ? `Enter ${missingVariable} first` : null) ??
     (plan && errors.length === 0 && !isPlanning ? null : 'There must be a plan first');

@@ -1,10 +1,23 @@
 // The versions of a stack. Each can be compared, restored, or opened in the editor.
+import { StackDriftDocument } from '../../generated/documents.ts';
+import { useLiveQuery } from '../live/live.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { ErrorList, Loading } from '../ui/notice.tsx';
+import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { VersionTable } from '../versions/version-table.tsx';
 import { RollbackStackDialog } from './rollback-dialog.tsx';
 import { getEditorPath } from './state.ts';
 import { useStackVersions } from './use-versions.ts';
+
+const DriftBanner = ({ cluster, stack }: { cluster: string; stack: string }) => {
+  const { data } = useLiveQuery(StackDriftDocument, { cluster, stack }, { topics: ['operation', 'service'] });
+  const [newest] = data?.stackVersions ?? [];
+  if (!newest?.differingServices?.length) return null;
+  return (
+    <Banner is="warn" title={`Version ${newest.number} is not what runs now`}>
+      These services differ: {newest.differingServices.join(', ')}.
+    </Banner>
+  );
+};
 
 export const StackHistory = ({ cluster, name }: { cluster: string; name: string }) => {
   const openDialog = useDialog();
@@ -13,6 +26,7 @@ export const StackHistory = ({ cluster, name }: { cluster: string; name: string 
   return (
     <>
       <ErrorList errors={errors} onRetry={reload} />
+      <DriftBanner cluster={cluster} stack={name} />
       {versions.length === 0 ? (
         errors.length === 0 && (
           <p className="quiet">No versions are stored. Skep stores one with each deployment.</p>

@@ -1,7 +1,6 @@
 // Exports a running stack as a stack file. The file is parsed again and compared with the services as a
 // deployment would compare it, so that it cannot leave out a setting unnoticed.
 import type { Network } from '../../../../protocol/results/networks.ts';
-import { stripTemporaryChanges } from '../../../../shared/temporary-changes.ts';
 import { imageLabel } from '../../../../stack-file/conversion.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -11,8 +10,7 @@ import { indexByName } from '../by-name.ts';
 import { normalizeStack } from '../checks.ts';
 import { diffServiceSpec, withDeployedImage } from '../compare.ts';
 import type { ParseStack } from '../source.ts';
-import type { DeployedService } from '../stack-state.ts';
-import { createNetworkNameResolver } from '../stack-state.ts';
+import { createNetworkNameResolver, type DeployedService } from '../stack-state.ts';
 import { readRunningStack } from './read-specs.ts';
 import type { ExportedStackFile, StackSpecs } from './to-stack-file.ts';
 
@@ -47,11 +45,7 @@ const listServiceLimitations = async (
   const getNetworkName = createNetworkNameResolver({ networks, services });
   const lists = await mapInSlices(parsed.services, ({ name, spec }): ExportLimitation[] => {
     const found = running.get(name) as DeployedService;
-    const { changes, restartsTasks } = diffServiceSpec(
-      { spec: stripTemporaryChanges(found.spec) },
-      withDeployedImage(spec, found),
-      getNetworkName,
-    );
+    const { changes, restartsTasks } = diffServiceSpec(found, withDeployedImage(spec, found), getNetworkName);
     const fields = changes.map(({ path }) => path);
     if (fields.length === 0) return [];
     const message =

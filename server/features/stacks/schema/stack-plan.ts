@@ -93,7 +93,7 @@ export const StackPlanRef = builder.objectRef<DeploymentPlan>('StackPlan').imple
     clusterWarnings: t.expose('warnings', {
       type: [WarningRef],
       description:
-        'What the deployment reverts or leaves out: OVERWRITES_CHANGES, ROTATION_REVERTED, SERVICES_KEEP_CREDENTIALS.',
+        'What the deployment reverts or leaves out: OVERWRITES_CHANGES, ROTATION_REVERTED, SERVICES_KEEP_CREDENTIALS, LOCAL_DATA.',
     }),
     baseVersion: t.int({
       description:

@@ -14,13 +14,13 @@ type SubjectArgs = { cluster: string; kind: VersionSubject['kind']; name: string
 const listVisibleVersions = async (
   { clusters, scopeOf, requester, principals, state, versions }: Context,
   { cluster: clusterId, kind, name: ref }: SubjectArgs,
-): Promise<Version[] | null> => {
+): Promise<(Version & { isNewest: boolean })[] | null> => {
   if (!listClustersInScope(clusters, scopeOf(requester)).some(({ id }) => id === clusterId)) return null;
   const name = (kind === 'SERVICE' && state.service(clusterId, ref)?.name) || ref;
   const stacks = principals.getStackScope(requester.actor);
-  return (await versions.list({ clusterId, kind, name })).filter(
-    ({ stack }) => stacks === null || (stack !== null && stacks.includes(stack)),
-  );
+  return (await versions.list({ clusterId, kind, name }))
+    .map((version, index) => ({ ...version, isNewest: index === 0 }))
+    .filter(({ stack }) => stacks === null || (stack !== null && stacks.includes(stack)));
 };
 
 /** Records the access first. Returns null unless the caller may see all of these versions. */

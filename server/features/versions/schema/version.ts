@@ -1,12 +1,16 @@
 // GraphQL types for the versions of stacks and services.
+
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, toEnumValues } from '../../../graphql/builder.ts';
+import { ignoreFailure } from '../../../platform/failure.ts';
 import {
   isGoodVersion,
   type Version,
   type VersionCause,
   type VersionOutcome,
 } from '../../../swarm/versions/version.ts';
+import { findDrift, readStackHistory } from '../../stacks/history.ts';
+import { readStackState } from '../../stacks/stack-state.ts';
 
 export const VersionKindEnum = builder.enumType('VersionKind', {
   description: 'What a version is of.',
@@ -31,7 +35,7 @@ const VersionOutcomeEnum = builder.enumType('VersionOutcome', {
   values: toEnumValues<VersionOutcome>({
     IN_PROGRESS: 'Its operation has not ended.',
     SUCCEEDED: 'Skep saw it run.',
-    FAILED: 'Its operation failed.',
+    FAILED: 'Its operation failed, or Skep saw its tasks fail.',
     CANCELLED: 'Its operation was cancelled.',
     UNVERIFIED: 'Skep did not see it run, for example because of `detach`.',
   }),
@@ -45,7 +49,7 @@ const VersionImageRef = builder.objectRef<Version['images'][number]>('VersionIma
   }),
 });
 
-export const VersionRef = builder.objectRef<Version>('Version').implement({
+export const VersionRef = builder.objectRef<Version & { isNewest: boolean }>('Version').implement({
   description: 'A stored state of a stack or service. `versionContent` returns its specs and files.',
   fields: (t) => ({
     number: t.exposeInt('number', { description: 'Counts from 1 for each stack or service.' }),
@@ -60,6 +64,20 @@ export const VersionRef = builder.objectRef<Version>('Version').implement({
       description: 'The number of the version that a rollback restored.',
     }),
     images: t.expose('images', { type: [VersionImageRef] }),
+    differingServices: t.stringList({
+      nullable: true,
+      description:
+        'For the newest version of a stack: the services that differ from it now, for example after updateService. Read live. Null for other versions, while it is in progress, or if the cluster cannot be read.',
+      resolve: async ({ kind, isNewest, outcome, clusterId, name }, _, context) => {
+        if (kind !== 'STACK' || !isNewest || outcome === 'IN_PROGRESS') return null;
+        const [history, current] = await Promise.all([
+          readStackHistory(context.versions, clusterId, name),
+          readStackState(context, clusterId, name).catch(ignoreFailure),
+        ]);
+        const drift = current && (await findDrift(history, current));
+        return drift?.newest ? drift.differing.toSorted() : null;
+      },
+    }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
   }),
 });

@@ -34,15 +34,19 @@ export const toImpact = (analysis: ImpactAnalysis): Impact => ({
 });
 
 /** @param advice what to do about it, without the hint at the label. */
-export const warnAboutLocalData = ({ services }: ImpactAnalysis, advice: string): Warning[] => {
+export const warnAboutLocalData = (
+  { services }: Pick<ImpactAnalysis, 'services'>,
+  advice: string | ((service: ServiceImpact) => string),
+): Warning[] => {
   const leaving = services.filter(({ fate }) => fate === 'LEAVES_DATA');
-  const hint = `${advice}. If the data is disposable, add the service label ${disposableLabel}=true`;
+  const formatHint = (service: ServiceImpact): string =>
+    `${typeof advice === 'string' ? advice : advice(service)}. If the data is disposable, add the service label ${disposableLabel}=true`;
   const rest = leaving.slice(maxDetailed);
   return [
-    ...leaving.slice(0, maxDetailed).map(({ serviceId, name, isCertain, localData }) => ({
+    ...leaving.slice(0, maxDetailed).map((service) => ({
       code: 'LOCAL_DATA',
-      message: `${name} ${isCertain ? 'starts' : 'may start'} on another node without its data: ${formatNames(localData.map(formatLocalData), 3)}. ${hint}`,
-      target: serviceId,
+      message: `${service.name} ${service.isCertain ? 'starts' : 'may start'} on another node without its data: ${formatNames(service.localData.map(formatLocalData), 3)}. ${formatHint(service)}`,
+      target: service.serviceId,
     })),
     ...warnIfAny('LOCAL_DATA', rest, `${formatNames(getNames(rest))} also leave data behind`),
   ];

@@ -59,9 +59,10 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
       expect(await lab.rollBack(way, { to: 9 })).toMatchObject(
         refused('NO_PREVIOUS_SPEC', /no stored version 9/),
       );
-      expect(await lab.rollBack(way, { to: 1 })).toMatchObject(
-        refused('NO_PREVIOUS_SPEC', /nothing would change/),
-      );
+      expect(await lab.rollBack(way, { to: 1 })).toMatchObject({
+        ...succeeded,
+        warnings: [{ code: 'NOTHING_CHANGED' }],
+      });
       expect(await lab.rollBack(way, { to: 2 })).toMatchObject(succeeded);
       expect(await lab.listReleases(`${way}_web`)).toEqual(['2']);
     },

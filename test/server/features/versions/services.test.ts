@@ -160,14 +160,18 @@ describe(`versions of services (${enginesLabel})`, () => {
     expect((await history('moved')).join()).not.toContain('OBSERVED');
   });
 
-  it('refuses a rollback that would change nothing', async () => {
+  it('refuses a rollback that would change nothing, unless it names the version', async () => {
     await create('same');
     await writeWithDocker('same', (spec) => spec);
-    for (const input of [{}, { to: 1 }])
-      expect(await run('rollbackService', { service: 'same', ...input })).toMatchObject({
-        state: 'REFUSED',
-        failure: { code: 'NO_PREVIOUS_SPEC', message: expect.stringContaining('would change nothing') },
-      });
+    expect(await run('rollbackService', { service: 'same', to: 1 })).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: [{ code: 'NOTHING_CHANGED' }],
+      steps: [{ name: 'converge' }],
+    });
+    expect(await run('rollbackService', { service: 'same' })).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'NO_PREVIOUS_SPEC', message: expect.stringContaining('would change nothing') },
+    });
   });
 
   it('undoes a removal, unless the name is taken or a secret is gone', async () => {

@@ -168,7 +168,7 @@ describe('the credentials that an engine receives with a service', () => {
     resolveRegistryAuth(registries, 'c', {
       after: { image, labels },
       before: before === null ? null : { image: before, labels: old },
-      given,
+      credentials: given,
     });
 
   it.each([
