@@ -8,6 +8,7 @@ import { chooseAction, confirmAction, waitForOutcome } from '../support/console-
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { callDocker } from '../support/docker.ts';
 import { createEngineApi, type EngineApi } from '../support/engine-api.ts';
+import { hasFewRepetitions } from '../support/repetitions.ts';
 import { gracefulCommand } from '../support/services.ts';
 import { until } from '../support/until.ts';
 
@@ -181,6 +182,39 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await confirmAction(dialog, 'Roll back', 'as before');
     await until(async () => (await readSpec()).Mode.Replicated.Replicas === 2, 'the service is rolled back');
   });
+
+  it.skipIf(hasFewRepetitions)(
+    'says when the newest version is not what runs, and waits for a deployment in progress',
+    async () => {
+      const { page, perform, cluster } = fixture;
+      const deployJob = (command: string, waitSeconds: number) => {
+        const content = `services: {web: {image: "bb:1", deploy: {replicas: 0}}, job: {image: "bb:1", command: ${command}, deploy: {mode: global-job}}}`;
+        return perform('deployStack', {
+          cluster,
+          stack: 'busy',
+          files: [{ name: 'stack.yml', content }],
+          resolveImage: 'NEVER',
+          waitSeconds,
+        });
+      };
+      await deployJob('echo done', 60);
+      await perform('updateService', {
+        cluster,
+        service: 'busy_web',
+        labels: [{ key: 'com.docker.stack.namespace', value: 'busy' }],
+      });
+      await fixture.goto(`/stacks/${cluster}/busy?tab=history`);
+      await page.getByText('These services differ: busy_web.').waitFor();
+      const { id } = await deployJob('sleep 9999', 0);
+      await openEditor('busy');
+      const blocked = page.getByTitle('Wait until the change in progress ends');
+      await blocked.waitFor();
+      await fixture.system.graphql('mutation($id: ID!) { cancelOperation(input: { id: $id }) { id } }', {
+        id,
+      });
+      await blocked.waitFor({ state: 'detached' });
+    },
+  );
 
   it('asks again for a variable that is the value of a secret, instead of deploying it empty', async () => {
     const { page, perform, cluster } = fixture;
