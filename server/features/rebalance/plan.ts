@@ -71,7 +71,7 @@ const findStorageReason = (model: ClusterModel, service: ServiceModel): string |
   const holdsData = service.spec.mounts.some((mount) => mount.holdsData);
   const obstacles = model.getObstacles(service);
   for (const position of model.getEligible(service.spec)) {
-    const obstacle = model.schedulable[position] ? obstacles?.[position] : null;
+    const obstacle = model.schedulable[position] ? obstacles?.find(position) : null;
     const { hostname } = model.getNode(position);
     if (obstacle && obstacle.kind !== 'UNKNOWN') return `${hostname} lacks ${obstacle.subject}`;
     if (obstacle && holdsData) return `${obstacle.subject} could not be checked on ${hostname}`;

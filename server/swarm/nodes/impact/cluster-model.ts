@@ -1,10 +1,11 @@
 // Indexes a cluster's state, so that many changes can be simulated on it. Nodes are addressed by position.
 import { mapInSlices } from '../../../platform/time-slices.ts';
+import { isRaftMember } from '../../clusters/health/quorum.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { createConstraintMatcher } from '../constraints.ts';
 import { computeCapacities, fitsPlatform, hasPlugin, type NodeCapacity } from '../placement.ts';
 import { hasNotEnded } from '../tasks.ts';
-import { createObstacleFinder, type Obstacle } from './obstacles.ts';
+import { createObstacleFinder, getRisk, type Obstacle } from './obstacles.ts';
 import type { ImpactService, ImpactState, ImpactTask } from './state.ts';
 
 export type ModelTask = { service: ServiceModel; position: number; slot: number | null; isRunning: boolean };
@@ -18,6 +19,9 @@ export type ServiceModel = {
   /** What one task takes from a node, by resource. A host port is a resource of which a node has one. */
   demands: readonly (readonly [resource: string, amount: number])[];
 };
+
+/** The obstacles of one service, by node position. */
+type Obstacles = { find(position: number): Obstacle | null; risks: Uint8Array };
 
 export type ClusterModel = Awaited<ReturnType<typeof buildClusterModel>>;
 
@@ -81,7 +85,8 @@ export const buildClusterModel = async (state: ImpactState) => {
   const freeAmounts = new Map<string, Float64Array>();
   const eligibleByRules = new Map<string, readonly number[]>();
   const eligibleByService = new Map<ImpactService, readonly number[]>();
-  const obstacles = new Map<ServiceModel, readonly (Obstacle | null)[] | null>();
+  const obstacles = new Map<ServiceModel, Obstacles | null>();
+  const reports = nodes.map(({ id }) => state.resources.get(id));
   const getNode = (position: number): NodeObservation => nodes[position] as NodeObservation;
 
   return {
@@ -92,6 +97,7 @@ export const buildClusterModel = async (state: ImpactState) => {
     taskCounts,
     capacities,
     getNode,
+    raftMembers: nodes.filter(isRaftMember),
     /** 1 for each node that takes new tasks. */
     schedulable: Uint8Array.from(nodes, ({ availability, status }) =>
       Number(availability === 'ACTIVE' && status.state === 'READY'),
@@ -108,12 +114,17 @@ export const buildClusterModel = async (state: ImpactState) => {
           return [...nodes.keys()].filter((position) => isEligible(getNode(position)));
         }),
       ),
-    /** The obstacle on each node, or null if there can be none. */
-    getObstacles: (service: ServiceModel): readonly (Obstacle | null)[] | null =>
+    /** Returns null if no node can have an obstacle. */
+    getObstacles: (service: ServiceModel): Obstacles | null =>
       memoize(obstacles, service, () => {
         const places = service.tasks.map(({ position, slot }) => ({ node: getNode(position), slot }));
         const findObstacle = createObstacleFinder(service.spec, places, state.resources);
-        return findObstacle && nodes.map(findObstacle);
+        if (!findObstacle) return null;
+        const find = (position: number) => findObstacle(getNode(position), reports[position]);
+        const risks = new Uint8Array(nodes.length);
+        for (let position = 0; position < risks.length; position += 1)
+          risks[position] = getRisk(find(position));
+        return { find, risks };
       }),
   };
 };

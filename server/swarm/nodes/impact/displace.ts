@@ -15,7 +15,7 @@ import { type ImpactService, isGlobal } from './state.ts';
 export type DrainOptions = {
   /** Tasks move by their service's update policy before the nodes are drained. */
   graceful?: boolean;
-  /** The services that a graceful drain moves the plain way. Jobs always are. */
+  /** The services that a graceful drain moves the plain way. */
   plainServiceIds?: ReadonlySet<string>;
   /** The services whose tasks stop and return with their node. */
   pinnedServiceIds?: ReadonlySet<string>;
@@ -108,6 +108,19 @@ const displaceForUpdate = (
   ];
 };
 
+const findBlocker = (
+  { mode, restarts }: ImpactService,
+  change: ClusterChange,
+  { hasQuorum, isRolling }: { hasQuorum: boolean; isRolling: boolean },
+): string | null => {
+  if (!hasQuorum) return 'the managers have no quorum, so Docker replaces no tasks';
+  if (mode === 'REPLICATED_JOB' && change.kind === 'LOSE')
+    return 'Docker does not replace the task of a job until its node returns or is removed';
+  if (mode === 'REPLICATED' && restarts === 'NEVER' && !isRolling)
+    return 'its restart condition is none, so Docker does not replace its tasks';
+  return null;
+};
+
 export const findDisplacements = async (
   model: ClusterModel,
   change: ClusterChange,
@@ -140,6 +153,8 @@ export const findDisplacements = async (
 
   const displace = ([service, tasks]: [ServiceModel, ModelTask[]]): Displacement[] => {
     const { spec } = service;
+    // Swarm's job orchestrators ignore node changes, so a job's task runs to its end on a drained node.
+    if (change.kind === 'DRAIN' && spec.mode.endsWith('JOB')) return [];
     let stopping = tasks;
     let { candidates, isTied } = findRemaining(model.getEligible(spec));
     if (change.kind === 'RELABEL') {
@@ -159,11 +174,7 @@ export const findDisplacements = async (
       !isPinned &&
       !options.plainServiceIds?.has(spec.id);
     const leaving = isGlobal(spec) || isPinned ? [] : stopping;
-    const blocker = !hasQuorum
-      ? 'the managers have no quorum, so Docker replaces no tasks'
-      : spec.restarts === 'NEVER' && !isRolling && spec.mode === 'REPLICATED'
-        ? 'its restart condition is none, so Docker does not replace its tasks'
-        : null;
+    const blocker = findBlocker(spec, change, { hasQuorum, isRolling });
     const count = blocker === null ? leaving.length : 0;
     return [
       {

@@ -60,7 +60,7 @@ const groupObstacles = (
   const obstacles = model.getObstacles(service);
   const groups = new Map<string, { obstacle: Obstacle; hostnames: string[] }>();
   for (const position of obstacles ? positions : []) {
-    const obstacle = obstacles?.[position];
+    const obstacle = obstacles?.find(position);
     if (obstacle?.kind !== kind) continue;
     const group = groups.get(obstacle.subject) ?? { obstacle, hostnames: [] };
     group.hostnames.push(model.getNode(position).hostname);
@@ -97,7 +97,7 @@ export const assessService = (
   const { spec } = service;
   const possible = outcome?.possible ?? new Set<number>();
   const obstacles = model.getObstacles(service);
-  const isRejectedOn = (position: number): boolean => obstacles?.[position]?.kind === 'MISSING';
+  const isRejectedOn = (position: number): boolean => obstacles?.find(position)?.kind === 'MISSING';
   const [missing] = groupObstacles(model, displacement, possible, 'MISSING');
   const [otherData] = groupObstacles(model, displacement, possible, 'OTHER_DATA');
   // Docker retries a rejected task, and after five failures on a node it prefers the others.

@@ -20,10 +20,10 @@ export type ImpactAnalysis = {
 /** A detailed reason evaluates every rule on every node. This limits those nodes, over all services. */
 const maxExplainedNodes = 2_000;
 
-const getQuorumAfter = ({ nodes }: ImpactState, change: ClusterChange): Quorum => {
+const getQuorumAfter = ({ raftMembers }: ClusterModel, change: ClusterChange): Quorum => {
   const lostIds = new Set(change.kind === 'LOSE' ? change.nodeIds : []);
   return getCurrentQuorum(
-    nodes.map((node) =>
+    raftMembers.map((node) =>
       node.managerStatus && lostIds.has(node.id)
         ? { ...node, managerStatus: { ...node.managerStatus, reachability: 'UNREACHABLE' } }
         : node,
@@ -40,7 +40,7 @@ export const analyzeChange = async (
   change: ClusterChange,
   isBrief = false,
 ): Promise<ImpactAnalysis> => {
-  const quorum = { before: getCurrentQuorum(model.state.nodes), after: getQuorumAfter(model.state, change) };
+  const quorum = { before: getCurrentQuorum(model.raftMembers), after: getQuorumAfter(model, change) };
   const hasQuorum = change.kind !== 'LOSE' || quorum.after.tolerates >= 0;
   const { displacements, nodesAfter } = await findDisplacements(model, change, hasQuorum);
   const outcomes = await simulatePlacement(

@@ -11,6 +11,11 @@ import type { ImpactService } from './state.ts';
  */
 export type Obstacle = { kind: 'MISSING' | 'OTHER_DATA' | 'UNKNOWN'; subject: string; data?: LocalData };
 
+/** How badly an obstacle can end, as a number from 0 for none to `maxRisk`. */
+export const getRisk = (obstacle: Obstacle | null): number =>
+  obstacle === null ? 0 : obstacle.kind === 'UNKNOWN' ? 1 : maxRisk;
+export const maxRisk = 2;
+
 /** A task at its current place. */
 export type TaskPlace = { node: NodeObservation; slot: number | null };
 
@@ -60,7 +65,7 @@ export const createObstacleFinder = (
   service: ImpactService,
   places: readonly TaskPlace[],
   resources: ReadonlyMap<string, HostResources>,
-): ((node: NodeObservation) => Obstacle | null) | null => {
+): Check | null => {
   const sources = places.map(({ node }) => resources.get(node.id));
   const checks = [
     ...(needsImageCheck(service.image) ? createImageCheck(service.image, sources) : []),
@@ -78,8 +83,7 @@ export const createObstacleFinder = (
   ];
   if (checks.length === 0) return null;
   let unreported: Obstacle | null = null;
-  return (node) => {
-    const reported = resources.get(node.id);
+  return (node, reported) => {
     // Without a report, every check is unknown on every node.
     unreported ??= checks[0]?.(node, undefined) ?? null;
     if (!reported) return unreported;

@@ -4,6 +4,7 @@
 // equal node with an obstacle always wins. The result is deterministic.
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { ClusterModel, ServiceModel } from './cluster-model.ts';
+import { maxRisk } from './obstacles.ts';
 
 /** `candidates` are the positions of the nodes that are eligible and take tasks after the change. */
 export type PlacementRequest = { service: ServiceModel; count: number; candidates: readonly number[] };
@@ -22,10 +23,7 @@ const maxRuns = 200;
 /** The number of node evaluations that the runs of one simulation may take together. */
 export const defaultEffort = 200_000;
 
-/** A node's sort key has, from high to low: its load, its risk, a random number and its position. */
-const positionRange = 2 ** 16;
 const tieRange = 16;
-const loadUnit = 4 * tieRange * positionRange;
 const taskCountRange = 2 ** 12;
 
 /** A linear congruential generator. */
@@ -46,11 +44,51 @@ const shuffle = <Item>(items: readonly Item[], random: (range: number) => number
   return shuffled;
 };
 
+/** The arrays are indexed by node position. `ties` has random numbers, twice as many as there are nodes. */
+type Ranking = {
+  candidates: readonly number[];
+  replicas: Uint32Array;
+  taskCounts: Uint32Array;
+  risks: Uint8Array;
+  ties: Uint8Array;
+  fits(position: number): boolean;
+};
+
+const getLoad = ({ replicas, taskCounts }: Ranking, position: number): number =>
+  (replicas[position] as number) * taskCountRange +
+  Math.min(taskCounts[position] as number, taskCountRange - 1);
+
+type RankedNode = { key: number; position: number };
+
+const insertSorted = (nodes: RankedNode[], node: RankedNode): void => {
+  nodes.splice(nodes.findLastIndex(({ key }) => key <= node.key) + 1, 0, node);
+};
+
+/** Orders nodes by their load, then by the highest risk, then by the random numbers from `tieOffset` on. */
+const findBestNodes = (ranking: Ranking, limit: number, tieOffset: number): number[] => {
+  const { candidates, risks, ties } = ranking;
+  const best: RankedNode[] = [];
+  // This loop runs for every node and service, so it drops most nodes with one comparison.
+  let maxKey = -1;
+  for (let index = 0; index < candidates.length; index += 1) {
+    const position = candidates[index] as number;
+    const rank = getLoad(ranking, position) * (maxRisk + 1) + maxRisk - (risks[position] as number);
+    const key = rank * tieRange + (ties[tieOffset + position] as number);
+    if ((best.length === limit && key >= maxKey) || !ranking.fits(position)) continue;
+    insertSorted(best, { key, position });
+    if (best.length > limit) best.pop();
+    maxKey = best.at(-1)?.key ?? -1;
+  }
+  return best.map(({ position }) => position);
+};
+
 /** Returns a function that places a request's tasks and remembers what they take. */
 const createScheduler = (model: ClusterModel, random: (range: number) => number) => {
   const taskCounts = model.taskCounts.slice();
   const freeAmounts = new Map<string, Float64Array>();
   const replicas = new Uint32Array(taskCounts.length);
+  const noRisks = new Uint8Array(taskCounts.length);
+  const ties = new Uint8Array(2 * taskCounts.length).map(() => random(tieRange));
   const getFree = (resource: string): Float64Array => {
     const free = freeAmounts.get(resource) ?? model.getFreeAmounts(resource).slice();
     freeAmounts.set(resource, free);
@@ -61,38 +99,17 @@ const createScheduler = (model: ClusterModel, random: (range: number) => number)
   return ({ service, count, candidates }: PlacementRequest, isOneByOne: boolean): number[] => {
     const demands = service.demands.map(([resource, amount]) => ({ free: getFree(resource), amount }));
     const maxReplicas = service.spec.maxReplicas || Number.POSITIVE_INFINITY;
-    const obstacles = model.getObstacles(service);
+    const risks = model.getObstacles(service)?.risks ?? noRisks;
     replicas.fill(0);
     for (const [position, current] of service.replicas) replicas[position] = current;
     const fits = (position: number): boolean => {
       for (const { free, amount } of demands) if ((free[position] as number) < amount) return false;
       return (replicas[position] as number) < maxReplicas;
     };
-    const getLoad = (position: number): number =>
-      (replicas[position] as number) * taskCountRange +
-      Math.min(taskCounts[position] as number, taskCountRange - 1);
-    const findBestNodes = (limit: number): number[] => {
-      const best: number[] = [];
-      // This loop runs for every node and service, so it drops most nodes with one comparison.
-      let maxLoad = Number.POSITIVE_INFINITY;
-      for (let index = 0; index < candidates.length; index += 1) {
-        const position = candidates[index] as number;
-        const load = getLoad(position);
-        if (load > maxLoad || !fits(position)) continue;
-        const obstacle = obstacles?.[position];
-        const risk = !obstacle ? 2 : obstacle.kind === 'UNKNOWN' ? 1 : 0;
-        const key = load * loadUnit + (risk * tieRange + random(tieRange)) * positionRange + position;
-        let at = best.length;
-        if (at === limit && key > (best[--at] as number)) continue;
-        for (; at > 0 && (best[at - 1] as number) > key; at -= 1) best[at] = best[at - 1] as number;
-        best[at] = key;
-        if (best.length === limit) maxLoad = Math.floor((best[limit - 1] as number) / loadUnit);
-      }
-      return best.map((key) => key % positionRange);
-    };
+    const ranking = { candidates, replicas, taskCounts, risks, ties, fits };
     const chosen: number[] = [];
     const placeBatch = (size: number): void => {
-      const nodes = findBestNodes(size);
+      const nodes = findBestNodes(ranking, size, random(taskCounts.length));
       const nodeAt = (turn: number): number => nodes[turn % nodes.length] as number;
       let turn = 0;
       for (let left = nodes.length === 0 ? 0 : size; left > 0; left -= 1) {
@@ -103,7 +120,8 @@ const createScheduler = (model: ClusterModel, random: (range: number) => number)
         taskCounts[position] = (taskCounts[position] as number) + 1;
         for (const { free, amount } of demands) free[position] = (free[position] as number) - amount;
         // The first pass fills a node until the next one has less. Later passes take turns.
-        if (turn + 1 >= nodes.length || getLoad(nodeAt(turn + 1)) < getLoad(position)) turn += 1;
+        if (turn + 1 >= nodes.length || getLoad(ranking, nodeAt(turn + 1)) < getLoad(ranking, position))
+          turn += 1;
       }
     };
     if (!isOneByOne) placeBatch(count);
@@ -115,7 +133,7 @@ const createScheduler = (model: ClusterModel, random: (range: number) => number)
 /** Whether the order of the services or the choice of a node can change a fate. */
 const dependsOnChance = (model: ClusterModel, { service, candidates }: PlacementRequest): boolean => {
   const obstacles = model.getObstacles(service);
-  return service.demands.length > 0 || (obstacles !== null && candidates.some((at) => obstacles[at]));
+  return service.demands.length > 0 || (obstacles !== null && candidates.some((at) => obstacles.risks[at]));
 };
 
 export const simulatePlacement = async (

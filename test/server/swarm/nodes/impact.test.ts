@@ -69,6 +69,14 @@ describe('placement', () => {
     expect(await analyze({ full, half, one, two })).toMatchObject({ one: contested, two: contested });
   });
 
+  it('knows that a job finishes on a drained node, and stalls on a lost one', async () => {
+    const job = { on: 'a', spec: { Mode: { ReplicatedJob: {} } } };
+    expect(await analyze({ job })).toEqual({});
+    expect(await analyze({ job }, {}, { kind: 'LOSE', nodeIds: ['a'] })).toMatchObject({
+      job: { fate: 'UNPLACEABLE', reason: expect.stringContaining('until its node returns') },
+    });
+  });
+
   it('knows host ports and the restart condition none', async () => {
     const spec = { EndpointSpec: { Ports: [{ PublishedPort: 80, PublishMode: 'host' }] } };
     const once = { on: 'ab', template: { RestartPolicy: { Condition: 'none' } } };
