@@ -16,7 +16,7 @@ const filesIn = (folder: string, ending: string): string[] =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith(ending) && !path.includes('generated'))
     .map((path) => join(folder, path));
-const documents = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...filesIn('docs', '.md')];
+const documents = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md', ...filesIn('docs', '.md')];
 
 const snippets = documents.flatMap(readSnippets);
 const inLanguage = (language: string): [title: string, snippet: Snippet][] =>
