@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { buildAgent } from '../../scripts/build-agent.mjs';
-import { hashBuildInputs } from '../../scripts/build-inputs.mjs';
+import { generateStamp, hashBuildInputs } from '../../scripts/build-inputs.mjs';
 import { buildServer } from '../../scripts/build-server.mjs';
 import { hashFiles, readStamp } from '../../scripts/hash-files.mjs';
 import { writeFilesAtomically } from '../../scripts/write-files.mjs';
@@ -12,7 +12,7 @@ const stamp = 'dist/.inside-stamp';
 /** Vitest's global setup. It needs a finished build, because the bundles load files from dist/. */
 export const setup = async () => {
   process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
-  const inputHash = `${hashBuildInputs()} ${hashFiles(['lab/inside'])}`;
+  const inputHash = `${hashBuildInputs()} ${readStamp(generateStamp)} ${hashFiles(['lab/inside'])}`;
   if (readStamp(stamp) === inputHash) return;
   const bundles = await Promise.all([
     // Two copies of SQLite in one process would drop each other's locks (https://www.sqlite.org/howtocorrupt.html, 2.2.1).
