@@ -1,6 +1,7 @@
 // Bundles the agent into one file, which hosts download from the server.
 import { build } from 'esbuild';
 import { bundleOptions, disableWsAddons } from './bundle-options.mjs';
+import { createNoticesFile, listBundledPackages } from './license-notices.mjs';
 
 /** dockerode needs these for engines over SSH and for BuildKit. They are several times the size of the agent. */
 const excludedPackages = ['ssh2', '@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs'];
@@ -44,9 +45,6 @@ const allowedPackages = [
   'zod',
 ];
 
-/** @param {string} path */
-const getPackageName = (path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1];
-
 /**
  * @returns {Promise<import('./bundle-options.mjs').OutputFile[]>}
  * @throws Error if the bundle contains a package that is not in `allowedPackages`
@@ -58,17 +56,16 @@ export const buildAgent = async (entry = 'agent/main.ts', outfile = 'dist/agent.
     outfile,
     minifySyntax: true,
     minifyWhitespace: true,
-    metafile: true,
     define: disableWsAddons,
     alias: Object.fromEntries(excludedPackages.map((name) => [name, './scripts/excluded-package.cjs'])),
   });
-  const bundledPackages = Object.entries(metafile.outputs[outfile]?.inputs ?? {})
-    .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
-    .flatMap(([path]) => getPackageName(path) ?? []);
+  const bundledPackages = listBundledPackages([metafile]).map((folder) =>
+    folder.replace(/.*node_modules\//, ''),
+  );
   const unexpected = [...new Set(bundledPackages)].filter((name) => !allowedPackages.includes(name));
   if (unexpected.length > 0)
     throw new Error(
       `The agent would contain ${unexpected.sort().join(', ')}. Review each package, then add it to scripts/build-agent.mjs.`,
     );
-  return outputFiles;
+  return [...outputFiles, createNoticesFile(outfile, [metafile])];
 };

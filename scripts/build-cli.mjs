@@ -1,13 +1,15 @@
 // Bundles the `skep` command into one file.
 import { build } from 'esbuild';
 import { bundleOptions, disableWsAddons, hashbang } from './bundle-options.mjs';
+import { createNoticesFile } from './license-notices.mjs';
 
 /** @returns {Promise<import('./bundle-options.mjs').OutputFile[]>} */
 export const buildCli = async () => {
-  const { outputFiles } = await build({
+  const outfile = 'dist/skep.cjs';
+  const { outputFiles, metafile } = await build({
     ...bundleOptions,
     entryPoints: ['cli/main.ts'],
-    outfile: 'dist/skep.cjs',
+    outfile,
     // ES modules can be tree-shaken, which leaves only the printer of the graphql package.
     mainFields: ['module', 'main'],
     // Node parses the whole file at every command, so its size is part of the start time.
@@ -19,5 +21,5 @@ export const buildCli = async () => {
     define: disableWsAddons,
     banner: { js: hashbang },
   });
-  return outputFiles;
+  return [...outputFiles, createNoticesFile(outfile, [metafile])];
 };

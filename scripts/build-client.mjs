@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
+import { createNoticesFile } from './license-notices.mjs';
+import { writeFilesAtomically } from './write-files.mjs';
 
 const run = promisify(execFile);
 const outputFolder = 'dist/client';
@@ -57,7 +59,7 @@ const buildTypes = async () => {
 
 /** `generateDocuments` must have run first. */
 export const buildClient = async () => {
-  await build({
+  const { metafile } = await build({
     entryPoints: {
       client: 'client/client.ts',
       config: 'client/config.ts',
@@ -70,8 +72,10 @@ export const buildClient = async () => {
     format: 'esm',
     target: 'es2022',
     external: ['ws'],
+    metafile: true,
     logLevel: 'warning',
   });
+  writeFilesAtomically([createNoticesFile(outputFolder, [metafile])]);
   await buildTypes();
   writeFileSync(join(outputFolder, 'documents.d.ts'), "export * from './generated/documents.js';\n");
   copyFileSync('schema.graphql', join(outputFolder, 'schema.graphql'));

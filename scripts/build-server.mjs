@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { bundleOptions, hashbang } from './bundle-options.mjs';
+import { createNoticesFile } from './license-notices.mjs';
 
 /** @typedef {import('./bundle-options.mjs').OutputFile} OutputFile */
 
@@ -63,14 +64,14 @@ const sqlitePrebuilds = {
  * loads the parser of another version after an upgrade.
  */
 const buildParserWorker = async () => {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     ...bundleOptions,
     entryPoints: ['server/features/parser-worker.ts'],
     sourcemap: false,
     minifyWhitespace: true,
     supported: { 'dynamic-import': false },
   });
-  return outputFiles[0]?.text;
+  return { source: outputFiles[0]?.text, metafile };
 };
 
 /**
@@ -80,7 +81,8 @@ const buildParserWorker = async () => {
  * @returns {Promise<OutputFile[]>}
  */
 export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/server.cjs', external = []) => {
-  const { outputFiles } = await build({
+  const parserWorker = await buildParserWorker();
+  const { outputFiles, metafile } = await build({
     ...bundleOptions,
     entryPoints: [entry],
     outfile,
@@ -98,7 +100,7 @@ export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/serv
     define: {
       // This removes the development checks of libraries. server/config/config.ts still reads the real NODE_ENV.
       'process.env.NODE_ENV': '"production"',
-      SKEP_PARSER_WORKER: JSON.stringify(await buildParserWorker()),
+      SKEP_PARSER_WORKER: JSON.stringify(parserWorker.source),
       'import.meta.url': 'bundleUrl',
     },
     banner: { js: `${hashbang}\nconst bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
@@ -108,7 +110,7 @@ export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/serv
     path: `dist/${file}`,
     contents: readFileSync(`${nodeModules}/${name}.js`),
   }));
-  return [...compilers, ...outputFiles];
+  return [...compilers, ...outputFiles, createNoticesFile(outfile, [metafile, parserWorker.metafile])];
 };
 
 /**
@@ -117,16 +119,17 @@ export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/serv
  * @returns {Promise<OutputFile[]>}
  */
 export const buildAuditVerifier = async () => {
-  const { outputFiles } = await build({
+  const outfile = 'dist/verify-audit.mjs';
+  const { outputFiles, metafile } = await build({
     ...bundleOptions,
     format: 'esm',
     entryPoints: ['server/verify-audit-alone.ts'],
-    outfile: 'dist/verify-audit.mjs',
+    outfile,
     plugins: [sqlitePrebuilds],
     // Bundled CommonJS packages call `require` for Node's built-in modules.
     banner: {
       js: "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);",
     },
   });
-  return outputFiles;
+  return [...outputFiles, createNoticesFile(outfile, [metafile])];
 };

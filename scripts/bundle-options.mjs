@@ -10,6 +10,7 @@ export const bundleOptions = {
   format: 'cjs',
   target: 'node20',
   sourcemap: true,
+  metafile: /** @type {const} */ (true),
   logLevel: 'warning',
   write: /** @type {const} */ (false),
 };

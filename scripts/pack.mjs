@@ -27,6 +27,7 @@ const { version, license, engines } = JSON.parse(readFileSync(join(root, 'packag
  * @property {string} folder the folder in packages/npm that has the README
  * @property {string} bin the executable, in dist/
  * @property {string[]} files other files in dist/
+ * @property {string[]} notices the files in dist/ with the licences of the bundled libraries
  * @property {{ name: string, description: string, os?: string[] }} manifest fields of package.json
  */
 
@@ -46,6 +47,13 @@ const programs = [
       'install-agent.sh',
       'skep-agent.service',
     ],
+    notices: [
+      'licenses/server.cjs.md',
+      'licenses/verify-audit.mjs.md',
+      'licenses/agent.cjs.md',
+      'web/licenses.md',
+      'web/inter-license.txt',
+    ],
     manifest: {
       name: 'skep-server',
       description: 'The server of Skep, a GraphQL control plane for Docker Swarm.',
@@ -55,6 +63,7 @@ const programs = [
     folder: 'skep-agent',
     bin: 'agent.cjs',
     files: [],
+    notices: ['licenses/agent.cjs.md'],
     manifest: {
       name: 'skep-agent',
       description: 'The agent of Skep, a GraphQL control plane for Docker Swarm: one on each host.',
@@ -65,6 +74,7 @@ const programs = [
     folder: 'skep',
     bin: 'skep.cjs',
     files: [],
+    notices: ['licenses/skep.cjs.md'],
     manifest: {
       name: 'skep',
       description: 'The command line of Skep, a GraphQL control plane for Docker Swarm.',
@@ -73,7 +83,7 @@ const programs = [
 ];
 
 /** The build writes a package.json for these, so only the common fields are added. */
-const libraries = [{ folder: 'client', from: 'client' }];
+const libraries = [{ folder: 'client', from: 'client', notices: ['licenses/client.md'] }];
 
 const commonFields = { version, license, engines, keywords: ['docker', 'swarm', 'graphql', 'skep'] };
 
@@ -86,14 +96,18 @@ const requireBuilt = (path) => {
   throw new Error(`pack: ${path} is missing: npm run build makes it`);
 };
 
-/** @type {(folder: string, target: string) => void} */
-const addReadmeAndLicense = (folder, target) => {
+const noticesFile = 'THIRD-PARTY-NOTICES.md';
+
+/** @type {(folder: string, notices: string[], target: string) => void} */
+const addReadmeAndLicenses = (folder, notices, target) => {
   cpSync(join(root, 'packages/npm', folder, 'README.md'), join(target, 'README.md'));
   cpSync(join(root, 'LICENSE'), join(target, 'LICENSE'));
+  const texts = notices.map((name) => readFileSync(requireBuilt(join(root, 'dist', name)), 'utf8'));
+  writeFileSync(join(target, noticesFile), ['# Licences of bundled libraries\n', ...texts].join('\n'));
 };
 
 /** @type {(program: ProgramPackage, target: string) => void} */
-const stageProgram = ({ folder, bin, files, manifest }, target) => {
+const stageProgram = ({ folder, bin, files, notices, manifest }, target) => {
   mkdirSync(target);
   const program = readFileSync(requireBuilt(join(root, 'dist', bin)), 'utf8');
   writeFileSync(join(target, bin), program.startsWith('#!') ? program : `${hashbang}\n${program}`, 'utf8');
@@ -105,19 +119,19 @@ const stageProgram = ({ folder, bin, files, manifest }, target) => {
   const unit = `${folder}.service`;
   const hasUnit = existsSync(join(root, 'packages/systemd', unit));
   if (hasUnit) cpSync(join(root, 'packages/systemd', unit), join(target, unit));
-  addReadmeAndLicense(folder, target);
+  addReadmeAndLicenses(folder, notices, target);
   writeJson(join(target, 'package.json'), {
     ...manifest,
     ...commonFields,
     bin: { [manifest.name]: bin },
-    files: [bin, ...files, ...(hasUnit ? [unit] : [])],
+    files: [bin, noticesFile, ...files, ...(hasUnit ? [unit] : [])],
   });
 };
 
-/** @type {(library: { folder: string, from: string }, target: string) => void} */
-const stageLibrary = ({ folder, from }, target) => {
+/** @type {(library: { folder: string, from: string, notices: string[] }, target: string) => void} */
+const stageLibrary = ({ folder, from, notices }, target) => {
   cpSync(requireBuilt(join(root, 'dist', from)), target, { recursive: true });
-  addReadmeAndLicense(folder, target);
+  addReadmeAndLicenses(folder, notices, target);
   const path = join(target, 'package.json');
   writeJson(path, { ...JSON.parse(readFileSync(requireBuilt(path), 'utf8')), ...commonFields });
 };

@@ -7,6 +7,7 @@ ARG BASE=node:${NODE}-bookworm-slim
 
 FROM ${BASE} AS agent
 COPY dist/agent.cjs /usr/local/lib/skep/agent.cjs
+COPY dist/licenses/agent.cjs.md /usr/local/lib/skep/THIRD-PARTY-NOTICES.md
 # Root, without any capability that it would need: the engine's socket is root's, and who may use it is root anyway.
 VOLUME /var/lib/skep-agent
 ENTRYPOINT ["node", "/usr/local/lib/skep/agent.cjs"]

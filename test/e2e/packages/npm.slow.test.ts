@@ -69,6 +69,17 @@ describe('each package', () => {
     }
   });
 
+  it.each([
+    ['skep-server', ['graphql-yoga', '@prisma/client', 'yaml', 'dockerode', 'react-dom', 'graphiql']],
+    ['skep-agent', ['dockerode', 'ws']],
+    ['skep', ['graphql', 'ws']],
+    ['@skep/client', ['graphql-ws']],
+  ])('%s has the licences of its bundled libraries', (name, libraries) => {
+    const notices = readFileSync(join(whereIs(name), 'node_modules', name, 'THIRD-PARTY-NOTICES.md'), 'utf8');
+    for (const library of libraries) expect(notices).toContain(`\n## ${library} - `);
+    expect(notices).toContain('Permission is hereby granted');
+  });
+
   it.each(['skep', 'skep-agent', 'skep-server'])('%s installs no other package', (name) => {
     const beside = readdirSync(join(whereIs(name), 'node_modules')).filter((each) => !each.startsWith('.'));
     expect(beside).toEqual([name]);
