@@ -7,6 +7,9 @@ import { entityTypes, possibleTypes } from './generated/cache-types.ts';
 /** The `scalars` option of GraphQL Code Generator, and `customScalarTypes` of the Relay compiler. */
 export const scalars = { DateTime: 'string', JSON: 'unknown', NodeRef: 'string' } as const;
 
+/** These have no id and always describe the same node, so results that select different fields can be merged. */
+const nodePartTypes = ['NodeStatus', 'ManagerStatus', 'Platform', 'Resources', 'TLSInfo'];
+
 type ResponseObject = Readonly<Record<string, unknown>>;
 
 const getCacheId = (typename: unknown, id: unknown): string | undefined =>
@@ -34,6 +37,7 @@ export const createApolloCacheConfig = () => {
     dataIdFromObject: (object: ResponseObject, { selectionSet }: { selectionSet?: object | undefined }) =>
       selectionSet && pastSelections.has(selectionSet) ? undefined : getCacheId(object.__typename, object.id),
     typePolicies: {
+      ...Object.fromEntries(nodePartTypes.map((name) => [name, { merge: true }])),
       Subscription: { fields: { nodeChanged: { keyArgs: enterField(false) } } },
       Node: { fields: { events: { keyArgs: enterField(true) } } },
       NodeEvent: { fields: { node: { keyArgs: enterEventNode } } },

@@ -27,6 +27,7 @@ const excludedFields = new Set([
   'Node.tasks',
   'Node.tlsInfo',
   'Node.usageHistory',
+  'NodeEvent.currentNode',
   'Operation.stackReport',
   'Service.usageHistory',
   'Task.ports',

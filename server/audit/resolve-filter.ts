@@ -6,8 +6,10 @@ import { looksLikeId } from '../platform/ids.ts';
 import { suggestName } from '../platform/similar-names.ts';
 import type { AuditBackfill } from './backfill.ts';
 import { actorKind, findByName, type NamedObject } from './names.ts';
+import { readRecords } from './read-records.ts';
 
 type Scope = readonly string[] | null;
+type Field = 'cluster' | 'actor' | 'target';
 type Reference = string | null | undefined;
 type NamedFilter = { cluster?: Reference; actor?: Reference; action?: Reference; target?: Reference };
 type Resolved<Filter> = Omit<Filter, 'target'> & { target: string | readonly string[] | undefined };
@@ -60,12 +62,16 @@ export const createResolveAuditFilter = ({
     );
   };
 
-  const describe = ({ kind, id }: NamedObject): string =>
-    kind === actorKind
-      ? id
-      : `${id} (${kind === 'NODE' && !isCurrentNode(id) ? 'removed node' : kind.toLowerCase().replaceAll('_', ' ')})`;
+  /** The time tells a key from its replacement, and a removed node from the one that joined later. */
+  const describe = async ({ kind, id }: NamedObject, field: Field, scope: Scope): Promise<string> => {
+    const range = { above: null, below: null, order: 'desc', take: 1 } as const;
+    const [last] = await readRecords(db.sql, { filter: { [field]: id }, scope, ...range });
+    const what =
+      kind === 'NODE' && !isCurrentNode(id) ? 'removed node' : kind.toLowerCase().replaceAll('_', ' ');
+    return `${id} (${what})${last ? `, last recorded ${last.at.toISOString()}` : ''}`;
+  };
 
-  const findCandidates = async (field: 'cluster' | 'actor' | 'target', name: string, scope: Scope) => {
+  const findCandidates = async (field: Field, name: string, scope: Scope) => {
     await backfill.waitUntilComplete();
     const named = await findByName(db.sql, name, scope);
     if (field === 'cluster') return named.filter(({ kind }) => kind === 'CLUSTER');
@@ -76,7 +82,7 @@ export const createResolveAuditFilter = ({
     return owners.length > 0 ? owners : targets;
   };
 
-  const resolveIds = async (field: 'cluster' | 'actor' | 'target', value: string, scope: Scope) => {
+  const resolveIds = async (field: Field, value: string, scope: Scope) => {
     const isId = looksLikeId(value);
     if ((await isRecorded(field, value)) || (isId && !backfill.isComplete())) return [value];
     const candidates = distinctById(await findCandidates(field, value, scope));
@@ -89,10 +95,13 @@ export const createResolveAuditFilter = ({
         `the audit log has no ${field} named ${name}`,
         'check the name, or use the id',
       );
+    const listed = await Promise.all(
+      candidates.slice(0, maxListed).map((object) => describe(object, field, scope)),
+    );
     throw new Failure(
       'AMBIGUOUS_REFERENCE',
-      `${name} fits ${candidates.length} ${field}s: ${candidates.slice(0, maxListed).map(describe).join('; ')}`,
-      'use the full id',
+      `${name} fits ${candidates.length} ${field}s: ${listed.join('; ')}`,
+      field === 'target' ? 'use the full id, or also filter by cluster' : 'use the full id',
     );
   };
 

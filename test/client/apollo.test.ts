@@ -11,7 +11,7 @@ import {
   isSpecifiedScalarType,
   print,
 } from 'graphql';
-import { tap } from 'rxjs';
+import { firstValueFrom, tap } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createApolloCacheConfig, scalars } from '../../client/config.ts';
 import { entityTypes } from '../../client/generated/cache-types.ts';
@@ -93,8 +93,11 @@ describe('Apollo Client, on SIMULATED engines', () => {
 
   it('has cached results that equal the server’s, for every type with an id', async () => {
     const client = createClient();
-    for (const query of createIdQueries(schema, entityTypes))
-      await client.query({ query: gql(query), fetchPolicy: 'network-only' });
+    // The comparison needs a state that does not change between the queries, so the server must not poll.
+    await system.withFrozenClock(async () => {
+      for (const query of createIdQueries(schema, entityTypes))
+        await client.query({ query: gql(query), fetchPolicy: 'network-only' });
+    });
     expect(listWrongQueries(client.cache)).toEqual([]);
 
     // A type that the scene lacks must not be normalized. It is then stored as it was received.
@@ -141,6 +144,32 @@ describe('Apollo Client, on SIMULATED engines', () => {
       ['PAUSE', 'ACTIVE', 'DRAIN'].map((availability) => ({ kind: 'UPDATED', past: { availability } })),
     );
     expect(readAvailability()).toBe('PAUSE');
+  });
+
+  it('keeps current values when old events are replayed with currentNode', async () => {
+    const socket = connect(system.server.url.replace('http', 'ws'), system.server.adminKey);
+    onTestFinished(async () => void (await socket.dispose()));
+    const client = createClient(new GraphQLWsLink(socket));
+    await perform('setNodeAvailability', { nodes: [worker], availability: 'PAUSE' });
+    const { eventCursor } = await system.graphql('{ eventCursor }');
+    await perform('updateNodeLabels', { nodes: [worker], set: [{ key: 'zone', value: 'a' }] });
+    await perform('setNodeAvailability', { nodes: [worker], availability: 'ACTIVE' });
+    const current = gql(`{ node(ref: "${worker}") { id availability } }`);
+    await client.query({ query: current });
+    const replay = `subscription { nodeChanged(after: "${eventCursor}", fields: [LABELS]) { currentNode { id availability } } }`;
+    const { data } = await firstValueFrom(client.subscribe<any>({ query: gql(replay) }));
+    expect(data.nodeChanged.currentNode.availability).toBe('ACTIVE');
+    expect(client.readQuery<any>({ query: current }).node.availability).toBe('ACTIVE');
+  });
+
+  it('keeps the fields of a node’s status that another query does not select', async () => {
+    const client = createClient();
+    const [state, address] = ['state', 'address'].map((field) =>
+      gql(`{ node(ref: "${worker}") { id status { ${field} } } }`),
+    ) as [DocumentNode, DocumentNode];
+    await client.query({ query: state });
+    await client.query({ query: address });
+    expect(client.readQuery<any>({ query: state })?.node.status.state).toBe('READY');
   });
 });
 

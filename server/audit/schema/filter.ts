@@ -10,7 +10,7 @@ export const AuditFilter = builder.inputType('AuditFilter', {
   description:
     'All conditions must match. Names ignore case. NOT_FOUND: an unknown name. AMBIGUOUS_REFERENCE: a name fits several objects.',
   fields: (t) => ({
-    cluster: t.id({ description: 'Id or name.' }),
+    cluster: t.id(),
     actor: t.id({ description: 'Id or name of a key, user or host.' }),
     action: t.string({ description: 'A value of `AuditAction`.' }),
     actions: t.field({ type: [getActionEnum()], description: 'Any of these actions.' }),

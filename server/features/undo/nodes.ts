@@ -26,8 +26,7 @@ export const planNodeUndo = async (
 ): Promise<UndoSteps> => {
   const node = nodes.find((candidate) => candidate.id === id);
   const relevantChanges = changes.filter(({ path }) => /^(?:role|availability|labels\..*)$/s.test(path));
-  if (relevantChanges.length === 0)
-    return { restores: [], left: [`nothing is recorded that was changed of ${name}`], since: [] };
+  if (relevantChanges.length === 0) return { restores: [], left: [`it did not change ${name}`], since: [] };
   if (!node) return { restores: [], left: [`${name} is no longer a node of the cluster`], since: [] };
   const after = operations.at(-1)?.endedAt ?? new Date(0);
   const conflicts: string[] = [];

@@ -10,7 +10,7 @@ import { OperationStateEnum } from './enums.ts';
 export const OperationFilter = builder.inputType('OperationFilter', {
   description: 'All conditions must match.',
   fields: (t) => ({
-    cluster: t.id({ description: 'Id or name.' }),
+    cluster: t.id(),
     actor: t.id({ description: 'Id or name of a key or user.' }),
     action: t.string({ description: 'The name of a mutation.' }),
     actions: t.field({ type: [getActionEnum()], description: 'Any of these mutations.' }),

@@ -11,6 +11,12 @@ import { findCluster, listClustersInScope } from '../clusters/find.ts';
 
 export type NodeMatch = { cluster: Cluster; node: ObservedNode };
 
+type FindOptions = {
+  allowPrefix?: boolean;
+  /** Whether a name needs no cluster. Only for reads, so that a change cannot reach the wrong cluster. */
+  acrossClusters?: boolean;
+};
+
 /** Docker's ids have 25 characters. */
 const idLength = 25;
 
@@ -49,7 +55,7 @@ export const createFindNodes = ({
     ref: string,
     clusterId: string | null,
     requester: Requester,
-    { allowPrefix = true }: { allowPrefix?: boolean } = {},
+    { allowPrefix = true, acrossClusters = false }: FindOptions = {},
   ): NodeMatch => {
     const visible = listClustersInScope(clusters, scopeOf(requester));
     const searched = clusterId === null ? visible : [findCluster(clusters, clusterId, scopeOf, requester)];
@@ -58,7 +64,7 @@ export const createFindNodes = ({
     );
     const byId = candidates.find(({ node }) => node.id === ref);
     if (byId) return byId;
-    if (searched.length !== 1 && ref.length !== idLength)
+    if (searched.length !== 1 && !acrossClusters && ref.length !== idLength)
       throw new Failure('NOT_FOUND', `no node with the id ${ref}`, hints.nameCluster.api);
     const matchers: ((node: ObservedNode) => boolean)[] = [
       ({ hostname }) => hostname === ref,
@@ -76,9 +82,11 @@ export const createFindNodes = ({
           'AMBIGUOUS_REFERENCE',
           `${ref} fits ${found.length} nodes: ${found
             .slice(0, 10)
-            .map(({ node }) => describe(node))
+            .map(
+              ({ cluster, node }) => `${describe(node)}${searched.length > 1 ? ` in ${cluster.name}` : ''}`,
+            )
             .join('; ')}`,
-          'use the full id',
+          searched.length > 1 ? 'name the cluster, or use the full id' : 'use the full id',
         );
     }
     const suggestion = suggestName(
@@ -102,7 +110,7 @@ export const createFindNodes = ({
       refs: readonly string[],
       clusterId: string | null,
       requester: Requester,
-      options?: { allowPrefix?: boolean },
+      options?: FindOptions,
     ): { cluster: Cluster; nodes: ObservedNode[] } => {
       const found = refs.map((ref) => findOne(ref, clusterId, requester, options));
       const [first] = found;

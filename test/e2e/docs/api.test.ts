@@ -63,7 +63,7 @@ describe('docs/api.md, on SIMULATED engines', () => {
     await perform('drainNodes', { nodes: [host.hostname], reason: 'new disk' });
     await host.kill9();
     const events = subscribe(socket, jobs[1], { after: nodes.eventCursor });
-    expect((await events.next(() => true, 'the first event', 60_000)).node).toMatchObject({
+    expect((await events.next(() => true, 'the first event', 60_000)).currentNode).toMatchObject({
       hostname: host.hostname,
       status: { state: 'DOWN' },
     });

@@ -137,9 +137,16 @@ describe(`names in place of ids (${enginesLabel})`, () => {
     const second = await perform('initCluster', { host: worker, name: 'other', advertiseAddr });
     expect(second).toMatchObject({ state: 'SUCCEEDED' });
     await expect(listActions({ target: worker })).rejects.toThrow(
-      new RegExp(`AMBIGUOUS_REFERENCE.*${removed.id} \\(removed node\\)`),
+      new RegExp(`AMBIGUOUS_REFERENCE.*${removed.id} \\(removed node\\), last recorded 20`),
     );
     expect(await listActions({ target: worker, cluster: 'test' })).toContain('drainNodes');
+  });
+
+  it('finds a node by its name in any cluster, but changes it only with its cluster', async () => {
+    expect(await system.graphql(`{ node(ref: "${worker}") { cluster { name } } }`)).toEqual({
+      node: { cluster: { name: 'other' } },
+    });
+    expect(await perform('drainNodes', { nodes: [worker] })).toMatchObject({ state: 'REFUSED' });
   });
 
   it('needs the cluster once there are two, unless the key sees only one', async () => {

@@ -12,7 +12,7 @@ import type { StoredEvent } from '../../../platform/events/event.ts';
 import { readPastEvents } from '../../../platform/events/past-events.ts';
 import type { ObservedNode } from '../../clusters/cluster.ts';
 import { type FilterableNode, matchesNodeFilter } from '../list.ts';
-import type { NodeView } from '../node.ts';
+import { type NodeView, toNodeView } from '../node.ts';
 import { NodeFilterInput } from './filter.ts';
 import { NodeRef } from './node.ts';
 
@@ -26,6 +26,17 @@ const NodeEvent = builder
         type: NodeRef,
         description: 'The node at that time. Its cluster, host, tasks and history are as of now.',
         resolve: ({ of, clusterId }): NodeView => ({ ...of, tlsInfo: null, clusterId: clusterId ?? '' }),
+      }),
+      currentNode: t.field({
+        type: NodeRef,
+        nullable: true,
+        description:
+          'The node as it is now, or null if it was removed. Use it to update a cache that may be newer than the event.',
+        resolve: ({ of, clusterId }, _, { clusters }) => {
+          const cluster = clusters.find(clusterId ?? '');
+          const node = cluster?.nodes.get(of.id);
+          return cluster && node ? toNodeView(cluster, node) : null;
+        },
       }),
     }),
   });

@@ -16,7 +16,7 @@ export const NodeFilterInput = builder.inputType('NodeFilter', {
   description: 'All conditions must match.',
   fields: (t) => ({
     clusters: t.idList(),
-    ids: t.idList(),
+    ids: t.idList({ description: 'Full ids. For hostnames, use `text`.' }),
     text: t.string({ description: 'Part of the hostname, id or address. Ignores case.' }),
     role: t.field({ type: [NodeRoleEnum] }),
     availability: t.field({ type: [AvailabilityEnum] }),

@@ -53,12 +53,12 @@ builder.queryFields((t) => ({
     nullable: true,
     ...withPermission(
       'cluster:read',
-      'One node. Null if it does not exist or you may not see it. AMBIGUOUS_REFERENCE: several nodes fit.',
+      'One node, of any cluster unless you name one. Null if it does not exist or you may not see it. AMBIGUOUS_REFERENCE: several nodes fit.',
     ),
     args: { ref: t.arg({ type: 'NodeRef', required: true }), cluster: t.arg.id() },
     resolve: (_, { ref, cluster }, { findNodes, requester }) => {
       try {
-        const found = findNodes.one(ref, cluster ?? null, requester);
+        const found = findNodes.one(ref, cluster ?? null, requester, { acrossClusters: true });
         return toNodeView(found.cluster, found.node);
       } catch (error) {
         if (error instanceof Failure && error.code === 'NOT_FOUND') return null;
