@@ -50,7 +50,8 @@ export const patching: Measure = {
         databaseService,
       ]);
       await roll(lab, hosts);
-      await client.waitForAnswers();
+      // A service that stays away is part of the result.
+      await client.waitForAnswers().catch((error: Error) => context.log(`${name}: ${error.cause ?? error}`));
       const { [databaseService]: database, ...stateless } = await client.read();
       await client.stop();
       await workload.remove();
@@ -58,7 +59,7 @@ export const patching: Measure = {
         Object.values(stateless).reduce((total, availability) => total + availability[key], 0);
       const data = database?.bodies.length === 1 ? 'has its data' : 'started on an empty volume';
       context.log(
-        `${name}: ${sum('failedRequests')} of ${sum('requests')} requests failed; the database ${data}`,
+        `${name}: ${sum('downtimeSeconds').toFixed(1)} s of downtime, ${sum('failedRequests')} of ${sum('requests')} requests failed; the database ${data}`,
       );
       return { downtimeSeconds: sum('downtimeSeconds'), failedRequests: sum('failedRequests') };
     };

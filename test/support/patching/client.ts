@@ -80,11 +80,13 @@ export const startPollingClient = async (
         const polls = await readPolls();
         const hasAnswered = (name: string): boolean => {
           const recent = polls.slice(start).filter(({ service }) => service === name);
-          return recent.length > 1 && recent.at(-1)?.result === 'ok';
+          return recent.length > 1 && recent.at(-1)?.result !== 'down';
         };
-        return services.every(hasAnswered) ? polls.length : null;
+        const silent = services.filter((name) => !hasAnswered(name));
+        if (silent.length > 0) throw new Error(`no answer from ${silent.join(', ')}`);
+        return polls.length;
       },
-      `${services.join(', ')} answer`,
+      'all services answer',
       120_000,
     );
   };

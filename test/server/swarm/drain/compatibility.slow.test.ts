@@ -5,18 +5,24 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { queryDatabase } from '../../../support/database.ts';
-import { startDrainFixture } from '../../../support/drain-fixture.ts';
+import { type DrainFixture, localVolume, startDrainFixture } from '../../../support/drain-fixture.ts';
 import { extractReleaseProgram } from '../../../support/releases.ts';
+import { repetitions } from '../../../support/repetitions.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 
-it('says before any change that the agents are too old, and a plain maintenance still waits', async () => {
+const startWithAgentsOf = async (release: string, hosts: number): Promise<DrainFixture> => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const lab = await startDrainFixture({
-    hosts: 2,
-    agentEntry: extractReleaseProgram('fb85647', 'agent.cjs', dir),
+    hosts,
+    agentEntry: extractReleaseProgram(release, 'agent.cjs', dir),
   });
   onTestFinished(() => lab.system.stop());
+  return lab;
+};
+
+it('says before any change that the agents are too old, and a plain maintenance still waits', async () => {
+  const lab = await startWithAgentsOf('fb85647', 2);
   const skep = createAdminCli(lab.system);
   const { hostname } = at(lab.system.members, 1).host;
   await lab.create('app', [1]);
@@ -24,10 +30,46 @@ it('says before any change that the agents are too old, and a plain maintenance 
     expect((await skep(`${command} ${hostname} --graceful`)).err, command).toMatch(
       /a graceful drain changes services.*too old/s,
     );
+  for (const [mutation, input] of [
+    ['rebalanceCluster', {}],
+    ['rollMaintenance', { nodes: [hostname], rebalance: true }],
+  ] as const)
+    expect(await lab.perform(mutation, input), mutation).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'NOT_ALLOWED', hint: expect.stringContaining('too old') },
+    });
   expect(await lab.getAvailabilities()).toEqual(['active', 'active']);
+  expect((await lab.inspect('app')).PreviousSpec).toBeUndefined();
   const rolled = await lab.perform('rollMaintenance', { nodes: [hostname], proceed: 'NONE' });
   expect(rolled.steps.at(-1)).toMatchObject({ name: 'await services', state: 'SUCCEEDED' });
 });
+
+it.each(repetitions([], ['8663e03']))(
+  'moves, pins and rebalances with the agents of release %s',
+  async (release) => {
+    const lab = await startWithAgentsOf(release, 3);
+    const specs = [
+      await lab.create('db', [1], { container: localVolume }),
+      await lab.create('web', [1, 2], { placement: { Constraints: ['node.role==worker'] } }),
+    ];
+    const input = { nodes: [lab.ids[1]], graceful: true };
+    expect(await lab.perform('drainNodes', input)).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'LOCAL_DATA' },
+    });
+    expect(
+      await lab.perform('rollMaintenance', { ...input, proceed: 'NONE', rebalance: true }),
+    ).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    for (const spec of specs) await lab.expectRestored(spec);
+    expect(await lab.getNodes('web')).toEqual([1, 2]);
+    expect((await lab.getTasks('db')).flatMap(({ NodeID }) => NodeID ?? [])).toEqual([
+      lab.ids[1],
+      lab.ids[1],
+    ]);
+  },
+);
 
 it.each([
   ['rollMaintenance', { proceed: 'NONE' }, 'active'],
