@@ -319,7 +319,12 @@ export const reschedule = (world: World, cluster: Cluster, changedService?: Serv
         continue;
       }
       const node = cluster.nodes.get(task.nodeId);
-      const mayStay = node && (canKeepRunningOn(service, node) || isDisplaced(cluster, service, task));
+      // The orchestrator of jobs does not react to a drain (swarmkit orchestrator/jobs/orchestrator.go).
+      const isJobOnDrainedNode =
+        task.jobIteration !== undefined && node?.state === 'ready' && node.spec.Availability === 'drain';
+      const mayStay =
+        node &&
+        (canKeepRunningOn(service, node) || isDisplaced(cluster, service, task) || isJobOnDrainedNode);
       if (!mayStay || isOutdated) stopTask(world, cluster, task);
     }
     if (!service.isPaused) replaceDisplacedTasks(world, cluster, service, tasks);

@@ -113,6 +113,7 @@ export type ActionDeps = AccountDeps &
     discover: ClusterDiscovery;
     find: FindNodes;
     guards: DrainGuards;
+    nodeChanges: MaintenanceDeps['nodeChanges'];
     workload: WorkloadReader;
     dataTracker: DataTracker;
     state: SwarmState;

@@ -90,6 +90,7 @@ export const wireOperations = ({
     settle: swarm.settle,
     joinAddresses: swarm.joinAddresses,
     guards: swarm.guards,
+    nodeChanges: swarm.nodeChanges,
     workload: swarm.workload,
     dataTracker: swarm.dataTracker,
     tasksOf: swarm.workload.ofNode,

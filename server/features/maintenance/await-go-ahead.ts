@@ -1,10 +1,10 @@
 // Waits for a drained node's go-ahead: a user's confirmation, a hook's response, or an observed restart of
 // its engine.
-import type { Run } from '../../operations/action.ts';
+import type { Run, UpdateStep } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { MaintenanceDeps } from './deps.ts';
-import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
+import type { MaintainedNode, MaintenancePlan, NodeMaintenance } from './plan.ts';
 import { explainQuorumLoss } from './rules.ts';
 
 const pollIntervalMs = 250;
@@ -42,7 +42,7 @@ const waitForSpareQuorum = async (
   run: Run,
   { clusterId }: MaintenancePlan,
   nodeId: string,
-  report: (detail: string) => void,
+  updateStep: UpdateStep,
 ): Promise<boolean> => {
   await waitFor<true>(
     run,
@@ -50,13 +50,13 @@ const waitForSpareQuorum = async (
       if (run.cancel.aborted) return true;
       const state = await read.fresh(clusterId).catch(catchFailure);
       if (state instanceof Failure) {
-        report(`the hook is not called yet: ${state.message}`);
+        updateStep(`the hook is not called yet: ${state.message}`);
         return null;
       }
       const node = state.nodes.find(({ id }) => id === nodeId);
       const reason = node ? explainQuorumLoss(state.nodes, node) : null;
       if (reason === null) return true;
-      report(`the hook is not called yet: ${reason}`);
+      updateStep(`the hook is not called yet: ${reason}`);
       return null;
     },
     { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },
@@ -93,6 +93,25 @@ const callHook = async (
   }
 };
 
+/** A node that someone has activated meanwhile is not safe to restart, so it must not be reported as drained. */
+const describeWait = (
+  { clusters }: MaintenanceDeps,
+  run: Run,
+  { clusterId, proceed }: MaintenancePlan,
+  nodeId: string,
+  name: string,
+): string => {
+  const availability = clusters.find(clusterId)?.nodes.get(nodeId)?.availability ?? 'DRAIN';
+  if (availability !== 'DRAIN') {
+    const message = `someone set ${name} to ${availability} during its maintenance, so it may run tasks again`;
+    run.warn({ code: 'NOT_DRAINED', message, target: nodeId });
+    return `${message}; before you work on it, run: docker node update --availability drain ${name}`;
+  }
+  return proceed === 'GO_AHEAD'
+    ? `${name} is drained; when its maintenance is done, run: skep maintenance proceed ${name}`
+    : `${name} is drained and continues after a restart of its engine, or after proceedMaintenance${run.resumed ? '; restarts while this server was down do not count' : ''}`;
+};
+
 /**
  * Waits without a timeout.
  * @returns the reason for proceeding, or null if cancelled.
@@ -102,30 +121,25 @@ export const awaitGoAhead = (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-  nodeId: string,
-  { name, work }: { name: string; work: NodeMaintenance },
+  { nodeId, target: { name }, work }: MaintainedNode,
 ): Promise<string | null> =>
   run.step(
     'go-ahead',
     nodeId,
-    async (report) => {
+    async (updateStep) => {
       if (work.wentOn) return work.wentOn.why;
       if (plan.proceed === 'NONE') return 'no go-ahead needed';
       if (plan.proceed === 'HOOK') {
-        if (!(await waitForSpareQuorum(deps, run, plan, nodeId, report))) return null;
-        report(`hook ${plan.hook} was called for ${name}`);
+        if (!(await waitForSpareQuorum(deps, run, plan, nodeId, updateStep))) return null;
+        updateStep(`hook ${plan.hook} was called for ${name}`);
         return callHook(deps, run, plan, nodeId, name);
       }
-      report(
-        plan.proceed === 'GO_AHEAD'
-          ? `${name} is drained; when its maintenance is done, run: skep maintenance proceed ${name}`
-          : `${name} is drained and continues after a restart of its engine, or after proceedMaintenance${run.resumed ? '; restarts while this server was down do not count' : ''}`,
-      );
       const result = await waitFor<string>(
         run,
         async () => {
           if (run.cancel.aborted) return 'cancelled';
           if (work.wentOn) return work.wentOn.why;
+          updateStep(describeWait(deps, run, plan, nodeId, name));
           return plan.proceed === 'RESTART' ? detectRestart(deps, plan, nodeId, work) : null;
         },
         { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },

@@ -9,7 +9,7 @@ import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { isReachable } from '../../swarm/clusters/health/quorum.ts';
 import type { MaintenanceDeps } from './deps.ts';
-import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
+import type { MaintainedNode, MaintenancePlan } from './plan.ts';
 
 const pollIntervalMs = 500;
 const engineTimeoutMs = 3_000;
@@ -74,10 +74,9 @@ export const waitForRecovery = (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-  nodeId: string,
-  { name, work }: { name: string; work: NodeMaintenance },
+  { nodeId, target: { name }, work }: MaintainedNode,
 ): Promise<boolean> =>
-  run.step('back', nodeId, async (report) => {
+  run.step('back', nodeId, async (updateStep) => {
     const from = new Date(work.wentOn?.at ?? work.since);
     const deadline = computeDeadline(run.clock, from, plan.backDeadlineSeconds);
     let reason = 'it was not checked';
@@ -88,7 +87,7 @@ export const waitForRecovery = (
         const result = await checkRecovery(deps, plan, nodeId);
         if (result instanceof Date) return result;
         reason = result;
-        report(reason);
+        updateStep(reason);
         return null;
       },
       { deadline, intervalMs: pollIntervalMs },
@@ -101,6 +100,6 @@ export const waitForRecovery = (
       );
     if (observedAt === 'cancelled') return false;
     run.observed(observedAt);
-    report(`${name} is back`);
+    updateStep(`${name} is back`);
     return true;
   });

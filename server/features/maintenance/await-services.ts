@@ -8,7 +8,12 @@ import type { Baseline } from '../../swarm/drain/baseline.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
 import type { MaintenanceDeps } from './deps.ts';
-import { defaultWorkloadDeadlineSeconds, type MaintenancePlan, type NodeMaintenance } from './plan.ts';
+import {
+  defaultWorkloadDeadlineSeconds,
+  type MaintainedNode,
+  type MaintenancePlan,
+  type NodeMaintenance,
+} from './plan.ts';
 
 /** A node that does not become active again gets neither its global services back nor those tied to it. */
 const getExpectedServices = (
@@ -34,8 +39,7 @@ export const waitForServices = async (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-  nodeId: string,
-  { name, work }: { name: string; work: NodeMaintenance },
+  { nodeId, target: { name }, work }: MaintainedNode,
 ): Promise<void> => {
   const baseline = getExpectedServices(deps, plan, nodeId, work);
   if (baseline.length === 0) return;

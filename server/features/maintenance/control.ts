@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
-import { defineAction } from '../../operations/action.ts';
+import { defineAction, type Run } from '../../operations/action.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -12,7 +12,7 @@ import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
 
 const permission = 'maintenance:run';
 
-export type MaintenanceControlDeps = Pick<MaintenanceDeps, 'find' | 'clock' | 'authorize'> & {
+export type MaintenanceControlDeps = Pick<MaintenanceDeps, 'find' | 'authorize'> & {
   /** A getter, because the operations are created from their actions, including these. */
   operations: () => Operations;
 };
@@ -62,13 +62,20 @@ const isWaitingForServices = ({ targets }: Operation, { works }: MaintenancePlan
 
 const toTarget = ({ id }: Operation) => ({ kind: 'OPERATION', id, name: 'rollMaintenance' });
 
+type ControlRequest = { at: string; by: string };
+
+const toControlRequest = ({ clock, operation: { actor } }: Run): ControlRequest => ({
+  at: clock.now().toISOString(),
+  by: actor.name ?? actor.id ?? 'somebody',
+});
+
 const controlInputSchema = z.object({ operation: z.string().min(1) });
 
 /** @param change applies the request to the plan. */
 const defineControlAction = (
   name: string,
   deps: MaintenanceControlDeps,
-  change: (plan: MaintenancePlan, request: { at: string; by: string }) => void,
+  change: (plan: MaintenancePlan, request: ControlRequest) => void,
 ) =>
   defineAction({
     name,
@@ -88,10 +95,7 @@ const defineControlAction = (
     validate: async ({ id }) => void (await findOpenMaintenance(deps, id)),
     execute: (run, { id }) =>
       run.forEachTarget(async () => {
-        const by = run.operation.actor.name ?? run.operation.actor.id ?? 'somebody';
-        await deps
-          .operations()
-          .amend(id, (plan) => change(plan as MaintenancePlan, { at: deps.clock.now().toISOString(), by }));
+        await deps.operations().amend(id, (plan) => change(plan as MaintenancePlan, toControlRequest(run)));
       }),
   });
 
@@ -112,7 +116,7 @@ const proceedInputSchema = controlInputSchema.extend({
 
 const grantGoAhead = (
   work: NodeMaintenance | undefined,
-  request: { at: string; by: string },
+  request: ControlRequest,
   endsWait: boolean,
 ): void => {
   if (work?.phase === 'GO_AHEAD') work.wentOn ??= { at: request.at, why: `${request.by} gave the go-ahead` };
@@ -183,13 +187,12 @@ export const proceedMaintenanceAction = (deps: MaintenanceControlDeps) =>
     execute: (run, { id, nodeIds }) =>
       run.forEachTarget(async ({ id: nodeId }) => {
         if (nodeId === null || !nodeIds.includes(nodeId)) return;
-        const by = run.operation.actor.name ?? run.operation.actor.id ?? 'somebody';
         await deps
           .operations()
           .amend(id, (plan) =>
             grantGoAhead(
               (plan as MaintenancePlan).works[nodeId],
-              { at: deps.clock.now().toISOString(), by },
+              toControlRequest(run),
               run.operation.overrides.includes('WORKLOAD_INCOMPLETE'),
             ),
           );

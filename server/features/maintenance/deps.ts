@@ -1,6 +1,6 @@
 // The dependencies of a rolling maintenance.
 
-import type { DrainDeps } from '../../swarm/drain/drain.ts';
+import type { DrainDeps } from '../../swarm/drain/drain-plan.ts';
 import type { MembershipDeps } from '../../swarm/membership/join.ts';
 import type { EngineOutages } from './engine-outages.ts';
 import type { MaintenanceHooks } from './hooks.ts';

@@ -2,104 +2,49 @@
 // its services. Each phase is stored before it starts, so that the same phase resumes after a server restart.
 
 import type { Run } from '../../operations/action.ts';
-import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { catchFailure } from '../../platform/failure.ts';
 import { startDrain } from '../../swarm/drain/graceful.ts';
 import { removePins } from '../../swarm/drain/pins.ts';
-import { awaitEmpty, type DrainResult, restoreAvailability } from '../../swarm/nodes/empty.ts';
+import { revertDrain } from '../../swarm/drain/revert-drain.ts';
+import { awaitEmpty, restoreAvailability } from '../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
+import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
 import { waitForRecovery } from './await-recovery.ts';
 import { waitForServices } from './await-services.ts';
 import type { MaintenanceDeps } from './deps.ts';
-import type { MaintenancePhase, MaintenancePlan, NodeMaintenance } from './plan.ts';
+import type { MaintainedNode, MaintenancePhase, MaintenancePlan } from './plan.ts';
 
-/** A node whose maintenance starts. Its observed state, `work`, is stored before the node is changed. */
-export type NodeStart = { nodeId: string; work: NodeMaintenance; onDrained: () => void };
-
-/** `restored` describes the state of a node that a cancelled graceful drain has already restored. */
-type DrainOutcome = DrainResult | { restored: string };
-
+/** @returns the state that a cancelled graceful drain has restored, in words, or else null. */
 const drain = (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-  { nodeId, work, onDrained }: NodeStart,
-): Promise<DrainOutcome> =>
-  run.step('drain', nodeId, async (report) => {
-    const { clusterId } = plan;
-    const [node] = requireNodes(await deps.change.readForChange(clusterId), [nodeId]);
-    const deadline = computeDeadline(run.clock, new Date(work.since), plan.drainDeadlineSeconds);
+  { nodeId, work: { earlier, since, wasDown } }: MaintainedNode,
+  onDrained: () => void,
+): Promise<string | null> => {
+  const { clusterId } = plan;
+  const deadline = computeDeadline(run.clock, new Date(since), plan.drainDeadlineSeconds);
+  return run.step('drain', nodeId, async (updateStep) => {
+    const [node] = requireNodes(await retryRead(run, () => deps.change.readForChange(clusterId)), [nodeId]);
     const restored =
-      node &&
-      (await startDrain(deps, run, plan, { node, earlier: work.earlier, purpose: 'MAINTENANCE', deadline }));
-    if (restored) return { restored };
-    if (run.cancel.aborted) return 'CANCELLED';
+      node && (await startDrain(deps, run, plan, { node, earlier, purpose: 'MAINTENANCE', deadline }));
+    if (restored || run.cancel.aborted) return restored ?? null;
     onDrained();
-    if (work.wasDown) {
-      report('it was Down, so its tasks already run elsewhere');
-      return 'EMPTY';
-    }
-    return awaitEmpty(deps, run, clusterId, nodeId, deadline, (remaining) => {
-      if (remaining > 0) report(`${remaining} tasks are left`);
-    });
+    if (wasDown) updateStep('it was Down, so its tasks already run elsewhere');
+    else
+      await awaitEmpty(deps, run, clusterId, nodeId, deadline, (remaining) => {
+        if (remaining > 0) updateStep(`${remaining} tasks are left`);
+      });
+    return null;
   });
-
-const runPhases = async (
-  deps: MaintenanceDeps,
-  run: Run,
-  plan: MaintenancePlan,
-  target: Target,
-  start: NodeStart,
-): Promise<void> => {
-  const { nodeId, work, onDrained } = start;
-  const enterPhase = async (phase: MaintenancePhase): Promise<void> => {
-    work.phase = phase;
-    await run.persist();
-  };
-  const cancelAndRestore = async (): Promise<void> => {
-    if (work.earlier !== 'DRAIN') await restoreAvailability(deps, run, plan.clusterId, nodeId, work.earlier);
-    skipTarget(target, `cancelled; ${target.name} is ${work.earlier} again`);
-  };
-  await run.persist();
-  if (work.phase === 'DRAIN') {
-    const outcome = await drain(deps, run, plan, start);
-    if (outcome === 'CANCELLED') return cancelAndRestore();
-    if (outcome !== 'EMPTY') return skipTarget(target, `cancelled; ${outcome.restored}`);
-    work.bootId = deps.hosts.findByMember(nodeId)?.report?.bootId ?? null;
-    await enterPhase('GO_AHEAD');
-  }
-  onDrained();
-  if (work.phase === 'GO_AHEAD') {
-    const reason = await awaitGoAhead(deps, run, plan, nodeId, { name: target.name, work });
-    if (reason === null) return cancelAndRestore();
-    work.wentOn ??= { at: deps.clock.now().toISOString(), why: reason };
-    await enterPhase('BACK');
-  }
-  if (work.phase === 'BACK') {
-    if (!(await waitForRecovery(deps, run, plan, nodeId, { name: target.name, work })))
-      return cancelAndRestore();
-    await enterPhase('ACTIVATE');
-  }
-  if (work.earlier === 'DRAIN') {
-    run.skip('activate', nodeId, `${target.name} was already in drain`);
-    return;
-  }
-  if (work.phase === 'ACTIVATE') {
-    await run.step('activate', nodeId, () =>
-      restoreAvailability(deps, run, plan.clusterId, nodeId, work.earlier),
-    );
-    if (!plan.baselines?.[nodeId]?.length) return;
-    work.activatedAt = deps.clock.now().toISOString();
-    await enterPhase('WORKLOAD');
-  }
-  await waitForServices(deps, run, plan, nodeId, { name: target.name, work });
 };
 
 /**
  * Runs one node's maintenance from its current phase.
+ * @param onDrained is called once the node is in drain, and may be called again.
  * @throws Failure DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, or the failure of a node update, after which the node
  * stays drained. After REPLACEMENT_FAILED and WORKLOAD_INCOMPLETE it has its earlier availability.
  */
@@ -107,10 +52,51 @@ export const maintainNode = async (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-  target: Target,
-  start: NodeStart,
+  node: MaintainedNode,
+  onDrained: () => void,
 ): Promise<void> => {
-  const failure = await runPhases(deps, run, plan, target, start).catch(catchFailure);
-  const unpinFailure = plan.graceful && (await removePins(deps, run, plan, start.nodeId).catch(catchFailure));
+  const { clusterId } = plan;
+  const { nodeId, target, work } = node;
+  const enterPhase = async (phase: MaintenancePhase): Promise<void> => {
+    work.phase = phase;
+    await run.persist();
+  };
+  const revert = (): Promise<string> =>
+    revertDrain(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier: work.earlier });
+  const skipAsCancelled = (state: string): void => skipTarget(target, `cancelled; ${state}`);
+
+  const runPhases = async (): Promise<void> => {
+    await run.persist();
+    if (work.phase === 'DRAIN') {
+      const restored = await drain(deps, run, plan, node, onDrained);
+      if (restored || run.cancel.aborted) return skipAsCancelled(restored ?? (await revert()));
+      work.bootId = deps.hosts.findByMember(nodeId)?.report?.bootId ?? null;
+      await enterPhase('GO_AHEAD');
+    }
+    onDrained();
+    if (work.phase === 'GO_AHEAD') {
+      const reason = await awaitGoAhead(deps, run, plan, node);
+      if (reason === null) return skipAsCancelled(await revert());
+      work.wentOn ??= { at: deps.clock.now().toISOString(), why: reason };
+      await enterPhase('BACK');
+    }
+    if (work.phase === 'BACK') {
+      if (!(await waitForRecovery(deps, run, plan, node))) return skipAsCancelled(await revert());
+      await enterPhase('ACTIVATE');
+    }
+    if (work.earlier === 'DRAIN') return run.skip('activate', nodeId, `${target.name} was already in drain`);
+    if (work.phase === 'ACTIVATE') {
+      await run.step('activate', nodeId, () =>
+        restoreAvailability(deps, run, clusterId, nodeId, work.earlier),
+      );
+      if (!plan.baselines?.[nodeId]?.length) return;
+      work.activatedAt = deps.clock.now().toISOString();
+      await enterPhase('WORKLOAD');
+    }
+    await waitForServices(deps, run, plan, node);
+  };
+
+  const failure = await runPhases().catch(catchFailure);
+  const unpinFailure = plan.graceful && (await removePins(deps, run, plan, nodeId).catch(catchFailure));
   if (failure || unpinFailure) throw failure || unpinFailure;
 };

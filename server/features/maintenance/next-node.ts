@@ -7,30 +7,32 @@ import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isRaftMember } from '../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import { inRequestOrder } from '../../swarm/nodes/plan.ts';
 import { explainSharedServices } from './await-services.ts';
 import type { MaintenanceDeps } from './deps.ts';
-import type { NodeStart } from './maintain.ts';
-import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
-import { getWaitReason, sortForMaintenance, validateFaultTolerance } from './rules.ts';
+import type { MaintainedNode, MaintenancePlan, NodeMaintenance } from './plan.ts';
+import { getWaitReason, isManagerNode, sortForMaintenance, validateFaultTolerance } from './rules.ts';
 
 const pollIntervalMs = 500;
 /** After this timeout the rules are checked again, because their result may have changed. */
 const lockTimeoutMs = 2_000;
 
-/** A node that may start its maintenance. `release` releases its locks. */
-export type NodeReservation = { target: Target; nodeStart: NodeStart; release: () => void };
+/** A node that may start its maintenance. `release` releases its other locks. */
+export type NodeReservation = {
+  node: MaintainedNode;
+  releaseAvailabilityLock: () => void;
+  release: () => void;
+};
 
-const availabilityLockKey = (clusterId: string): string => `availability:${clusterId}`;
+const getAvailabilityLockKey = (clusterId: string): string => `availability:${clusterId}`;
 /** A manager's maintenance also locks role changes, because that manager may be stopped. */
 const getNodeLockKeys = (clusterId: string, nodeId: string, isManager: boolean): string[] => [
   `node:${nodeId}`,
   ...(isManager ? [`role:${clusterId}`] : []),
 ];
 
-/** Whether no further node will be started. */
-const isEnding = ({ cancel, operation }: Run): boolean =>
+const isCancelledOrFailed = ({ cancel, operation }: Run): boolean =>
   cancel.aborted || operation.targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
 
 /**
@@ -39,24 +41,19 @@ const isEnding = ({ cancel, operation }: Run): boolean =>
  */
 export const resumeReservation = async (
   run: Run,
-  plan: MaintenancePlan,
-  target: Target,
-  nodeId: string,
-  work: NodeMaintenance,
-) => {
-  const heldLocks = run.operation.locks.filter(
-    (name) => name === `node:${nodeId}` || (work.isManager && name === `role:${plan.clusterId}`),
-  );
-  const release = await run.acquireLocks(heldLocks, lockTimeoutMs);
-  const releaseAvailabilityLock = await run.acquireLocks(
-    run.operation.locks.filter((name) => name === availabilityLockKey(plan.clusterId)),
-    lockTimeoutMs,
-  );
+  { clusterId }: MaintenancePlan,
+  node: MaintainedNode,
+): Promise<NodeReservation> => {
+  const acquireHeld = (keys: readonly string[]): Promise<() => void> =>
+    run.acquireLocks(
+      keys.filter((key) => run.operation.locks.includes(key)),
+      lockTimeoutMs,
+    );
   return {
-    target,
-    nodeStart: { nodeId, work, onDrained: releaseAvailabilityLock },
-    release,
-  } satisfies NodeReservation;
+    node,
+    release: await acquireHeld(getNodeLockKeys(clusterId, node.nodeId, node.work.isManager)),
+    releaseAvailabilityLock: await acquireHeld([getAvailabilityLockKey(clusterId)]),
+  };
 };
 
 /** Returns the ids of the nodes whose maintenance is in progress. */
@@ -105,8 +102,8 @@ const reserveNode = async (
   target: Target,
 ): Promise<ReservationAttempt> => {
   const { clusterId } = plan;
-  const isManager = next.role === 'MANAGER' || isRaftMember(next);
-  const releaseAvailabilityLock = await run.acquireLocks([availabilityLockKey(clusterId)], lockTimeoutMs);
+  const isManager = isManagerNode(next);
+  const releaseAvailabilityLock = await run.acquireLocks([getAvailabilityLockKey(clusterId)], lockTimeoutMs);
   let release = (): void => undefined;
   const releaseLocks = (): void => {
     release();
@@ -118,10 +115,10 @@ const reserveNode = async (
     const node = nodes.find(({ id }) => id === next.id);
     if (!node) throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`);
     const reason =
-      (node.role === 'MANAGER' || isRaftMember(node)) === isManager
+      isManagerNode(node) === isManager
         ? checkNodeCanStart(deps, run, plan, nodes, node)
         : `the role of ${node.hostname} has just changed`;
-    if (reason !== null || plan.paused || isEnding(run)) {
+    if (reason !== null || plan.paused || isCancelledOrFailed(run)) {
       releaseLocks();
       return reason ?? 'it was paused or has ended';
     }
@@ -135,7 +132,7 @@ const reserveNode = async (
       wentOn: null,
     };
     plan.works[node.id] = work;
-    return { target, nodeStart: { nodeId: node.id, work, onDrained: releaseAvailabilityLock }, release };
+    return { node: { nodeId: node.id, target, work }, releaseAvailabilityLock, release };
   } catch (error) {
     releaseLocks();
     throw error;
@@ -148,13 +145,14 @@ const tryReserveNextNode = async (
   plan: MaintenancePlan,
 ): Promise<ReservationAttempt> => {
   const pending = run.operation.targets.filter(({ state }) => state === 'PENDING');
-  if (pending.length === 0 || isEnding(run)) return 'END';
+  if (pending.length === 0 || isCancelledOrFailed(run)) return 'END';
   if (plan.paused) return `paused by ${plan.paused.by}; to continue, run resumeMaintenance`;
   try {
     const { nodes } = await deps.change.readForChange(plan.clusterId);
     const missing = pending.find(({ id }) => !nodes.some((node) => node.id === id));
     if (missing) return await failMissingNode(run, missing);
-    const [next] = sortForMaintenance(nodes.filter(({ id }) => pending.some((target) => target.id === id)));
+    const pendingIds = pending.flatMap(({ id }) => id ?? []);
+    const [next] = sortForMaintenance(inRequestOrder(nodes, pendingIds));
     const target = pending.find(({ id }) => id === next?.id);
     if (!next || !target) return 'END';
     return (
@@ -188,15 +186,15 @@ export const waitForNextNode = async (
   const first = await tryReserveNextNode(deps, run, plan);
   if (typeof first !== 'string') return first;
   if (first === 'END') return null;
-  return run.step('await turn', null, async (report) => {
-    report(first);
+  return run.step('await turn', null, async (updateStep) => {
+    updateStep(first);
     const reservation = await waitFor<NodeReservation | 'END'>(
       run,
       async () => {
         const attempt = await tryReserveNextNode(deps, run, plan);
         if (typeof attempt !== 'string') return attempt;
         if (attempt === 'END') return 'END';
-        report(attempt);
+        updateStep(attempt);
         return null;
       },
       { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },

@@ -3,6 +3,7 @@
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
+import type { Target } from '../../operations/operation.ts';
 import type { Availability } from '../../swarm/clusters/observe/observation.ts';
 import type { GracefulPlan } from '../../swarm/drain/graceful.ts';
 import { nodesInputSchema } from '../../swarm/nodes/plan.ts';
@@ -85,6 +86,9 @@ export type NodeMaintenance = {
   /** Who ended that wait early. */
   waitEndedBy?: string;
 };
+
+/** A node whose maintenance has started. */
+export type MaintainedNode = { nodeId: string; target: Target; work: NodeMaintenance };
 
 export type MaintenancePlan = GracefulPlan & {
   nodeIds: string[];

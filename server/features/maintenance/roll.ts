@@ -2,11 +2,12 @@
 // at a time and without losing quorum.
 // https://docs.docker.com/engine/swarm/admin_guide/#maintain-the-quorum-of-managers
 import { defineAction, type Run } from '../../operations/action.ts';
-import type { Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { mergeGuards } from '../../operations/validation.ts';
+import { waitFor } from '../../operations/wait.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
-import { validateDrain } from '../../swarm/drain/plan-moves.ts';
+import { validateDrain, withQuorumImpact } from '../../swarm/drain/validate-drain.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
 import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
@@ -41,16 +42,14 @@ const runRollingMaintenance = async (
     run.progress({ done, total: targets.length, unit: 'nodes' });
   };
   /** Starts a node's maintenance. Resolves when the next node may be chosen. */
-  const start = ({ target, nodeStart, release }: NodeReservation): Promise<void> =>
+  const start = ({ node, releaseAvailabilityLock, release }: NodeReservation): Promise<void> =>
     new Promise((resolve) => {
       const onDrained = (): void => {
-        nodeStart.onDrained();
+        releaseAvailabilityLock();
         resolve();
       };
       const work = run
-        .runTarget(target, (current: Target) =>
-          maintainNode(deps, run, plan, current, { ...nodeStart, onDrained }),
-        )
+        .runTarget(node.target, () => maintainNode(deps, run, plan, node, onDrained))
         .finally(() => {
           onDrained();
           release();
@@ -66,7 +65,7 @@ const runRollingMaintenance = async (
   for (const target of run.operation.targets) {
     const work = target.id === null ? undefined : plan.works[target.id];
     if (target.state !== 'RUNNING' || target.id === null || !work) continue;
-    resumed.push(start(await resumeReservation(run, plan, target, target.id, work)));
+    resumed.push(start(await resumeReservation(run, plan, { nodeId: target.id, target, work })));
   }
   try {
     await Promise.all(resumed);
@@ -82,9 +81,19 @@ const runRollingMaintenance = async (
   await Promise.all(running);
 };
 
+/** The leader goes last, and after the election every node is UNKNOWN until it has reconnected. */
+const waitForKnownNodes = async ({ read }: MaintenanceDeps, run: Run, clusterId: string): Promise<void> => {
+  const poll = async (): Promise<true | null> => {
+    const state = await read.fresh(clusterId).catch(ignoreFailure);
+    return run.cancel.aborted || state?.nodes.every(({ status }) => status.state !== 'UNKNOWN') || null;
+  };
+  await waitFor(run, poll, { timeoutMs: 60_000, intervalMs: 500 });
+};
+
 const rebalanceAtEnd = async (deps: MaintenanceDeps, run: Run, plan: MaintenancePlan): Promise<void> => {
   if (run.operation.targets.some(({ state }) => state !== 'SUCCEEDED'))
     return run.skip('rebalance', null, 'not all nodes were maintained');
+  await waitForKnownNodes(deps, run, plan.clusterId);
   const deadlineSeconds = plan.workloadDeadlineSeconds ?? defaultWorkloadDeadlineSeconds;
   await rebalanceServices(deps, run, { clusterId: plan.clusterId, deadlineSeconds });
 };
@@ -106,20 +115,12 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       const managers = targets.filter(({ role }) => role === 'MANAGER');
       const before = getCurrentQuorum(nodes);
       const { managers: managerCount, reachable } = before;
-      const { managersBefore, managersAfter, reachableAfter, toleratesBefore, toleratesAfter } =
-        toQuorumImpact(before, computeQuorum(managerCount, managers.length > 0 ? reachable - 1 : reachable));
+      const after = computeQuorum(managerCount, managers.length > 0 ? reachable - 1 : reachable);
       const batches = targets.map((node) => [node]);
       const request = { clusterId, actor: operation.actor, purpose: 'MAINTENANCE', nodes, batches } as const;
       const preview = await validateDrain(deps, request, graceful === true);
       return {
-        impact: {
-          ...preview.impact,
-          managersBefore,
-          managersAfter,
-          reachableAfter,
-          toleratesBefore,
-          toleratesAfter,
-        },
+        impact: withQuorumImpact(preview.impact, toQuorumImpact(before, after)),
         guards: mergeGuards([
           ...preview.guards,
           ...targets.flatMap((node) => [

@@ -18,7 +18,8 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 export const isNodeUnavailable = ({ availability, status }: NodeObservation): boolean =>
   availability === 'DRAIN' || status.state !== 'READY';
 
-const isManager = (node: NodeObservation): boolean => node.role === 'MANAGER' || isRaftMember(node);
+export const isManagerNode = (node: NodeObservation): boolean =>
+  node.role === 'MANAGER' || isRaftMember(node);
 const formatHostnames = (nodes: readonly NodeObservation[]): string =>
   nodes.map(({ hostname }) => hostname).join(', ');
 
@@ -28,7 +29,7 @@ const formatHostnames = (nodes: readonly NodeObservation[]): string =>
  */
 export const sortForMaintenance = (nodes: readonly NodeObservation[]): NodeObservation[] => {
   const rank = (node: NodeObservation): number =>
-    (isManager(node) ? 2 : 0) + (node.managerStatus?.leader ? 2 : 0) + (isNodeUnavailable(node) ? 0 : 1);
+    (isManagerNode(node) ? 2 : 0) + (node.managerStatus?.leader ? 2 : 0) + (isNodeUnavailable(node) ? 0 : 1);
   return [...nodes].sort((a, b) => rank(a) - rank(b));
 };
 
@@ -48,7 +49,7 @@ const getQuorumWithout = (nodes: readonly NodeObservation[], node: NodeObservati
 export const validateFaultTolerance = (nodes: readonly NodeObservation[], node: NodeObservation): Guard[] => {
   const missing = nodes.filter((other) => other.id !== node.id && isRaftMember(other) && !isReachable(other));
   const { managers, tolerates } = getQuorumWithout(nodes, node);
-  return isManager(node) && missing.length > 0 && tolerates < 1
+  return isManagerNode(node) && missing.length > 0 && tolerates < 1
     ? [
         {
           guard: 'NO_FAULT_TOLERANCE',
@@ -86,7 +87,7 @@ export const findUnavoidableQuorumLoss = (
   targets: readonly NodeObservation[],
 ): Failure | null => {
   const { managers } = getCurrentQuorum(nodes);
-  const manager = targets.find(isManager);
+  const manager = targets.find(isManagerNode);
   if (!manager || computeQuorum(managers, managers).tolerates >= 1) return null;
   return new Failure(
     'WOULD_LOSE_QUORUM',
@@ -101,7 +102,7 @@ export const explainQuorumLoss = (
   node: NodeObservation,
 ): string | null => {
   const { managers, reachable, needed, tolerates } = getQuorumWithout(nodes, node);
-  return isManager(node) && tolerates < 0
+  return isManagerNode(node) && tolerates < 0
     ? `without ${node.hostname}, only ${reachable} of ${managers} managers would be reachable; ${needed} are needed`
     : null;
 };
@@ -127,8 +128,8 @@ export const getWaitReason = (
   );
   if (unavailable.length >= maxUnavailable)
     return `${formatHostnames(unavailable)} of the selection ${unavailable.length === 1 ? 'is' : 'are'} in maintenance, drained or not Ready; at most ${maxUnavailable} may be`;
-  if (!isManager(next)) return null;
-  const manager = nodes.find((node) => working.has(node.id) && isManager(node));
+  if (!isManagerNode(next)) return null;
+  const manager = nodes.find((node) => working.has(node.id) && isManagerNode(node));
   if (manager) return `manager ${manager.hostname} is in maintenance; managers go one at a time`;
   if (!nodes.some(({ managerStatus }) => managerStatus?.leader))
     return 'the managers have no leader: an election runs, or quorum is lost';

@@ -19,7 +19,7 @@ import { detectContainerProblems } from './detect-containers.ts';
 import { detectDataProblems } from './detect-data.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
-import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
+import { createDrainedNodeDetector, deferToMaintenance, detectTemporaryChanges } from './detect-leftovers.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
@@ -115,11 +115,13 @@ export const createProblems = async ({
       );
       const context = { clusterId: cluster.id, explainTask, now };
       findings.push(
-        ...(await detectServiceProblems(
-          state.services(cluster.id),
-          (id) => state.tasks(cluster.id, id),
-          context,
-        )),
+        ...(
+          await detectServiceProblems(
+            state.services(cluster.id),
+            (id) => state.tasks(cluster.id, id),
+            context,
+          )
+        ).map((finding) => deferToMaintenance(finding, listOpenOperations())),
       );
     }
     const getServiceTasks = (clusterId: string, service: string) =>

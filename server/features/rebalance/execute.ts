@@ -4,6 +4,7 @@ import type { Actor } from '../../audit/actor.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
+import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
 import { moveTask } from './move-task.ts';
@@ -17,11 +18,11 @@ type ServiceRef = { id: string; name: string };
 /** Its holder is the only one who adds replicas, so any that it finds were left by an interruption or a failure. */
 export const getRebalanceLock = (clusterId: string): string => `rebalance:${clusterId}`;
 
-export const findExtraReplica = ({ labels }: Pick<Service, 'labels'>): TemporaryReplica | undefined =>
+const findExtraReplica = ({ labels }: Pick<Service, 'labels'>): TemporaryReplica | undefined =>
   listTemporaryChanges(labels).find((change) => change.kind === 'REPLICA');
 
 /** @returns why the service stays uneven, or null. */
-const moveTasks = async (
+const spreadTasks = async (
   deps: RebalanceDeps,
   run: Run,
   { clusterId, deadlineSeconds }: RebalanceOptions,
@@ -31,8 +32,8 @@ const moveTasks = async (
   const move = (change: TemporaryReplica): Promise<string[]> =>
     moveTask(deps, run, { clusterId, serviceId, name, change, deadlineSeconds }, updateStep);
   const findUneven = async () =>
-    (await findUnevenServices(deps, clusterId, run.operation.actor, [serviceId]))[0];
-  const read = await deps.services.one(clusterId, serviceId);
+    (await retryRead(run, () => findUnevenServices(deps, clusterId, run.operation.actor, [serviceId])))[0];
+  const read = await retryRead(run, () => deps.services.one(clusterId, serviceId));
   const leftover = read && findExtraReplica(read.service);
   if (leftover) await move(leftover);
   let current = await findUneven();
@@ -69,7 +70,7 @@ export const rebalanceService = async (
   const skipReason = await run.step(
     'rebalance',
     service.id,
-    (updateStep) => moveTasks(deps, run, options, service, updateStep),
+    (updateStep) => spreadTasks(deps, run, options, service, updateStep),
     (reason) =>
       reason === null ? `${service.name} is spread evenly` : toSkipWarning(service, reason).message,
   );
@@ -107,7 +108,9 @@ export const rebalanceServices = async (
     options.deadlineSeconds * 1_000,
   );
   try {
-    const { services, warnings } = await selectServices(deps, options.clusterId, run.operation.actor);
+    const { services, warnings } = await retryRead(run, () =>
+      selectServices(deps, options.clusterId, run.operation.actor),
+    );
     for (const warning of warnings) run.warn(warning);
     const results: unknown[] = [];
     for (const service of services)

@@ -4,10 +4,12 @@ import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { computeDeadline, waitFor, waitUntilObserved } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
-import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
+import { defaultStableMs, stableAfterFailureMs } from '../../swarm/drain/await-workload.ts';
+import type { Task } from '../../swarm/nodes/tasks.ts';
 import { converge } from '../../swarm/services/converge.ts';
 import type { ServicesDeps } from '../../swarm/services/deps.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
+import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { getRolloutStatus, hasFailed } from '../../swarm/services/rollout-status.ts';
 import { summarizeTaskErrors } from '../../swarm/services/task-errors.ts';
 import { addTemporary, removeTemporary } from '../../swarm/services/write-temporary.ts';
@@ -24,9 +26,15 @@ const pollIntervalMs = 250;
 /** Swarm avoids a node after five failures there, which takes half a minute with the default restart delay. */
 const scaleDownWaitSeconds = 120;
 
-/** A task that waits for its restart delay has the desired state READY, and already has a node. */
+/**
+ * Returns the tasks that occupy a slot. One that waits for its restart delay has the desired state READY and already
+ * has a node. One that has just failed counts until Swarm replaces it.
+ */
 const listLiveTasks = ({ tasks }: ServiceRead): Task[] =>
-  tasks.filter((task) => ['RUNNING', 'READY'].includes(task.desiredState) && hasNotEnded(task));
+  tasks.filter((task) => ['RUNNING', 'READY'].includes(task.desiredState));
+
+const listNewFailures = ({ tasks }: ServiceRead, previousTaskIds: ReadonlySet<string>): Task[] =>
+  tasks.filter((task) => !previousTaskIds.has(task.id) && hasFailed(task));
 
 /**
  * Swarm removes an unassigned task first, and otherwise one from the node with the most copies. It would stop a
@@ -51,13 +59,21 @@ const waitUntilSafeToScaleDown = async (
   { clusterId, serviceId, change }: Move,
   previousTaskIds: ReadonlySet<string>,
 ): Promise<boolean> => {
+  let observed = { state: '', sinceMs: 0 };
   const poll = async (): Promise<true | null> => {
     const read = await services.one(clusterId, serviceId).catch(catchFailure);
     if (read instanceof Failure) return null;
     if (read === null || !isInEffect(read.stored.spec, change)) return true;
-    const hasNewFailure = read.tasks.some((task) => !previousTaskIds.has(task.id) && hasFailed(task));
-    const isHealthy = getRolloutStatus(read).isReached && !hasNewFailure;
-    return isHealthy || wouldRemoveOnlyUnhealthy(read, change.replicas) || null;
+    // A crash loop passes through states that look safe, so only one that lasts counts.
+    const state = listLiveTasks(read)
+      .map((task) => `${task.id} ${task.state} ${task.nodeId}`)
+      .sort()
+      .join();
+    if (state !== observed.state) observed = { state, sinceMs: run.clock.monotonicMs() };
+    const unchangedMs = run.clock.monotonicMs() - observed.sinceMs;
+    if (unchangedMs < defaultStableMs) return null;
+    if (!getRolloutStatus(read).isReached) return wouldRemoveOnlyUnhealthy(read, change.replicas) || null;
+    return listNewFailures(read, previousTaskIds).length === 0 || unchangedMs >= stableAfterFailureMs || null;
   };
   const deadline = computeDeadline(run.clock, run.clock.now(), scaleDownWaitSeconds);
   return (await waitFor(run, poll, { deadline, intervalMs: pollIntervalMs })) !== null;
@@ -93,7 +109,7 @@ export const moveTask = async (
   updateStep: UpdateStep,
 ): Promise<string[]> => {
   const { clusterId, serviceId, name, change, deadlineSeconds } = move;
-  const before = await deps.services.one(clusterId, serviceId);
+  const before = await retryRead(run, () => deps.services.one(clusterId, serviceId));
   if (!before) return [];
   const previousTaskIds = new Set(before.tasks.map(({ id }) => id));
   const deadline = computeDeadline(run.clock, run.clock.now(), deadlineSeconds);
@@ -106,8 +122,9 @@ export const moveTask = async (
   };
   const result = await scaleUp().catch(catchFailure);
   const isRunning = result !== null && !(result instanceof Failure);
-  const cause = result instanceof Failure ? result.message : 'its extra task does not run';
-  if (!isRunning && !(await waitUntilSafeToScaleDown(deps, run, move, previousTaskIds)))
+  const isHealthy = isRunning && listNewFailures(result, previousTaskIds).length === 0;
+  const cause = result instanceof Failure ? result.message : 'its extra task does not keep running';
+  if (!isHealthy && !(await waitUntilSafeToScaleDown(deps, run, move, previousTaskIds)))
     throw new Failure(
       'REPLACEMENT_FAILED',
       `${name} keeps its extra replica, because Swarm would remove a healthy task instead: ${cause}`,
@@ -124,6 +141,5 @@ export const moveTask = async (
         )
       : result;
   if (result === null) return [];
-  const failed = result.tasks.filter((task) => !previousTaskIds.has(task.id) && hasFailed(task));
-  return summarizeTaskErrors(result.service, failed, () => false);
+  return summarizeTaskErrors(result.service, listNewFailures(result, previousTaskIds), () => false);
 };

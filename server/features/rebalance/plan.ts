@@ -107,15 +107,15 @@ export const findUnevenServices = async (
     deps.workload.readImpactState(clusterId, nodes, []),
     deps.services.all(clusterId),
   ]);
-  const placements = await buildClusterModel(state);
+  const specModel = await buildClusterModel(state);
   const candidates = services.filter(
     ({ id, mode, replicas }) =>
       mode === 'REPLICATED' && (replicas ?? 0) > 1 && (serviceIds?.includes(id) ?? true),
   );
   const uneven = (
     await mapInSlices(candidates, (service) => {
-      const found = placements.services.get(service.id);
-      const spread = found ? getSpread(placements, found, service) : [];
+      const found = specModel.services.get(service.id);
+      const spread = found ? getSpread(specModel, found, service) : [];
       const { moves } = predictMoves(spread);
       return found && moves > 0 ? [{ spec: found.spec, spread, moves }] : [];
     })
@@ -149,7 +149,7 @@ export const findUnevenServices = async (
 const maxListedNodes = 5;
 
 /** Returns a text such as `w1: 3, w2: 1`, fullest nodes first. */
-export const formatSpread = (spread: readonly NodeSpread[]): string => {
+const formatSpread = (spread: readonly NodeSpread[]): string => {
   const used = spread.filter(({ tasks }) => tasks > 0).toSorted((a, b) => b.tasks - a.tasks);
   const listed = used.slice(0, maxListedNodes).map(({ hostname, tasks }) => `${hostname}: ${tasks}`);
   const more = used.length - listed.length;

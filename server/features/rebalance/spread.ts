@@ -58,7 +58,7 @@ const findDestination = (nodes: readonly NodeSpread[]): NodeSpread | undefined =
 };
 
 /** Returns the spread after one move, or null unless it improves whichever task Swarm removes. */
-export const predictMove = (nodes: readonly NodeSpread[]): NodeSpread[] | null => {
+const predictMove = (nodes: readonly NodeSpread[]): NodeSpread[] | null => {
   const destination = findDestination(nodes);
   if (!destination) return null;
   const scaledUp = addTasks(nodes, destination, 1);

@@ -35,6 +35,8 @@ export type WorkloadCheck = {
 export const pollIntervalMs = 500;
 /** Docker's default period for monitoring the tasks of an update. */
 export const defaultStableMs = 5_000;
+/** A task that follows failed ones may only be between two crashes until it has run this long. */
+export const stableAfterFailureMs = 30_000;
 /** A task may be pending for a while until the task that it replaces has freed its resources. */
 const pendingTimeoutMs = 30_000;
 const minWaitAfterRestartSeconds = 120;
@@ -183,12 +185,10 @@ export const awaitWorkload = async (
 export const warnOfPendingReplacements = async (
   deps: WorkloadDeps,
   run: Run,
-  check: Omit<WorkloadCheck, 'node'>,
+  check: WorkloadCheck,
 ): Promise<void> => {
   if (check.baseline.length === 0) return;
-  const shortfalls = await createWorkloadCheck(deps, run, { ...check, node: 'LEAVING' })().catch(
-    catchFailure,
-  );
+  const shortfalls = await createWorkloadCheck(deps, run, check)().catch(catchFailure);
   if (shortfalls instanceof Failure)
     run.warn({
       code: 'WORKLOAD_UNKNOWN',

@@ -14,6 +14,7 @@ import type { ServiceRead } from '../services/read.ts';
 import { getRolloutStatus } from '../services/rollout-status.ts';
 import type { SwarmState } from '../services/state.ts';
 import { canRemoveNow, removeTemporary } from '../services/write-temporary.ts';
+import { stableAfterFailureMs } from './await-workload.ts';
 import { canUnpin } from './pins.ts';
 
 const actionName = 'removeTemporaryChanges';
@@ -21,11 +22,20 @@ const intervalMs = 5_000;
 /** Keeps a removal that always fails from filling the audit log. */
 const retryAfterFailureMs = 600_000;
 
-type CleanUpDeps = Pick<ServicesDeps, 'clusters' | 'services'> & { operations: () => Operations };
+type CleanUpDeps = Pick<ServicesDeps, 'clusters' | 'services'> &
+  Pick<ClusterDeps, 'clock'> & { operations: () => Operations };
+
+/** While a task does not run, or runs only between two crashes, Swarm could remove a healthy one instead. */
+const isSafeToScaleDown = (read: ServiceRead, now: Date): boolean => {
+  const { isReached, running } = getRolloutStatus(read);
+  return (
+    isReached && running.every(({ stateAt }) => now.getTime() - Date.parse(stateAt) >= stableAfterFailureMs)
+  );
+};
 
 /** An unknown operation may belong to another Skep server, so its changes stay. */
 const listRemovable = async (
-  { clusters, operations }: CleanUpDeps,
+  { clusters, operations, clock }: CleanUpDeps,
   clusterId: string,
   read: ServiceRead,
 ): Promise<TemporaryChange[]> => {
@@ -34,11 +44,10 @@ const listRemovable = async (
     const owner = await operations().find(change.operationId);
     if (!owner || !isFinal(owner.state) || owner.clusterId !== clusterId || !canRemoveNow(read, change))
       continue;
-    // While a task does not run, scaling down could remove a healthy one instead.
     if (
       change.kind === 'REPLICA' &&
       isInEffect(read.stored.spec, change) &&
-      !getRolloutStatus(read).isReached
+      !isSafeToScaleDown(read, clock.now())
     )
       continue;
     if (change.kind !== 'PIN' || canUnpin(clusters, clusterId, change.nodeId, read)) removable.push(change);
@@ -64,7 +73,7 @@ export const removeTemporaryChangesAction = (deps: ServicesDeps & CleanUpDeps) =
 
 /** @returns a function that stops it. */
 export const startCleanUp = (
-  deps: CleanUpDeps & Pick<ClusterDeps, 'clock' | 'log'> & { state: SwarmState },
+  deps: CleanUpDeps & Pick<ClusterDeps, 'log'> & { state: SwarmState },
 ): (() => Promise<void>) => {
   const { clusters, state, operations, clock, log } = deps;
   const retryAtMs = new Map<string, number>();

@@ -16,7 +16,7 @@ import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
-import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { hasLeft } from '../membership/cleanup.ts';
 import type { MembershipDeps } from '../membership/join.ts';
 import { awaitDown, leaveHost } from '../membership/leave.ts';
@@ -26,40 +26,31 @@ import {
   mayStillRunWarning,
   removeNode,
 } from '../membership/remove.ts';
-import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
-import {
-  inRequestOrder,
-  type NodesPlan,
-  nodesInputSchema,
-  requireNodes,
-  resolveNodes,
-  toNamedNodeTargets,
-} from '../nodes/plan.ts';
+import { awaitEmpty } from '../nodes/empty.ts';
+import { inRequestOrder, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
 import { releaseServiceLocks } from '../services/write-temporary.ts';
-import { createTaskProgress, type DrainDeps, deadlineSecondsSchema } from './drain.ts';
-import { type GracefulPlan, startDrain } from './graceful.ts';
-import { validateDrain } from './plan-moves.ts';
+import {
+  createTaskProgress,
+  type DrainDeps,
+  type DrainPlan,
+  drainInputSchema,
+  forEachNodeInTurn,
+} from './drain-plan.ts';
+import { startDrain } from './graceful.ts';
 import { requireReplacements } from './require-replacements.ts';
+import { revertDrain } from './revert-drain.ts';
+import { validateDrain, withQuorumImpact } from './validate-drain.ts';
 
-const inputSchema = nodesInputSchema.extend({
-  force: optional(z.boolean(), false),
-  deadlineSeconds: deadlineSecondsSchema,
-  graceful: optional(z.boolean(), false),
-});
-type Plan = NodesPlan &
-  GracefulPlan & {
-    force: boolean;
-    /** The deadline of each node's drain, counted from the start of that drain. */
-    deadlineSeconds: number;
-    /** Each node's availability at validation, by node id. A cancelled drain restores it. */
-    earlier: Record<string, Availability>;
-    /** The hosts that will leave through their agents, as of validation. */
-    leaving: string[];
-  };
+const inputSchema = drainInputSchema.extend({ force: optional(z.boolean(), false) });
+type Plan = DrainPlan & {
+  force: boolean;
+  /** The hosts that will leave through their agents, as of validation. */
+  leaving: string[];
+};
 
 /**
  * Determines which steps apply to a node.
@@ -128,14 +119,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
           target: id,
         })),
       ],
-      impact: roles.impact && {
-        ...preview.impact,
-        managersBefore: roles.impact.managersBefore,
-        managersAfter: roles.impact.managersAfter,
-        reachableAfter: roles.impact.reachableAfter,
-        toleratesBefore: roles.impact.toleratesBefore,
-        toleratesAfter: roles.impact.toleratesAfter,
-      },
+      impact: roles.impact && withQuorumImpact(preview.impact, roles.impact),
     };
   };
 
@@ -186,9 +170,9 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     });
     if (restored) return restored;
     if (!run.cancel.aborted) await requireReplacements(deps, run, plan, { node, earlier, deadline });
-    if (!run.cancel.aborted) return null;
-    if (earlier !== 'DRAIN') await restoreAvailability(deps, run, plan.clusterId, id, earlier);
-    return `${hostname} is ${earlier} again`;
+    return run.cancel.aborted
+      ? revertDrain(deps, run, { clusterId: plan.clusterId, id, hostname, earlier })
+      : null;
   };
 
   const demote = async (
@@ -261,14 +245,14 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     input: inputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async (
-      { force, deadlineSeconds: seconds, graceful, ...nodes },
+      { force, deadlineSeconds, graceful, ...nodes },
       requester,
     ): Promise<ResolvedAction<Plan>> => {
       const resolved = resolveNodes(
         deps.find,
         nodes,
         requester,
-        { force, graceful, deadlineSeconds: seconds, earlier: {}, leaving: [] },
+        { force, graceful, deadlineSeconds, earlier: {}, leaving: [] },
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
         { allowPrefix: false },
       );
@@ -291,7 +275,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       const order = sortForDemotion(inRequestOrder(first.nodes, plan.nodeIds)).map(({ id }) => id);
       run.operation.targets.sort((a, b) => order.indexOf(a.id ?? '') - order.indexOf(b.id ?? ''));
       const progress = createTaskProgress(run);
-      await run.forEachTarget(async (target) => {
+      await forEachNodeInTurn(run, async (target) => {
         const { id } = target;
         if (id !== null) await decommissionNode(run, plan, target, id, (left) => progress(id, left));
       });

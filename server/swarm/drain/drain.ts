@@ -9,53 +9,24 @@ import { skipTarget } from '../../operations/skip-targets.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { Availability } from '../clusters/observe/observation.ts';
-import type { DrainGuards } from '../nodes/drain-guards.ts';
-import { awaitEmpty, restoreAvailability } from '../nodes/empty.ts';
-import {
-  type NodesPlan,
-  nodesInputSchema,
-  requireNodes,
-  resolveNodes,
-  toNamedNodeTargets,
-} from '../nodes/plan.ts';
-import type { FindNodes } from '../nodes/reference.ts';
+import { awaitEmpty } from '../nodes/empty.ts';
+import { requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import { releaseServiceLocks } from '../services/write-temporary.ts';
 import { warnOfPendingReplacements } from './await-workload.ts';
-import { type GracefulDeps, type GracefulPlan, startDrain } from './graceful.ts';
-import { validateDrain } from './plan-moves.ts';
+import {
+  createTaskProgress,
+  type DrainDeps,
+  type DrainPlan,
+  drainInputSchema,
+  forEachNodeInTurn,
+} from './drain-plan.ts';
+import { startDrain } from './graceful.ts';
+import { revertDrain } from './revert-drain.ts';
+import { validateDrain } from './validate-drain.ts';
 
-export const deadlineSecondsSchema = optional(z.number().int().min(1).max(86_400), 600);
-
-const inputSchema = nodesInputSchema.extend({
-  deadlineSeconds: deadlineSecondsSchema,
-  parallel: optional(z.boolean(), false),
-  graceful: optional(z.boolean(), false),
-});
-type Plan = NodesPlan &
-  GracefulPlan & {
-    deadlineSeconds: number;
-    parallel: boolean;
-    /** Each node's availability at validation, by node id. Cancelling restores it. */
-    earlier: Record<string, Availability>;
-  };
-
-export type DrainDeps = GracefulDeps & { find: FindNodes; guards: DrainGuards };
-
-/** Reports progress as the number of ended tasks, out of all that the nodes had when first read. */
-export const createTaskProgress = (run: Run) => {
-  const nodes = new Map<string, { initial: number; left: number }>();
-  return (nodeId: string, left: number): void => {
-    const before = nodes.get(nodeId);
-    nodes.set(nodeId, { initial: Math.max(left, before?.initial ?? 0), left });
-    const all = [...nodes.values()];
-    const total = all.reduce((sum, { initial }) => sum + initial, 0);
-    const done = total - all.reduce((sum, node) => sum + node.left, 0);
-    const { progress } = run.operation;
-    if (progress?.done !== done || progress.total !== total) run.progress({ done, total, unit: 'tasks' });
-  };
-};
+const inputSchema = drainInputSchema.extend({ parallel: optional(z.boolean(), false) });
+type Plan = DrainPlan & { parallel: boolean };
 
 export const drainNodesAction = (deps: DrainDeps) => {
   const { change, workload, clock } = deps;
@@ -99,9 +70,10 @@ export const drainNodesAction = (deps: DrainDeps) => {
         clusterId,
         nodeId,
         baseline: plan.baselines?.[nodeId] ?? [],
+        node: 'LEAVING',
       });
-    if (earlier !== 'DRAIN') await restoreAvailability(deps, run, clusterId, nodeId, earlier);
-    skipTarget(target, `cancelled; ${target.name} is ${earlier} again`);
+    const reverted = await revertDrain(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier });
+    skipTarget(target, `cancelled; ${reverted}`);
   };
 
   return defineAction({
@@ -110,11 +82,11 @@ export const drainNodesAction = (deps: DrainDeps) => {
     input: inputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async (
-      { deadlineSeconds: seconds, parallel, graceful, ...nodes },
+      { deadlineSeconds, parallel, graceful, ...nodes },
       requester,
     ): Promise<ResolvedAction<Plan>> =>
       resolveNodes(deps.find, nodes, requester, {
-        deadlineSeconds: seconds,
+        deadlineSeconds,
         parallel,
         graceful,
         earlier: {},
@@ -158,12 +130,11 @@ export const drainNodesAction = (deps: DrainDeps) => {
         const tasks = await workload.ofNode(plan.clusterId, id).catch(() => []);
         progress(id, tasks.filter(hasNotEnded).length);
       }
-      await run.forEachTarget(
-        async (target) => {
-          if (target.id !== null) await drainNode(run, plan, target, target.id, progress);
-        },
-        { parallel: plan.parallel },
-      );
+      const drainTarget = async (target: Target): Promise<void> => {
+        if (target.id !== null) await drainNode(run, plan, target, target.id, progress);
+      };
+      if (plan.parallel) await run.forEachTarget(drainTarget, { parallel: true });
+      else await forEachNodeInTurn(run, drainTarget);
     },
   });
 };

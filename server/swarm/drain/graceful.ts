@@ -10,7 +10,7 @@ import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { removeAllTemporary, retryRead } from '../services/remove-temporary.ts';
 import { addTemporary } from '../services/write-temporary.ts';
-import type { WorkloadDeps } from './await-workload.ts';
+import { type WorkloadDeps, warnOfPendingReplacements } from './await-workload.ts';
 import {
   type Baseline,
   type BaselineDeps,
@@ -82,7 +82,7 @@ const moveAndDrain = async (
   }
   // Only now can no further task arrive on the node.
   const { moved } = await planAndPin();
-  const services = await selectServices(deps, run, plan, node, moved);
+  const services = await selectServicesToMove(deps, run, plan, node, moved);
   if (services.length > 0)
     await run.step('move tasks', nodeId, (updateStep) =>
       moveTasks(deps, run, { clusterId, nodeId, services, deadline }, updateStep),
@@ -91,7 +91,7 @@ const moveAndDrain = async (
 };
 
 /** After a restart, the services that have their exclusion may have no task on the node any more. */
-const selectServices = async (
+const selectServicesToMove = async (
   deps: GracefulDeps,
   run: Run,
   plan: GracefulPlan,
@@ -115,10 +115,10 @@ const selectServices = async (
  * Removes the exclusions before it activates the node, because Swarm would otherwise stop the remaining tasks at once.
  * @returns the state that the node is left in, in words.
  */
-const restore = async (
+const restoreNodeAndServices = async (
   deps: GracefulDeps,
   run: Run,
-  clusterId: string,
+  { clusterId, baselines }: GracefulPlan,
   { node, earlier }: Pick<DrainStart, 'node' | 'earlier'>,
 ): Promise<string> => {
   const leftovers = await run.step('restore services', node.id, () =>
@@ -132,6 +132,9 @@ const restore = async (
   }
   const [current] = requireNodes(await retryRead(run, () => deps.change.readForChange(clusterId)), [node.id]);
   if (current?.availability !== earlier) await restoreAvailability(deps, run, clusterId, node.id, earlier);
+  // Swarm does not bring back a task that has already stopped, and its replacement may keep failing.
+  const baseline = (baselines?.[node.id] ?? []).filter(({ isGlobal }) => !isGlobal);
+  await warnOfPendingReplacements(deps, run, { clusterId, nodeId: node.id, baseline, node: 'BACK' });
   return `${node.hostname} is ${earlier} again`;
 };
 
@@ -145,7 +148,7 @@ export const failAndRestore = async (
 ): Promise<never> => {
   plan.moveFailures = { ...plan.moveFailures, [start.node.id]: toFailureInfo(failure) };
   await run.persist();
-  const outcome = await restore(deps, run, plan.clusterId, start).catch(catchFailure);
+  const outcome = await restoreNodeAndServices(deps, run, plan, start).catch(catchFailure);
   const state =
     outcome instanceof Failure ? `${start.node.hostname} could not be restored: ${outcome.message}` : outcome;
   throw new Failure(failure.code, `${failure.message}; ${state}`, failure.hint);
@@ -178,7 +181,7 @@ export const startDrain = async (
     const failure = await moveAndDrain(deps, run, plan, start).catch(catchFailure);
     if (failure) return failAndRestore(deps, run, plan, start, failure);
   }
-  if (run.cancel.aborted) return restore(deps, run, clusterId, start);
+  if (run.cancel.aborted) return restoreNodeAndServices(deps, run, plan, start);
   await removeAllTemporary(deps, run, clusterId, isExclusionOf(node.id));
   return null;
 };

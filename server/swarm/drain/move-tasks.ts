@@ -22,19 +22,16 @@ export type MoveRequest = { clusterId: string; nodeId: string; services: Baselin
 const hasTaskOn = ({ tasks }: ServiceRead, nodeId: string): boolean =>
   tasks.some((task) => task.nodeId === nodeId && ['READY', 'RUNNING'].includes(task.desiredState));
 
-const replacementFailed = (name: string | undefined, message: string): Failure =>
+const toReplacementFailure = (name: string | undefined, message: string): Failure =>
   new Failure('REPLACEMENT_FAILED', message, name ? `see its tasks: skep service ps ${name}` : null);
 
-const describeFailedUpdate = (
-  { service, tasks }: ServiceRead,
-  knownTaskIds: ReadonlySet<string>,
-): Failure => {
+const toUpdateFailure = ({ service, tasks }: ServiceRead, knownTaskIds: ReadonlySet<string>): Failure => {
   const causes = summarizeTaskErrors(
     service,
     tasks.filter(({ id }) => !knownTaskIds.has(id)),
     () => false,
   ).join(', ');
-  return replacementFailed(
+  return toReplacementFailure(
     service.name,
     `a replacement task of ${service.name} failed: ${causes || service.updateStatus?.message}`,
   );
@@ -72,11 +69,11 @@ export const moveTasks = async (
     const { name, updateStatus } = read.service;
     const known = knownTaskIds.get(serviceId);
     if (isInEffect(read.stored.spec, change)) {
-      if (isUpdatePaused(read)) throw describeFailedUpdate(read, known ?? new Set());
+      if (isUpdatePaused(read)) throw toUpdateFailure(read, known ?? new Set());
       if (hasTaskOn(read, nodeId)) return `${name} still has tasks on the node`;
       return isUpdateRunning(read) ? `${name} is being updated` : null;
     }
-    if (known && updateStatus?.state.startsWith('rollback')) throw describeFailedUpdate(read, known);
+    if (known && updateStatus?.state.startsWith('rollback')) throw toUpdateFailure(read, known);
     if (known) {
       const message = `a change outside Skep removed the temporary constraint of ${name}`;
       run.warn({ code: 'TEMPORARY_CHANGE_REMOVED', message, target: serviceId });
@@ -119,7 +116,10 @@ export const moveTasks = async (
     }
     const failed = shortfalls.filter(({ hasFailed }) => hasFailed);
     if (failed.length > 0)
-      throw replacementFailed(failed[0]?.name, `replacement tasks do not start: ${formatShortfalls(failed)}`);
+      throw toReplacementFailure(
+        failed[0]?.name,
+        `replacement tasks do not start: ${formatShortfalls(failed)}`,
+      );
     for (const { id } of shortfalls) if (knownTaskIds.has(id)) reasons.delete(id);
     const waiting = [
       ...shortfalls,
@@ -131,9 +131,10 @@ export const moveTasks = async (
     return null;
   };
 
-  const until = extendAfterRestart(run, deadline);
-  if (!(await waitFor(run, poll, { deadline: until, intervalMs: pollIntervalMs })))
-    throw replacementFailed(
+  if (
+    !(await waitFor(run, poll, { deadline: extendAfterRestart(run, deadline), intervalMs: pollIntervalMs }))
+  )
+    throw toReplacementFailure(
       [...unfinished][0]?.name,
       `the tasks did not move before the deadline: ${status}`,
     );

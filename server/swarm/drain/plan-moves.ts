@@ -1,6 +1,5 @@
 // Decides for each service on a node what a graceful drain does with it: move it, pin it, or leave it to the drain.
 import type { Actor } from '../../audit/actor.ts';
-import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import type { ServiceImpact } from '../../operations/service-impact.ts';
 import { mergeGuards } from '../../operations/validation.ts';
@@ -10,7 +9,6 @@ import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { computeImpact } from '../nodes/impact/impact.ts';
 import { disposableLabel } from '../nodes/impact/local-data.ts';
 import type { ImpactState } from '../nodes/impact/state.ts';
-import { previewDrain, previewRoll } from '../nodes/preview.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import type { ServiceRead } from '../services/read.ts';
 import {
@@ -41,7 +39,7 @@ export type MovesRequest = {
   batches: readonly (readonly NodeObservation[])[];
 };
 
-const maxConcurrentReads = 8;
+export const maxConcurrentReads = 8;
 
 const toLocalDataGuard = ({ name, localData }: ServiceImpact, obstacle: string): Guard => ({
   guard: 'LOCAL_DATA',
@@ -85,19 +83,7 @@ const readState = async (
       'try again',
     );
   }
-  // The tasks of jobs are not listed with the others, because their desired state is not running.
-  const listedIds = new Set(state.tasks.map(({ serviceId }) => serviceId));
-  const jobIds = new Set(
-    state.services.flatMap(({ id, mode }) => (mode === 'REPLICATED_JOB' && !listedIds.has(id) ? [id] : [])),
-  );
-  const tasks = [...state.tasks];
-  for (const nodeId of jobIds.size > 0 ? nodeIds : [])
-    for (const { serviceId, slot, state: taskState } of (
-      await deps.workload.ofNode(clusterId, nodeId)
-    ).filter(hasNotEnded))
-      if (jobIds.has(serviceId ?? ''))
-        tasks.push({ serviceId, nodeId, slot, state: taskState, nanoCpus: 0, memoryBytes: 0 });
-  return { ...state, tasks };
+  return state;
 };
 
 type Candidate = { read: ServiceRead; denial: Failure | null };
@@ -131,19 +117,20 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
 
   const planService = async (impact: ServiceImpact, nodeIds: ReadonlySet<string>): Promise<void> => {
     const { serviceId, name, mode, isTied, localData } = impact;
-    // Swarm lets the task of a job finish on a drained node.
-    const staysBehind = isTied || mode !== 'REPLICATED';
-    const hasData =
-      localData.length > 0 && (!staysBehind || (purpose === 'DECOMMISSION' && mode === 'REPLICATED'));
-    if (mode !== 'REPLICATED' || isTied) {
-      if (hasData) moves.guards.push(toLocalDataGuard(impact, ''));
-      if (mode === 'REPLICATED_JOB' && !moves.plain.includes(serviceId)) {
-        moves.plain.push(serviceId);
-        const message = `the drain waits until the job ${name} ends, because moving it would run the job again`;
-        moves.warnings.push({ code: 'NOT_GRACEFUL', message, target: serviceId });
-      }
-      if (mode === 'REPLICATED' && purpose === 'DECOMMISSION')
-        moves.guards.push({ guard: 'WORKLOAD_INCOMPLETE', message: `${name} can run on no other node` });
+    if (mode !== 'REPLICATED') return;
+    const hasData = localData.length > 0;
+    // A service that is tied to the node stops with it, which is expected only if the node is known to return.
+    if (isTied) {
+      if (purpose === 'MAINTENANCE') return;
+      if (hasData && purpose === 'DECOMMISSION') moves.guards.push(toLocalDataGuard(impact, ''));
+      const advice =
+        purpose === 'DRAIN'
+          ? '; to stop it only until its node is back, use: skep maintenance roll --graceful'
+          : '';
+      moves.guards.push({
+        guard: 'WORKLOAD_INCOMPLETE',
+        message: `${name} can run on no other node${advice}`,
+      });
       return;
     }
     if (!candidates.has(serviceId))
@@ -188,28 +175,4 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     await Promise.all(services.map((impact) => planService(impact, new Set(nodeIds))));
   }
   return { ...moves, guards: mergeGuards(moves.guards) };
-};
-
-/** Returns the preview of a plain or graceful drain, and the guards of a graceful one. */
-export const validateDrain = async (
-  deps: WorkloadDeps,
-  request: MovesRequest,
-  graceful: boolean,
-): Promise<Required<ValidationResult>> => {
-  const { clusterId, nodes, batches, purpose } = request;
-  const moves = graceful ? await planMoves(deps, request) : null;
-  const options = moves
-    ? { graceful, plainServiceIds: new Set(moves.plain), pinnedServiceIds: new Set(moves.pinned) }
-    : {};
-  const { impact, warnings } =
-    purpose === 'MAINTENANCE'
-      ? await previewRoll(
-          deps.workload,
-          clusterId,
-          nodes,
-          batches.map((batch) => [...batch]),
-          options,
-        )
-      : await previewDrain(deps.workload, clusterId, nodes, batches.flat(), options);
-  return { impact, warnings: [...warnings, ...(moves?.warnings ?? [])], guards: moves?.guards ?? [] };
 };

@@ -9,7 +9,7 @@ import type { Availability, NodeObservation } from '../clusters/observe/observat
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import { setAvailability } from './availability.ts';
 import type { NodeUpdater } from './change.ts';
-import { hasNotEnded, type Task } from './tasks.ts';
+import { hasNotEnded, isActiveJobTask, type Task } from './tasks.ts';
 import type { WorkloadReader } from './workload.ts';
 
 export type EmptyDeps = { change: NodeUpdater; read: ClusterReader; workload: WorkloadReader; clock: Clock };
@@ -20,6 +20,7 @@ export type DrainResult = 'EMPTY' | 'CANCELLED';
 const pollIntervalMs = 500;
 /** A failure names at most this many tasks, but counts all of them. */
 const maxNamedTasks = 10;
+const jobsLeftDetail = 'only jobs are left, which Swarm lets run to their end';
 
 /** Restores the availability that the node had before the operation. */
 export const restoreAvailability = (
@@ -105,6 +106,7 @@ export const awaitEmpty = (
         if (snapshot.left.length > 0) {
           const isDown = status.state !== 'READY';
           if (isDown) setDetail(`${hostname} is down; its tasks can end only when it is back`);
+          else if (snapshot.left.every(isActiveJobTask)) setDetail(jobsLeftDetail);
           else if (wasDown) setDetail(`${hostname} is back; its tasks are ending`);
           wasDown ||= isDown;
           return null;
@@ -132,9 +134,10 @@ const createDeadlineFailure = async (
       'check the node, then try again',
     );
   const { node, left } = last;
+  const hasOnlyJobs = left.every(isActiveJobTask);
   return new Failure(
     'DRAIN_DEADLINE',
-    `${node.hostname} stays in drain with ${left.length} tasks left: ${await formatTasks(deps, clusterId, left)}`,
-    `run it again to keep waiting, check why the tasks do not stop, or run: skep node update --availability active ${node.hostname}`,
+    `${node.hostname} stays in drain with ${left.length} tasks left: ${await formatTasks(deps, clusterId, left)}${hasOnlyJobs ? `; ${jobsLeftDetail}` : ''}`,
+    `run it again to keep waiting, ${hasOnlyJobs ? '' : 'check why the tasks do not stop, '}or run: skep node update --availability active ${node.hostname}`,
   );
 };

@@ -107,3 +107,6 @@ const endedStates: ReadonlySet<string> = new Set([
 
 /** Whether the task is, or may be, still running. Only the observed state counts, never the desired state. */
 export const hasNotEnded = ({ state }: { state: string }): boolean => !endedStates.has(state);
+
+/** Only the tasks of jobs have the desired state COMPLETE. A drain does not stop them. */
+export const isActiveJobTask = (task: Task): boolean => task.desiredState === 'COMPLETE' && hasNotEnded(task);

@@ -903,6 +903,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'HOSTS_SKEP',
     'DRAIN_DEADLINE',
     'ALREADY_DRAINED',
+    'JOB_RUNNING',
     'REPLACEMENTS_PENDING',
     'LOCAL_DATA',
     'WORKLOAD_INCOMPLETE',

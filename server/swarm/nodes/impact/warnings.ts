@@ -73,15 +73,28 @@ export const warnAboutUnchecked = (analysis: ImpactAnalysis): Warning[] => {
 /** Returns the impact and the warnings of a drain. */
 export const toPreview = (
   analysis: ImpactAnalysis,
-  { graceful = false, pinnedServiceIds }: DrainOptions = {},
+  { graceful = false, pinnedServiceIds, plainServiceIds }: DrainOptions = {},
 ): { impact: Impact; warnings: Warning[] } => {
   const withGap = analysis.services.filter(hasGap);
   const pinned = getNames(withGap.filter(({ serviceId }) => pinnedServiceIds?.has(serviceId)));
   const moving = getNames(withGap.filter(({ serviceId }) => !pinnedServiceIds?.has(serviceId)));
   const stopping = getNames(analysis.services.filter((item) => isGlobal(item) && item.minRunning === 0));
+  // With start-first, two tasks would share the local data at the next update.
+  const [stateless] = getNames(
+    withGap.filter(
+      (item) =>
+        moving.includes(item.name) &&
+        item.localData.length === 0 &&
+        !isUnplaceable(item) &&
+        !plainServiceIds?.has(item.serviceId),
+    ),
+  );
+  const startFirstAdvice = stateless
+    ? `. To start the new task first, run: skep service update --update-order start-first ${stateless}`
+    : '';
   const gapAdvice = graceful
-    ? 'To start the new task first, run: skep service update --update-order start-first SERVICE'
-    : 'A graceful drain (--graceful) moves tasks by their update policy';
+    ? startFirstAdvice
+    : '. A graceful drain (--graceful) moves tasks by their update policy';
   const dataAdvice = graceful ? 'Move the data first' : 'A graceful drain (--graceful) refuses that';
   return {
     impact: toImpact(analysis),
@@ -90,7 +103,7 @@ export const toPreview = (
       ...warnIfAny(
         'SERVICE_GAP',
         moving,
-        `all running tasks of ${formatNames(moving)} are on these nodes; the services pause, because a new task starts only after the old one has stopped. ${gapAdvice}`,
+        `all running tasks of ${formatNames(moving)} are on these nodes; the services pause, because a new task starts only after the old one has stopped${gapAdvice}`,
       ),
       ...warnIfAny(
         'SERVICE_GAP',

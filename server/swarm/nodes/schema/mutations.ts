@@ -24,7 +24,7 @@ operationMutation('setNodeAvailability', {
 operationMutation('drainNodes', {
   permission: 'node:availability',
   description:
-    'Drains nodes, one at a time, and waits until all their tasks have ended. At the deadline it fails with DRAIN_DEADLINE and names the remaining tasks; the node stays in drain. If you cancel, the current node gets its earlier availability back and the rest are skipped. Warnings: ALREADY_DRAINED, LOCAL_DATA, REPLACEMENTS_PENDING (names the services whose new tasks do not run yet). Guards: LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP. With `graceful` also the guards LOCAL_DATA and WORKLOAD_INCOMPLETE, the warning NOT_GRACEFUL, and the codes REPLACEMENT_FAILED, UPDATE_PAUSED and NOT_ALLOWED.',
+    'Drains nodes, one at a time, and waits until all their tasks have ended. At the deadline it fails with DRAIN_DEADLINE and names the remaining tasks; the node stays in drain. If you cancel, the current node gets its earlier availability back and the rest are skipped. Warnings: ALREADY_DRAINED, JOB_RUNNING, LOCAL_DATA, REPLACEMENTS_PENDING (names the services whose new tasks do not run yet). Guards: LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP. With `graceful` also the guards LOCAL_DATA and WORKLOAD_INCOMPLETE, the warning NOT_GRACEFUL, and the codes REPLACEMENT_FAILED, UPDATE_PAUSED and NOT_ALLOWED.',
   fields: (t) => ({
     ...nodesFields(t),
     deadlineSeconds: t.int({

@@ -96,18 +96,36 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     expect(nodeIds).toEqual([lab.ids[1], lab.ids[1]]);
   });
 
-  it('reports a pin that docker removed', async () => {
+  it('explains a pinned service by the maintenance, and reports a pin that docker removed', async () => {
     const spec = await lab.create('db', [1], { container: localVolume });
     const id = await lab.start(
       'rollMaintenance',
       toInput({ nodes: [lab.ids[1]], graceful: true, proceed: 'GO_AHEAD' }),
     );
     await lab.waitForStep(id, 'go-ahead');
+    await until(async () => {
+      const { problems } = await lab.system.graphql('{ problems { nextStep { command } } }');
+      return problems.some(({ nextStep }: any) => nextStep.command === 'skep maintenance show');
+    }, 'the problem of db points to the maintenance');
     await lab.updateWithDocker('db', (next) => Object.assign(next, spec));
     await proceed(id);
     expect((await lab.finish(id)).warnings).toContainEqual(
       expect.objectContaining({ code: 'TEMPORARY_CHANGE_REMOVED' }),
     );
+  });
+
+  it('reports a node that docker activated, and leaves it drained if docker drains it again', async () => {
+    const id = await lab.start('rollMaintenance', toInput({ nodes: [lab.ids[1]], proceed: 'GO_AHEAD' }));
+    await lab.waitForStep(id, 'go-ahead', 'is drained');
+    await lab.setAvailability(1, 'active');
+    await lab.waitForStep(id, 'go-ahead', 'may run tasks again');
+    await lab.setAvailability(1, 'drain');
+    await lab.cancel(id);
+    expect(await lab.finish(id)).toMatchObject({
+      state: 'CANCELLED',
+      warnings: [{ code: 'NOT_DRAINED' }, { code: 'CHANGED_SINCE' }],
+    });
+    expect(await lab.getAvailabilities()).toEqual(['active', 'drain', 'active']);
   });
 
   it('refuses a service with local data on several nodes', async () => {

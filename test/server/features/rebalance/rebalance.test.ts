@@ -107,21 +107,33 @@ describe(`rebalanceCluster, ${enginesLabel}`, () => {
     expect({ Mode, Labels }).toEqual({ Mode: { Replicated: { Replicas: 3 } }, Labels: {} });
   });
 
-  it.skipIf(engines.kind !== 'real')(
-    'keeps the healthy tasks if the new one crashes on the other nodes',
-    async () => {
+  it.skipIf(engines.kind !== 'real').each([
+    { crash: 'exit 3', deadlineSeconds: 600, cause: /\b3\b/ },
+    { crash: '{ sleep 3; exit 3; }', deadlineSeconds: 8, cause: /back at 3 replicas/ },
+  ])(
+    'keeps the healthy tasks if the new one crashes on the other nodes with $crash',
+    async ({ crash, deadlineSeconds, cause }) => {
       const command = [
         'sh',
         '-c',
-        `[ $NODE = ${manager.hostname} ] || exit 3; trap "exit 0" TERM; sleep 86400 & wait`,
+        `[ $NODE = ${manager.hostname} ] || ${crash}; trap "exit 0" TERM; sleep 86400 & wait`,
       ];
       await createUnevenServices(manager, [
-        { name: 'picky', replicas: 3, command, container: { Env: ['NODE={{.Node.Hostname}}'] } },
+        {
+          name: 'picky',
+          replicas: 3,
+          updateConfig: { Monitor: 5e9 },
+          command,
+          container: { Env: ['NODE={{.Node.Hostname}}'] },
+        },
       ]);
-      const { result, min } = await watchRunningTasks(manager, 'picky', () => rebalance());
+      const { id } = await startOperation(system.graphql, 'rebalanceCluster', { cluster, deadlineSeconds });
+      const { result, min } = await watchRunningTasks(manager, 'picky', () =>
+        waitForOperation(system.graphql, id, 180_000),
+      );
       expect(result.failure).toMatchObject({
         code: 'REPLACEMENT_FAILED',
-        message: expect.stringMatching(/\b3\b/),
+        message: expect.stringMatching(cause),
       });
       expect(min).toBe(3);
       expect(await readSpread(manager, 'picky')).toEqual([3]);

@@ -72,13 +72,17 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
     expect(refused.failure.message).toContain(
       `the volume data on ${at(lab.system.members, 1).host.hostname}`,
     );
+    expect(JSON.stringify(refused.warnings)).not.toContain('start-first');
     expect(await lab.inspect('db')).toMatchObject({ Version });
     expect(await lab.getAvailabilities()).toEqual(['active', 'active', 'active']);
 
     await lab.updateWithDocker('db', ({ Labels }) =>
       Object.assign(Labels, { 'skep.disposable-volumes': 'true' }),
     );
-    expect(await drain({ dryRun: true })).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await drain({ dryRun: true })).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: [{ code: 'SERVICE_GAP', message: expect.stringContaining('--update-order start-first db') }],
+    });
     await lab.updateWithDocker('db', (next) => Object.assign(next, { Labels: {} }));
     expect(await drain({ override: ['LOCAL_DATA'], reason: 'it is a copy' })).toMatchObject({
       state: 'SUCCEEDED',
@@ -87,23 +91,28 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
   });
 
   it.each(repetitions(['pause'], ['rollback']))(
-    'restores the node and the services if a replacement fails, with the failure action %s',
+    'restores the node and the services, and takes no other node, if a replacement fails, with the failure action %s',
     async (FailureAction) => {
       const other = await lab.create('other', [1], { update: { Order: 'start-first', ...endlessMonitor } });
       const spec = await lab.create('app', [1], {
         replicas: 2,
         update: { FailureAction, Delay: 36e11, ...endlessMonitor },
       });
-      const id = await lab.start('drainNodes', toInput());
+      const id = await lab.start('drainNodes', toInput({ nodes: lab.ids.slice(1) }));
       const replacement = await waitForReplacement('app');
       const remaining = (await lab.getRunning('app')).find(({ NodeID }) => NodeID === lab.ids[1]);
       await lab.killTask(replacement);
       expect(await lab.finish(id)).toMatchObject({
         state: 'FAILED',
-        failure: {
-          code: 'REPLACEMENT_FAILED',
-          message: expect.stringMatching(/app failed: .*137.*is ACTIVE again/),
-        },
+        targets: [
+          {
+            failure: {
+              code: 'REPLACEMENT_FAILED',
+              message: expect.stringMatching(/app failed: .*137.*is ACTIVE again/),
+            },
+          },
+          { state: 'SKIPPED', failure: { code: 'NOT_BEGUN' } },
+        ],
       });
       expect(await lab.getAvailabilities()).toEqual(['active', 'active', 'active']);
       await lab.expectRestored(spec);
@@ -149,12 +158,28 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
     expect(await lab.inspect('app')).toMatchObject({ Spec, UpdateStatus: { State: 'paused' } });
   });
 
-  it('drains jobs, and services that the caller may not change, the plain way and says so', async () => {
+  it('waits for a running job, which Swarm does not move, and says so', async () => {
     await lab.create('job', [1], {
       mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
       restart: 'none',
     });
-    const jobTask = at(await lab.getTasks('job'), 0);
+    await until(
+      async () => getCodes(await drain({ graceful: false, dryRun: true })).includes('JOB_RUNNING'),
+      'a plain drain warns of the job',
+    );
+    const id = await lab.start('drainNodes', toInput());
+    await lab.waitForStep(id, 'await empty', 'only jobs are left');
+    const tasks = await lab.getTasks('job');
+    expect(tasks).toMatchObject([{ DesiredState: 'complete', Status: { State: 'running' } }]);
+    await lab.killTask(at(tasks, 0));
+    expect(await lab.finish(id)).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: [{ code: 'JOB_RUNNING', message: expect.stringContaining('waits for job to end') }],
+    });
+    expect((await lab.inspect('job')).PreviousSpec).toBeUndefined();
+  });
+
+  it('drains a service that the caller may not change the plain way, and says so', async () => {
     await lab.create('app', [1]);
     const { url, adminKey } = lab.system.server;
     const { payload } = await createPerform(url, adminKey)('createApiKey', {
@@ -162,20 +187,13 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
       role: 'VIEWER',
       permissions: ['node:availability'],
     });
-    const preview = await drain({ dryRun: true }, payload.key);
-    const reasons = preview.warnings
-      .filter(({ code }: any) => code === 'NOT_GRACEFUL')
-      .map(({ message }: any) => message);
-    expect(reasons.sort()).toEqual([
-      expect.stringContaining('run the job again'),
-      expect.stringContaining('service:write'),
-    ]);
-    const drained = drain({}, payload.key);
-    await until(async () => (await lab.getAvailabilities())[1] === 'drain', 'the node is in drain');
-    // A real engine lets the job run on.
-    await lab.killTask(jobTask);
-    expect(await drained).toMatchObject({ state: 'SUCCEEDED' });
-    for (const name of ['job', 'app']) expect((await lab.inspect(name)).PreviousSpec).toBeUndefined();
+    const warning = { code: 'NOT_GRACEFUL', message: expect.stringContaining('service:write') };
+    for (const dryRun of [true, false])
+      expect(await drain({ dryRun }, payload.key)).toMatchObject({
+        state: 'SUCCEEDED',
+        warnings: expect.arrayContaining([expect.objectContaining(warning)]),
+      });
+    expect((await lab.inspect('app')).PreviousSpec).toBeUndefined();
   });
 
   it('refuses to stop a service that no other node can take', async () => {
@@ -184,6 +202,11 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
       update: { Order: 'start-first' },
     });
     await lab.setAvailability(2, 'pause');
+    expect(await drain()).toMatchObject({ state: 'REFUSED', failure: { code: 'WORKLOAD_INCOMPLETE' } });
+    await lab.setAvailability(2, 'active');
+    await lab.updateWithDocker('app', ({ TaskTemplate }) =>
+      TaskTemplate.Placement.Constraints.push(`node.id==${lab.ids[1]}`),
+    );
     expect(await drain()).toMatchObject({ state: 'REFUSED', failure: { code: 'WORKLOAD_INCOMPLETE' } });
   });
 

@@ -11,6 +11,16 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
   const drain = (more: object = {}) =>
     lab.perform('drainNodes', { nodes: [lab.ids[1]], graceful: true, ...more });
 
+  const runningOnlyOnDrainedNode = () => ({
+    Env: ['NODE={{.Node.Hostname}}'],
+    Command: [
+      'sh',
+      '-c',
+      `[ $NODE = ${at(lab.system.members, 1).host.hostname} ] || exit 3; trap "exit 0" TERM; sleep 86400 & wait`,
+    ],
+    Healthcheck: { Test: ['CMD', 'sh', '-c', 'exit 0'], Interval: 1e9 },
+  });
+
   beforeAll(async () => {
     lab = await startDrainFixture();
   });
@@ -47,15 +57,26 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
     for (const name of Object.keys(services)) expect(await lab.getNodes(name), name).toEqual([0, 1, 2]);
   });
 
+  it('names a stop-first service that a failed drain leaves without a task', async () => {
+    await lab.create('app', [1], {
+      replicas: 2,
+      update: { Monitor: 5e9 },
+      container: runningOnlyOnDrainedNode(),
+    });
+    const { failure, warnings } = await drain();
+    expect(failure).toMatchObject({ code: 'REPLACEMENT_FAILED' });
+    expect(warnings).toContainEqual(
+      expect.objectContaining({
+        code: 'REPLACEMENTS_PENDING',
+        message: expect.stringContaining('app runs 1 of 2'),
+      }),
+    );
+  });
+
   it('keeps the old task of a start-first service whose replacement cannot start', async () => {
-    const { hostname } = at(lab.system.members, 1).host;
     const spec = await lab.create('app', [1], {
       update: { Order: 'start-first', Monitor: 5e9 },
-      container: {
-        Env: ['NODE={{.Node.Hostname}}'],
-        Command: ['sh', '-c', `[ $NODE = ${hostname} ] || exit 3; trap "exit 0" TERM; sleep 86400 & wait`],
-        Healthcheck: { Test: ['CMD', 'sh', '-c', 'exit 0'], Interval: 1e9 },
-      },
+      container: runningOnlyOnDrainedNode(),
     });
     const before = await lab.getRunning('app');
     expect(await lab.getNodes('app')).toEqual([1]);

@@ -1,0 +1,40 @@
+// Gives a drained node its earlier availability back after a cancellation.
+import type { Run } from '../../operations/action.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
+import type { Availability } from '../clusters/observe/observation.ts';
+import type { NodeChangeEntry, NodeChangeHistory } from '../nodes/change-history.ts';
+import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
+
+export type RevertDeps = EmptyDeps & { nodeChanges: NodeChangeHistory };
+type DrainedNode = { clusterId: string; id: string; hostname: string; earlier: Availability };
+
+/** Returns the last change of the availability if someone else has ended this drain, even to drain the node again. */
+const findLaterChange = async (
+  { read, nodeChanges }: RevertDeps,
+  { operation }: Run,
+  { clusterId, id }: DrainedNode,
+): Promise<NodeChangeEntry | null> => {
+  // The read records what the watcher has not seen yet.
+  const node = (await read.fresh(clusterId)).nodes.find((candidate) => candidate.id === id);
+  if (!node) return null;
+  const query = { fields: ['AVAILABILITY'], order: 'desc', take: 2 } as const;
+  const changes = await nodeChanges.list({ ...node, clusterId }, query);
+  const [last] = changes;
+  const wasEnded = changes.some(({ old, at }) => old === 'DRAIN' && at >= operation.startedAt);
+  return last && wasEnded && last.operationId !== operation.id ? last : null;
+};
+
+/** @returns the state that the node is left in, in words. */
+export const revertDrain = async (deps: RevertDeps, run: Run, node: DrainedNode): Promise<string> => {
+  const { clusterId, id, hostname, earlier } = node;
+  if (earlier === 'DRAIN') return `${hostname} is DRAIN again`;
+  const later = await findLaterChange(deps, run, node).catch(ignoreFailure);
+  if (later && later.new !== earlier) {
+    const state = `${hostname} stays ${later.new}, because someone else set that meanwhile`;
+    const message = `${state}; to undo that, run: skep node update --availability ${earlier.toLowerCase()} ${hostname}`;
+    run.warn({ code: 'CHANGED_SINCE', message, target: id });
+    return state;
+  }
+  await restoreAvailability(deps, run, clusterId, id, earlier);
+  return `${hostname} is ${earlier} again`;
+};
