@@ -34,8 +34,8 @@ export const isDisplaced = (cluster: Cluster, service: Service, task: Task): boo
   return (
     task.slot > 0 &&
     task.desiredState === 'running' &&
-    node?.state === 'ready' &&
-    node.spec.Availability === 'pause' &&
+    node?.spec.Availability === 'pause' &&
+    node.state !== 'down' &&
     !meetsConstraints(service, node)
   );
 };

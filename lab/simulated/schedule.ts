@@ -47,11 +47,12 @@ const getStopDurationMs = (service: Service | undefined): number => {
   );
 };
 
+/** A node that is Unknown after an election keeps its tasks (swarmkit orchestrator/task.go, InvalidNode). */
 const canKeepRunningOn = (service: Service, node: SwarmNode): boolean =>
-  node.state === 'ready' && node.spec.Availability !== 'drain' && meetsConstraints(service, node);
+  node.state !== 'down' && node.spec.Availability !== 'drain' && meetsConstraints(service, node);
 
 const canStartOn = (service: Service, node: SwarmNode): boolean =>
-  canKeepRunningOn(service, node) && node.spec.Availability === 'active';
+  canKeepRunningOn(service, node) && node.state === 'ready' && node.spec.Availability === 'active';
 
 const setTaskState = (
   world: World,
@@ -321,7 +322,7 @@ export const reschedule = (world: World, cluster: Cluster, changedService?: Serv
       const node = cluster.nodes.get(task.nodeId);
       // The orchestrator of jobs does not react to a drain (swarmkit orchestrator/jobs/orchestrator.go).
       const isJobOnDrainedNode =
-        task.jobIteration !== undefined && node?.state === 'ready' && node.spec.Availability === 'drain';
+        task.jobIteration !== undefined && node?.spec.Availability === 'drain' && node.state !== 'down';
       const mayStay =
         node &&
         (canKeepRunningOn(service, node) || isDisplaced(cluster, service, task) || isJobOnDrainedNode);
