@@ -5,7 +5,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure, needsPermission } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import { requireCluster } from '../../swarm/clusters/find.ts';
+import type { ClusterReader } from '../../swarm/clusters/observe/read.ts';
 import { getAttribute } from '../../swarm/nodes/constraints.ts';
 import {
   buildClusterModel,
@@ -27,7 +27,7 @@ import {
 } from '../../swarm/services/write-temporary.ts';
 import { type NodeSpread, predictMoves } from './spread.ts';
 
-export type RebalanceDeps = ServicesDeps & { workload: WorkloadReader };
+export type RebalanceDeps = ServicesDeps & { workload: WorkloadReader; read: ClusterReader };
 
 export type UnevenService = {
   id: string;
@@ -102,7 +102,7 @@ export const findUnevenServices = async (
   actor: Actor,
   serviceIds?: readonly string[],
 ): Promise<UnevenService[]> => {
-  const nodes = [...requireCluster(deps.clusters, clusterId).nodes.values()];
+  const { nodes } = await deps.read.fresh(clusterId);
   const [state, services] = await Promise.all([
     deps.workload.readImpactState(clusterId, nodes, []),
     deps.services.all(clusterId),
