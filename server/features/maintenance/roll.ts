@@ -4,9 +4,8 @@
 import { defineAction, type Run } from '../../operations/action.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { mergeGuards } from '../../operations/validation.ts';
-import { waitFor } from '../../operations/wait.ts';
-import { ignoreFailure } from '../../platform/failure.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
+import { waitForKnownNodes } from '../../swarm/drain/await-known-nodes.ts';
 import { validateDrain, withQuorumImpact } from '../../swarm/drain/validate-drain.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
@@ -81,18 +80,10 @@ const runRollingMaintenance = async (
   await Promise.all(running);
 };
 
-/** The leader goes last, and after the election every node is UNKNOWN until it has reconnected. */
-const waitForKnownNodes = async ({ read }: MaintenanceDeps, run: Run, clusterId: string): Promise<void> => {
-  const poll = async (): Promise<true | null> => {
-    const state = await read.fresh(clusterId).catch(ignoreFailure);
-    return run.cancel.aborted || state?.nodes.every(({ status }) => status.state !== 'UNKNOWN') || null;
-  };
-  await waitFor(run, poll, { timeoutMs: 60_000, intervalMs: 500 });
-};
-
 const rebalanceAtEnd = async (deps: MaintenanceDeps, run: Run, plan: MaintenancePlan): Promise<void> => {
   if (run.operation.targets.some(({ state }) => state !== 'SUCCEEDED'))
     return run.skip('rebalance', null, 'not all nodes were maintained');
+  // The leader goes last, so there may just have been an election.
   await waitForKnownNodes(deps, run, plan.clusterId);
   const deadlineSeconds = plan.workloadDeadlineSeconds ?? defaultWorkloadDeadlineSeconds;
   await rebalanceServices(deps, run, { clusterId: plan.clusterId, deadlineSeconds });

@@ -10,6 +10,7 @@ import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
 import { requireNodes } from '../nodes/plan.ts';
 import { removeAllTemporary, retryRead } from '../services/remove-temporary.ts';
 import { addTemporary } from '../services/write-temporary.ts';
+import { waitForKnownNodes } from './await-known-nodes.ts';
 import { type WorkloadDeps, warnOfPendingReplacements } from './await-workload.ts';
 import {
   type Baseline,
@@ -52,12 +53,18 @@ const moveAndDrain = async (
 ): Promise<void> => {
   const { clusterId } = plan;
   const nodeId = node.id;
-  const planAndPin = async (): Promise<Moves> => {
-    const moves = await retryRead(run, async () => {
+  const readMoves = (): Promise<Moves> =>
+    retryRead(run, async () => {
       const state = await deps.change.readForChange(clusterId);
       const batches = [requireNodes(state, [nodeId])];
       return planMoves(deps, { clusterId, actor: run.operation.actor, purpose, nodes: state.nodes, batches });
     });
+  const planAndPin = async (): Promise<Moves> => {
+    let moves = await readMoves();
+    if (moves.plain.length > 0) {
+      await waitForKnownNodes(deps, run, clusterId);
+      moves = await readMoves();
+    }
     checkGuards(moves, run.operation);
     moves.warnings.forEach(run.warn);
     const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
