@@ -5,7 +5,6 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
-import { waitForKnownNodes } from '../../swarm/drain/await-known-nodes.ts';
 import { validateDrain, withQuorumImpact } from '../../swarm/drain/validate-drain.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
@@ -83,8 +82,6 @@ const runRollingMaintenance = async (
 const rebalanceAtEnd = async (deps: MaintenanceDeps, run: Run, plan: MaintenancePlan): Promise<void> => {
   if (run.operation.targets.some(({ state }) => state !== 'SUCCEEDED'))
     return run.skip('rebalance', null, 'not all nodes were maintained');
-  // The leader goes last, so there may just have been an election.
-  await waitForKnownNodes(deps, run, plan.clusterId);
   const deadlineSeconds = plan.workloadDeadlineSeconds ?? defaultWorkloadDeadlineSeconds;
   await rebalanceServices(deps, run, { clusterId: plan.clusterId, deadlineSeconds });
 };

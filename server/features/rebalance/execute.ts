@@ -4,11 +4,18 @@ import type { Actor } from '../../audit/actor.ts';
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
+import { waitForKnownNodes } from '../../swarm/drain/await-known-nodes.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
+import { releaseServiceLocks, removeTemporary } from '../../swarm/services/write-temporary.ts';
 import { moveTask } from './move-task.ts';
-import { findUnevenServices, type RebalanceDeps, toSkipWarning, toWarning } from './plan.ts';
+import {
+  findUnevenServices,
+  type RebalanceDeps,
+  toSkipWarning,
+  toWarning,
+  type UnevenService,
+} from './plan.ts';
 import { isMoreEven } from './spread.ts';
 
 /** `deadlineSeconds` applies to each task that moves. */
@@ -31,11 +38,18 @@ const spreadTasks = async (
 ): Promise<string | null> => {
   const move = (change: TemporaryReplica): Promise<string[]> =>
     moveTask(deps, run, { clusterId, serviceId, name, change, deadlineSeconds }, updateStep);
-  const findUneven = async () =>
-    (await retryRead(run, () => findUnevenServices(deps, clusterId, run.operation.actor, [serviceId])))[0];
+  const findUneven = async (): Promise<UnevenService | undefined> => {
+    await waitForKnownNodes(deps, run, clusterId);
+    return (
+      await retryRead(run, () => findUnevenServices(deps, clusterId, run.operation.actor, [serviceId]))
+    )[0];
+  };
   const read = await retryRead(run, () => deps.services.one(clusterId, serviceId));
   const leftover = read && findExtraReplica(read.service);
+  // Only the previous spec has it if the server stopped between the two writes of its removal.
+  const halfRemoved = read?.service.previous && findExtraReplica(read.service.previous);
   if (leftover) await move(leftover);
+  else if (halfRemoved) await removeTemporary(deps, run, { clusterId, serviceId, change: halfRemoved });
   let current = await findUneven();
   while (current) {
     if (run.cancel.aborted) return 'the operation was cancelled';
@@ -108,6 +122,7 @@ export const rebalanceServices = async (
     options.deadlineSeconds * 1_000,
   );
   try {
+    await waitForKnownNodes(deps, run, options.clusterId);
     const { services, warnings } = await retryRead(run, () =>
       selectServices(deps, options.clusterId, run.operation.actor),
     );

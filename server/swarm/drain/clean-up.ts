@@ -27,9 +27,10 @@ type CleanUpDeps = Pick<ServicesDeps, 'clusters' | 'services'> &
 
 /** While a task does not run, or runs only between two crashes, Swarm could remove a healthy one instead. */
 const isSafeToScaleDown = (read: ServiceRead, now: Date): boolean => {
-  const { isReached, running } = getRolloutStatus(read);
+  const running = read.tasks.filter(({ state }) => state === 'RUNNING');
   return (
-    isReached && running.every(({ stateAt }) => now.getTime() - Date.parse(stateAt) >= stableAfterFailureMs)
+    getRolloutStatus(read).isReached &&
+    running.every(({ stateAt }) => now.getTime() - Date.parse(stateAt) >= stableAfterFailureMs)
   );
 };
 

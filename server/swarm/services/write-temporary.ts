@@ -198,6 +198,7 @@ const repeatUntilDone = async (
     if (shouldStop()) return true;
     const result = await attempt().catch(catchFailure);
     if (!(result instanceof Failure)) return result;
+    if (result.code === 'SERVICE_NOT_FOUND') return true;
     if (!toFailureInfo(result).retryable) throw result;
     obstacle = result;
     return null;

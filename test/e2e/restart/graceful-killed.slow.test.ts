@@ -180,13 +180,18 @@ describe(`a graceful maintenance with faults, on ${enginesLabel}`, () => {
     const id = await startMaintenanceUntil('command.beforeSend', write);
     // Both replace the list of constraints, and only that of web replaces tasks.
     const constraints = ['node.platform.os==linux'];
-    const updateIds = [
-      await lab.start('updateService', { service: 'db', constraints, detach: true }),
-      await lab.start('updateService', { service: 'web', constraints, args: ['new'], detach: true }),
-    ];
+    const updates = [{ service: 'db' }, { service: 'web', args: ['new'] }];
+    /** @returns false if the maintenance is writing to this service, which locks it for that moment. */
+    const update = async (input: object): Promise<boolean> => {
+      const { failure } = await lab.perform('updateService', { constraints, detach: true, ...input });
+      if (failure) expect(failure).toMatchObject({ code: 'BUSY', retryable: true });
+      return failure === null;
+    };
+    const refused = [];
+    for (const input of updates) if (!(await update(input))) refused.push(input);
     rmSync(failpoints);
-    for (const operationId of [...updateIds, id])
-      expect(await lab.finish(operationId)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    for (const input of refused) await until(() => update(input), `${input.service} is updated`);
+    expect(await lab.finish(id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
     await expectDataInPlace();
     for (const spec of [db, web]) {
       const { Spec } = await lab.inspect(spec.Name);
