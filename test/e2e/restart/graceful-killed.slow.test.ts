@@ -180,18 +180,21 @@ describe(`a graceful maintenance with faults, on ${enginesLabel}`, () => {
     const id = await startMaintenanceUntil('command.beforeSend', write);
     // Both replace the list of constraints, and only that of web replaces tasks.
     const constraints = ['node.platform.os==linux'];
-    const updates = [{ service: 'db' }, { service: 'web', args: ['new'] }];
-    /** @returns false if the maintenance is writing to this service, which locks it for that moment. */
-    const update = async (input: object): Promise<boolean> => {
-      const { failure } = await lab.perform('updateService', { constraints, detach: true, ...input });
-      if (failure) expect(failure).toMatchObject({ code: 'BUSY', retryable: true });
-      return failure === null;
-    };
-    const refused = [];
-    for (const input of updates) if (!(await update(input))) refused.push(input);
+    const countUpdates = async (): Promise<number> =>
+      (
+        await lab.system.graphql(
+          '{ operations(filter: { action: "updateService" }, first: 100) { edges { cursor } } }',
+        )
+      ).operations.edges.length;
+    const countBefore = await countUpdates();
+    // The update of the service that is being written waits for its lock.
+    const updates = [{ service: 'db' }, { service: 'web', args: ['new'] }].map((input) =>
+      lab.perform('updateService', { constraints, detach: true, ...input }),
+    );
+    await until(async () => (await countUpdates()) === countBefore + 2, 'both updates are recorded');
     rmSync(failpoints);
-    for (const input of refused) await until(() => update(input), `${input.service} is updated`);
-    expect(await lab.finish(id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    for (const operation of [...(await Promise.all(updates)), await lab.finish(id)])
+      expect(operation).toMatchObject({ state: 'SUCCEEDED', failure: null });
     await expectDataInPlace();
     for (const spec of [db, web]) {
       const { Spec } = await lab.inspect(spec.Name);
