@@ -102,6 +102,7 @@ export const hostLimit: Measure = {
       const { readyMs } = await sendFleetCommand<{ readyMs: number }>(fleet, 'dial');
       await graphql('mutation { createEnrolment(input: {}) { operation { id } } }');
       if (!context.short) await delay(settleMs);
+      context.log(`all agents reconnected in ${Math.round(readyMs)} ms`);
       samples.reconnect5000.push({ ours: readyMs, reference: 0 });
       samples.wait5000.push(await takeLongestWait());
       const { hosts: connected } = await graphql('{ hosts(filter: { status: CONNECTED }) { totalCount } }');

@@ -9,6 +9,9 @@ import { createFrameReader, encodeFrame, encodeTextFrame, opcodes } from './fram
 
 export type AgentConnection = Pick<FleetConnection, 'ready' | 'attachedAtMs' | 'head' | 'ping' | 'cut'>;
 
+export class HandshakeTimeoutError extends Error {}
+const handshakeTimeoutCode = 4408;
+
 const createRequestFrame = (id: number, name: string, input: object = {}): Buffer =>
   encodeTextFrame({ id, ask: name, input });
 
@@ -61,12 +64,16 @@ export const prepareAgent = (
       const readFrames = createFrameReader((opcode, payload) => {
         if (opcode === opcodes.text) onMessage(payload.toString());
         else if (opcode === opcodes.ping) socket.write(encodeFrame(opcodes.pong, payload));
-        else if (opcode === opcodes.close) fail(`closed ${payload.readUInt16BE(0)}`);
+        else if (opcode === opcodes.close) {
+          const code = payload.readUInt16BE(0);
+          reject(new (code === handshakeTimeoutCode ? HandshakeTimeoutError : Error)(`closed ${code}`));
+        }
       });
       socket.on('error', fail).once('close', () => fail('cut'));
       socket.once('data', (response) => {
-        // The server sends no frames before the agent's first message.
         if (!response.includes('HTTP/1.1 101 ')) fail(response);
+        // A ping can arrive together with the response.
+        readFrames(response.subarray(response.indexOf('\r\n\r\n') + 4));
         socket.on('data', readFrames);
         socket.write(encodeTextFrame({ hello: { agent: host, nonce, binding: 'none' } }));
       });

@@ -3,9 +3,8 @@
 
 import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
 import type { Operation } from '../../operations/operation.ts';
-import { diffValues } from '../../platform/changes.ts';
-import type { Database } from '../../platform/database/database.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
@@ -24,6 +23,7 @@ import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
 import { compareProblems, type Finding, getProblemId, type Problem } from './problem.ts';
+import { createProblemPublisher, loadPublishedProblems } from './publish.ts';
 
 export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
@@ -42,26 +42,6 @@ const minIntervalMs = 100;
 const maxIntervalMs = 10_000;
 /** Agents need this long to reconnect after a start. Until then, earlier problems are assumed to persist. */
 const settleMs = 30_000;
-
-/** Loads the problems that an earlier process published and that have not ended. */
-export const loadPublishedProblems = async ({ read }: Database): Promise<Map<string, Problem>> => {
-  const newest = await read.event.groupBy({
-    by: ['subjectId'],
-    where: { topic: 'PROBLEM' },
-    _max: { seq: true },
-  });
-  const seqs = newest.flatMap(({ _max }) => _max.seq ?? []);
-  // With a second condition, Prisma would not split a list that is too long for SQLite.
-  const rows = await read.event.findMany({ where: { seq: { in: seqs } } });
-  return new Map(
-    rows
-      .filter(({ kind }) => kind !== 'REMOVED')
-      .map(({ subjectId, afterJson }) => {
-        const problem: Problem = JSON.parse(afterJson);
-        return [subjectId, { ...problem, since: new Date(problem.since) }];
-      }),
-  );
-};
 
 export const createProblems = async ({
   db,
@@ -82,9 +62,8 @@ export const createProblems = async ({
   let startedAt = clock.now();
   const { wake, wait } = createLatchedWakeSignal(clock);
   const stopping = new AbortController();
-  /** The problems as last published in events. */
-  let published: ReadonlyMap<string, Problem> = await loadPublishedProblems(db);
-  let open = published;
+  let open: ReadonlyMap<string, Problem> = await loadPublishedProblems(db);
+  const publishChanges = createProblemPublisher(events, open);
   let sorted: readonly Problem[] = [...open.values()].sort(compareProblems);
   const firstObservedAt = new Map<string, Date>();
   /** When each problem was last covered by another one. */
@@ -128,7 +107,7 @@ export const createProblems = async ({
       !clusters.find(clusterId)?.readError && state.knowsTasks(clusterId, service)
         ? state.tasks(clusterId, service)
         : null;
-    for (const host of hosts.list()) {
+    await mapInSlices(hosts.list(), (host) => {
       const hostUsage = {
         usage: usage.getHostUsage(host.id),
         clockAheadMs: usage.clockAheadMs(host.id),
@@ -141,7 +120,7 @@ export const createProblems = async ({
       findings.push(
         ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
       );
-    }
+    });
     return findings;
   };
 
@@ -177,7 +156,7 @@ export const createProblems = async ({
     const observedIds = new Set<string>();
     const covers: { id: string; by: string; graceMs: number }[] = [];
     let nextMs = maxIntervalMs;
-    for (const { graceMs, topic, since, coveredBy, ...finding } of await collectFindings(now)) {
+    await mapInSlices(await collectFindings(now), ({ graceMs, topic, since, coveredBy, ...finding }) => {
       const id = getProblemId({ topic, ...finding });
       observedIds.add(id);
       if (coveredBy) covers.push({ id, by: coveredBy, graceMs });
@@ -190,7 +169,7 @@ export const createProblems = async ({
       if (before && before.kind !== finding.kind && isUnknown(before, now)) found.set(id, before);
       else if (before || dueMs <= 0) found.set(id, { id, ...finding, since: before?.since ?? sinceAt });
       else nextMs = Math.min(nextMs, dueMs);
-    }
+    });
     for (const id of firstObservedAt.keys()) if (!observedIds.has(id)) firstObservedAt.delete(id);
     for (const [id, problem] of open)
       if (!observedIds.has(id) && isUnknown(problem, now)) found.set(id, problem);
@@ -207,36 +186,8 @@ export const createProblems = async ({
     open = found;
     sorted = [...found.values()].filter(({ isCovered }) => !isCovered).sort(compareProblems);
     for (const listener of listeners) listener();
-    await publishChanges();
+    await publishChanges(sorted);
     return nextMs;
-  };
-
-  const publishChanges = async (): Promise<void> => {
-    const [before, now] = [published, new Map(sorted.map((problem) => [problem.id, problem]))];
-    const ids = new Set([...before.keys(), ...now.keys()]);
-    const changed = [...ids].flatMap((id) => {
-      const [old, problem] = [before.get(id) ?? null, now.get(id) ?? null];
-      const changes = diffValues(
-        old && JSON.parse(JSON.stringify(old)),
-        problem && JSON.parse(JSON.stringify(problem)),
-      );
-      return changes.length > 0 ? [{ id, old, problem, changes: old && problem ? changes : [] }] : [];
-    });
-    if (changed.length === 0) return;
-    await events.transact(async (_, emit) => {
-      for (const { id, old, problem, changes } of changed)
-        await emit({
-          topic: 'PROBLEM',
-          kind: problem === null ? 'REMOVED' : old === null ? 'ADDED' : 'UPDATED',
-          clusterId: (problem ?? old)?.clusterId ?? null,
-          subjectId: id,
-          before: old,
-          after: problem ?? old,
-          changes,
-          operationId: null,
-        });
-    });
-    published = now;
   };
 
   clusters.onChange(wake);

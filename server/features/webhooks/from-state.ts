@@ -123,9 +123,9 @@ const mayStillHold = (
   const cluster = clusterId === null ? null : clusters.find(clusterId);
   if (!cluster) return false;
   if (kind === 'NODE_DOWN') return cluster.nodes.get(subjectId)?.status.state !== 'READY';
+  if (kind !== 'QUORUM_AT_RISK' && kind !== 'QUORUM_LOST' && kind !== 'CLUSTER_SPLIT') return false;
   const { state, tolerates } = toClusterScalars(cluster);
-  if (kind === 'QUORUM_AT_RISK') return !readableStates.has(state) || tolerates <= 0;
-  return (kind === 'QUORUM_LOST' || kind === 'CLUSTER_SPLIT') && !readableStates.has(state);
+  return !readableStates.has(state) || (kind === 'QUORUM_AT_RISK' && tolerates <= 0);
 };
 
 /** Lists the problems that raise alarms. */

@@ -173,6 +173,9 @@ export const createAgentSessionFactory = ({
       admission.identified(socket);
       onProven();
       const recall = await restoreDetector.compare(host, claim.head);
+      const response = { host: host.id, heartbeatSeconds, recall };
+      // The agent may have connected again already, and a closed socket must not replace that connection.
+      if (socket.readyState !== socket.OPEN) return response;
       const newConnection = createAgentConnection(host.id, claim.bootId, toAgentSocket(socket));
       await identityRule.admit(host.id, claim, newConnection).catch((error: unknown) => {
         agentConnections.remove(newConnection);
@@ -184,7 +187,7 @@ export const createAgentSessionFactory = ({
       if (socket.readyState !== socket.OPEN) await handleDisconnect(newConnection);
       logAttached({ host: host.id, name: host.name });
       await failpoint('agent.attached');
-      return { host: host.id, heartbeatSeconds, recall };
+      return response;
     };
 
     /** Records a rejected agent in the audit log, and lists it next to the hosts. */

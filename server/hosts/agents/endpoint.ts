@@ -53,6 +53,8 @@ export const createAgentEndpoint = ({
     ...{ closeTimeout: 2_000 },
   });
 
+  let isClosing = false;
+
   const maskError: MaskError = (error) => {
     // The socket closed during a write. That is not a bug, and the response reaches no one.
     const isGone =
@@ -107,19 +109,21 @@ export const createAgentEndpoint = ({
       log.warn({ err: error }, 'a socket of an agent failed');
       socket.close(1011, 'Internal server error');
     };
-    const session = openSession(socket, request.socket, getSourceAddress(request), handshake.end);
+    const session = openSession(socket, request.socket, getSourceAddress(request), handshake.succeed);
     const transport = createTransport(socket, handshake, onError);
     const onClose =
       socket.protocol === protocolName
         ? serveAgent(transport, session, maskError)
         : serveOlderAgent(transport, session);
     keepAlive.watch(socket);
-    socket.once('error', onError).once('close', () => {
+    const endSession = (): void => {
       onClose?.();
       session
         .end()
         .catch((error: unknown) => log.warn({ err: error }, 'could not handle an agent’s disconnect'));
-    });
+    };
+    // A network failure closes thousands of sockets at once. At shutdown, nobody else needs the time.
+    socket.once('error', onError).once('close', () => (isClosing ? endSession() : taskQueue.add(endSession)));
   };
 
   return {
@@ -142,6 +146,7 @@ export const createAgentEndpoint = ({
       handshakes.add((handshake) => taskQueue.add(() => accept(handshake)));
     },
     close: (): Promise<void> => {
+      isClosing = true;
       keepAlive.stop();
       for (const client of sockets.clients) client.close(1001, 'the server stops');
       return new Promise((resolve, reject) => sockets.close((error) => (error ? reject(error) : resolve())));

@@ -1,6 +1,6 @@
 // The server loads its earlier problems at startup, however many there were.
 import { expect, it } from 'vitest';
-import { loadPublishedProblems } from '../../../../server/features/problems/watch.ts';
+import { loadPublishedProblems } from '../../../../server/features/problems/publish.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { createTemporaryDatabase } from '../../platform/temporary-database.ts';
