@@ -1,5 +1,6 @@
 // Collects individual requests and processes them in batches.
-import { setTimeout as delay, setImmediate } from 'node:timers/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+import { yieldToEventLoop } from './time-slices.ts';
 
 type PendingRequest<Input, Result> = {
   input: Input;
@@ -28,9 +29,9 @@ export const createBatcher = <Input, Result>(
   const runBatch = async (): Promise<void> => {
     isScheduled = true;
     const waitMs = endedMs + minIntervalMs - performance.now();
-    if (waitMs > 0 && waiting.length < maxBatchSize) await delay(waitMs);
     // Full batches need no pause to grow, but a long run of them must not block other callers.
-    else if (waitMs > 0) await setImmediate();
+    if (waiting.length >= maxBatchSize) await yieldToEventLoop();
+    else if (waitMs > 0) await delay(waitMs);
     let taken: PendingRequest<Input, Result>[] | null = null;
     const take = (): readonly Input[] => {
       taken = waiting.splice(0, maxBatchSize);
