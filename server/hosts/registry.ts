@@ -59,8 +59,8 @@ const toColumns = ({
   quarantineJson: quarantine && JSON.stringify(quarantine),
 });
 
-/** The maximum number of changes per transaction. Each delays the write queue by about 50 microseconds. */
-const maxBatchSize = 200;
+/** The maximum number of changes per transaction. Each blocks other callers for up to a quarter of a millisecond. */
+const maxBatchSize = 100;
 /**
  * The pause between two batches. Each needs an fsync, which blocks the whole process regardless of the batch
  * size.
