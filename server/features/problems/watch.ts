@@ -23,7 +23,9 @@ import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-left
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
-import { compareProblems, type Finding, getProblemId, type Problem } from './problem.ts';
+import { groupSymptoms, linkCauses } from './link-causes.ts';
+import { compareProblems, type Finding, getProblemId, type Problem, type Symptom } from './problem.ts';
+import type { Silences } from './silences.ts';
 
 export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
@@ -33,6 +35,7 @@ export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   rejectedAgents: RejectedAgents;
   dataTracker: DataTracker;
   nodeChanges: NodeChangeHistory;
+  silences: Silences;
 };
 
 export type Problems = Awaited<ReturnType<typeof createProblems>>;
@@ -86,6 +89,8 @@ export const createProblems = async ({
   let published: ReadonlyMap<string, Problem> = await loadPublishedProblems(db);
   let open = published;
   let sorted: readonly Problem[] = [...open.values()].sort(compareProblems);
+  let symptoms: ReadonlyMap<string, readonly Symptom[]> = new Map();
+  let transientIds: ReadonlySet<string> = new Set();
   const firstObservedAt = new Map<string, Date>();
   /** When each problem was last covered by another one. */
   const coveredAt = new Map<string, number>();
@@ -113,7 +118,7 @@ export const createProblems = async ({
         ...detectTemporaryChanges(cluster, state.services(cluster.id), listOpenOperations()),
         ...risks.detect(cluster),
       );
-      const context = { clusterId: cluster.id, explainTask, now };
+      const context = { clusterId: cluster.id, explainTask, now, nodes: cluster.nodes };
       findings.push(
         ...(await detectServiceProblems(
           state.services(cluster.id),
@@ -175,7 +180,10 @@ export const createProblems = async ({
     const observedIds = new Set<string>();
     const covers: { id: string; by: string; graceMs: number }[] = [];
     let nextMs = maxIntervalMs;
-    for (const { graceMs, topic, since, coveredBy, ...finding } of await collectFindings(now)) {
+    const pending: Problem[] = [];
+    const transient = new Set<string>();
+    const findings = linkCauses(await collectFindings(now), listOpenOperations(), sources);
+    for (const { graceMs, topic, since, coveredBy, ...finding } of findings) {
       const id = getProblemId({ topic, ...finding });
       observedIds.add(id);
       if (coveredBy) covers.push({ id, by: coveredBy, graceMs });
@@ -187,7 +195,17 @@ export const createProblems = async ({
       const dueMs = Math.max(sinceAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
       if (before && before.kind !== finding.kind && isUnknown(before, now)) found.set(id, before);
       else if (before || dueMs <= 0) found.set(id, { id, ...finding, since: before?.since ?? sinceAt });
-      else nextMs = Math.min(nextMs, dueMs);
+      else {
+        pending.push({ id, ...finding, since: sinceAt });
+        nextMs = Math.min(nextMs, dueMs);
+      }
+      if (
+        finding.kind === 'TASKS_MISSING' &&
+        since &&
+        since.getTime() + graceMs > now.getTime() &&
+        graceMs > 0
+      )
+        transient.add(id);
     }
     for (const id of firstObservedAt.keys()) if (!observedIds.has(id)) firstObservedAt.delete(id);
     for (const [id, problem] of open)
@@ -202,8 +220,17 @@ export const createProblems = async ({
       if (coveredForMs > 0) nextMs = Math.min(nextMs, coveredForMs);
     }
     for (const id of coveredAt.keys()) if (!found.has(id)) coveredAt.delete(id);
-    open = found;
-    sorted = [...found.values()].filter(({ isCovered }) => !isCovered).sort(compareProblems);
+    for (const [id, { silencedUntil: _, ...problem }] of found) {
+      const until = sources.silences.findEnd(problem);
+      found.set(id, until ? { ...problem, silencedUntil: until.toISOString() } : problem);
+    }
+    ({ grouped: open, symptoms } = groupSymptoms(
+      found,
+      pending,
+      new Map(covers.map(({ id, by }) => [id, by])),
+    ));
+    transientIds = transient;
+    sorted = [...open.values()].filter(({ isCovered }) => !isCovered).sort(compareProblems);
     for (const listener of listeners) listener();
     await publishChanges();
     return nextMs;
@@ -244,6 +271,7 @@ export const createProblems = async ({
   clusters.onForgotten(wake);
   clusters.onForgotten(risks.forget);
   dataTracker.onChange(wake);
+  sources.silences.onChange(wake);
   hosts.onChange(wake);
   hosts.onRemove(wake);
   rejectedAgents.onChange(wake);
@@ -268,6 +296,9 @@ export const createProblems = async ({
     list: (): readonly Problem[] => sorted,
     /** Also includes the problems that another one covers. */
     listAll: (): readonly Problem[] => [...open.values()],
+    listSymptoms: (id: string): readonly Symptom[] => symptoms.get(id) ?? [],
+    /** Whether a service is listed only until its new tasks, which are still on time, have started. */
+    isTransient: (id: string): boolean => transientIds.has(id),
     onChange: (listener: () => void): void => void listeners.push(listener),
     /** Reports whether the latest change could be written to the audit log. */
     onAuditWrite: (succeeded: boolean): void => {
