@@ -110,6 +110,7 @@ export const createApp = async ({
     audit,
     swarm,
     hosts,
+    agentConnections,
     commands,
     channels,
     scopeOf,
@@ -117,6 +118,10 @@ export const createApp = async ({
     principals,
     identity,
     rejectedAgents,
+    getServerCertificate: () => {
+      const certificate = tls.certificate();
+      return certificate && { cert: certificate.cert, isSelfSigned: config.tls?.kind === 'self-signed' };
+    },
     clock,
     log,
   });
@@ -235,6 +240,7 @@ export const createApp = async ({
       await stopped;
       await closeListener();
       await retention.stop();
+      await swarm.lastKnown.stop();
       await auditLog.backfill.stop();
       await auditLog.denials.stop();
       await auditLog.heads.stop();

@@ -19,7 +19,9 @@ import { createRecordAccess } from './logs/record-access.ts';
 import { trackEngineOutages } from './maintenance/engine-outages.ts';
 import { createMaintenanceHooks } from './maintenance/hooks.ts';
 import { createParsers } from './parsers.ts';
+import type { GetServerCertificate } from './problems/detect-certificates.ts';
 import { createProblems } from './problems/watch.ts';
+import { diagnoseDisk } from './usage/diagnose-disk.ts';
 import { createUsage } from './usage/usage.ts';
 import { openWebhooks, type WebhookSettings } from './webhooks/open.ts';
 import { createWhatIf } from './what-if/what-if.ts';
@@ -30,6 +32,7 @@ export const openFeatures = async ({
   config,
   swarm,
   hosts,
+  agentConnections,
   commands,
   channels,
   scopeOf,
@@ -37,13 +40,14 @@ export const openFeatures = async ({
   principals,
   identity,
   rejectedAgents,
+  getServerCertificate,
   db,
   events,
   audit,
   clock,
   log,
 }: AuditDeps &
-  Pick<ClusterDeps, 'hosts' | 'commands' | 'scopeOf'> & {
+  Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
     config: WebhookSettings & {
       maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
       maintenanceHookSeconds: number;
@@ -56,6 +60,7 @@ export const openFeatures = async ({
     principals: Pick<Principals, 'getStackScope'>;
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
+    getServerCertificate: GetServerCertificate;
   }) => {
   const { clusters, managers, services, registries, versions, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
@@ -98,13 +103,23 @@ export const openFeatures = async ({
     rejectedAgents,
     dataTracker: swarm.dataTracker,
     nodeChanges: swarm.nodeChanges,
+    diagnoseDisk: (host, space) => diagnoseDisk({ ...swarm, hosts, agentConnections, commands }, host, space),
+    getServerCertificate,
     clock,
     log,
     connectionGraceMs: config.webhookGraceSeconds * 1_000,
     agentUrls: config.agentUrls,
   });
   return {
-    readLogs: createReadLogs({ clusters, services, state, hosts, channels, clock }),
+    readLogs: createReadLogs({
+      clusters,
+      services,
+      state,
+      lastKnown: swarm.lastKnown,
+      hosts,
+      channels,
+      clock,
+    }),
     recordAccess: createRecordAccess({ events, audit, clock, log }),
     declarations,
     parseStack,

@@ -14,9 +14,15 @@ import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { Usage } from '../usage/usage.ts';
+import {
+  createServerCertificateDetector,
+  detectNodeCertificates,
+  type GetServerCertificate,
+} from './detect-certificates.ts';
 import { detectClusterProblems } from './detect-clusters.ts';
 import { detectContainerProblems } from './detect-containers.ts';
 import { detectDataProblems } from './detect-data.ts';
+import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
@@ -33,6 +39,8 @@ export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   rejectedAgents: RejectedAgents;
   dataTracker: DataTracker;
   nodeChanges: NodeChangeHistory;
+  diagnoseDisk: DiagnoseDisk;
+  getServerCertificate: GetServerCertificate;
 };
 
 export type Problems = Awaited<ReturnType<typeof createProblems>>;
@@ -94,9 +102,12 @@ export const createProblems = async ({
   let listOpenOperations = (): readonly Operation[] => [];
   const risks = createRiskDetector({ state, clock, log, wake });
   const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
+  const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, wake, clock, log });
+  const detectServerCertificate = createServerCertificateDetector(sources.getServerCertificate);
 
   const collectFindings = async (now: Date): Promise<Finding[]> => {
     const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
+    findings.push(...detectServerCertificate(now));
     for (const cluster of clusters.list()) {
       if (cluster.dissolvedAt) continue;
       findings.push(
@@ -112,6 +123,7 @@ export const createProblems = async ({
         ...(await detectDrainedNodes(cluster, listOpenOperations())),
         ...detectTemporaryChanges(cluster, state.services(cluster.id), listOpenOperations()),
         ...risks.detect(cluster),
+        ...detectNodeCertificates(cluster, now),
       );
       const context = { clusterId: cluster.id, explainTask, now };
       findings.push(
@@ -135,6 +147,7 @@ export const createProblems = async ({
       findings.push(
         ...detectHostProblems(host, hostUsage, connectionGraceMs),
         ...detectFailoverProblems(host, agentUrls),
+        ...disks.detect(host),
       );
       findings.push(
         ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
@@ -246,6 +259,7 @@ export const createProblems = async ({
   dataTracker.onChange(wake);
   hosts.onChange(wake);
   hosts.onRemove(wake);
+  hosts.onRemove(disks.forget);
   rejectedAgents.onChange(wake);
   const unsubscribe = state.onChange(wake);
   let loop = Promise.resolve();
