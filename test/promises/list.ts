@@ -186,8 +186,8 @@ export const corePromises: readonly ProductPromise[] = [
         name: 'never exceeds the limit and never loses quorum, whatever else fails and recovers',
         broken: {
           file: 'server/features/maintenance/rules.ts',
-          find: 'isManager(node) && tolerates < 0',
-          replace: 'isManager(node) && tolerates < -1',
+          find: 'isManagerNode(node) && tolerates < 0',
+          replace: 'isManagerNode(node) && tolerates < -1',
         },
       },
     ],
