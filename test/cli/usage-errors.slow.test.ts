@@ -140,10 +140,11 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(exitStatusFromOperation({ state, failure: code === null ? null : { code } })).toBe(ending);
   });
 
-  it('with several clusters a hostname needs its cluster, and an id does not', async () => {
-    const { code, err } = await skep(`node ps ${second}`);
-    expect(code).toBe(1);
-    expect(err).toContain('add --cluster NAME');
+  it('with several clusters a change by hostname needs its cluster, and a read does not', async () => {
+    const { code, err } = await skep(`node update --label-add where=unknown ${second}`);
+    expect(code).not.toBe(0);
+    expect(err).toContain('--cluster');
+    expect(await skep(`node ps ${second}`)).toMatchObject({ code: 0, err: '' });
     await type(`service create --name here --constraint node.hostname==${second} busybox sleep 1d`);
     const [{ ID: id }] = JSON.parse(await type(`node inspect ${second}`));
     const told = await until(async () => {

@@ -176,6 +176,9 @@ describe.skipIf(browserSkipReason)(
       );
       await open(`/nodes/${id}`);
       const dialog: Locator = await chooseAction(page, `Actions for ${worker}`, 'Drain');
+      // A graceful drain refuses to stop a service that fits on no other node.
+      await dialog.locator('[data-code="WORKLOAD_INCOMPLETE"]').waitFor();
+      await dialog.getByRole('checkbox', { name: /^Graceful/ }).uncheck();
       // The dialog remembers the two minutes of the previous drain, which are 12 seconds on the fast clock.
       await dialog.getByLabel('Time limit in minutes').fill('1440');
       await confirmAction(dialog, 'Drain', 'another kernel');

@@ -127,13 +127,13 @@ it('explains what to do about a lost key or a corrupt database', async () => {
   await types('systemctl start skep-server', 'systemctl stop skep-server');
   expect(readFileSync(join(dir, 'log'), 'utf8')).not.toContain('put the old file back');
   const elsewhere = `SKEP_DATABASE=postgres://skep@127.0.0.1:${await reservePort()}/skep`;
-  expect(
-    (
-      await type(
-        `export SKEP_DATA_DIR=/var/lib/skep ${elsewhere}; timeout 5 '${process.execPath}' '${program}'`,
-      )
-    ).told,
-  ).toContain('skep.db is not used, because SKEP_DATABASE is set');
+  // The server waits for that database forever, so it is stopped once it has logged the notice.
+  const { told } = await type(`
+    SKEP_DATA_DIR=/var/lib/skep ${elsewhere} '${process.execPath}' '${program}' > waiting.log 2>&1 &
+    until grep -qs 'is not used' waiting.log; do kill -0 $!; sleep 0.1; done
+    kill $!; wait $! || true
+    cat waiting.log`);
+  expect(told).toContain('skep.db is not used, because SKEP_DATABASE is set');
   await types('dd if=/dev/zero of=/var/lib/skep/skep.db bs=4096 seek=3 count=40 conv=notrunc');
   expect(await type('skep-server backup --data /var/lib/skep --to /backup/')).toMatchObject({
     code: 2,
