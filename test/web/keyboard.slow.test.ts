@@ -84,7 +84,9 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.type('a look at the disk');
       await page.keyboard.press('Enter');
       expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
-      await rows().nth(0).focus();
+      // The paused node changes its position in the list when the list has been refetched.
+      await rows().filter({ hasText: second }).getByText('Paused').waitFor();
+      await rows().nth(1).focus();
       await page.keyboard.press('k');
       const first = await rows().nth(0).locator('a').innerText();
       await page.keyboard.press('Enter');
