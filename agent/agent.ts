@@ -18,6 +18,7 @@ import type { PendingConnection } from './link/dial.ts';
 import { openIdentity } from './link/identity.ts';
 import type { Log } from './log.ts';
 import { createHostObserver } from './observe/observe.ts';
+import { createOverlayObserver } from './observe/overlay.ts';
 import { createReporter } from './observe/report.ts';
 import { createReadUsage } from './observe/usage.ts';
 import { createUsageReporter } from './observe/usage-report.ts';
@@ -76,6 +77,7 @@ export async function startAgent({
     extraAddresses: config.extraAddresses,
     interfaces: config.interfaces,
     hostname: config.hostname,
+    observeOverlay: createOverlayObserver({ engine, clock }),
     bootId: config.bootId,
   });
   const serviceRules = createServiceRules({

@@ -17,13 +17,22 @@ const isClosed = ({ result }: Link): boolean => result === 'CLOSED' || result ==
 export const listClosedLinks = ({ links }: ReadinessFieldsFragment): string[] =>
   links.filter(isClosed).map((link) => toSingleLine(`${link.from.name} ${link.to.name} ${formatPort(link)}`));
 
+const gossipPort = 7_946;
+
+const isInconclusive = ({ findings }: ReadinessFieldsFragment): boolean =>
+  findings.some(({ code }) => code === 'DATA_PATH_INCONCLUSIVE');
+
 /**
- * Returns one line for each TCP link that could not be tested. UDP is omitted because it is untestable on
- * every swarm member, whose engine holds the port.
+ * Returns one line for each link that should have been tested and was not. That excludes most UDP links to swarm
+ * members, whose engines hold the ports.
  */
-export const listUntestedLinks = ({ links }: ReadinessFieldsFragment): string[] =>
-  links
-    .filter(({ result, protocol }) => result === 'UNTESTABLE' && protocol === 'TCP')
+export const listUntestedLinks = (readiness: ReadinessFieldsFragment): string[] =>
+  readiness.links
+    .filter(
+      ({ result, protocol, port }) =>
+        result === 'UNTESTABLE' &&
+        (protocol === 'TCP' || (protocol === 'UDP' && port !== gossipPort && isInconclusive(readiness))),
+    )
     .map((link) => toSingleLine(`${link.from.name} ${link.to.name} ${formatPort(link)}`));
 
 const formatClockOffset = (aheadMs: number): string => {
@@ -107,7 +116,11 @@ export const formatPreflight = (readiness: ReadinessFieldsFragment): string => {
   const untested = listUntestedLinks(readiness).length;
   sections.push(
     [
-      isBlocked ? 'Not ready for a swarm: fix the problems marked BLOCKS.' : 'No blocking problems found.',
+      isBlocked
+        ? 'Not ready for a swarm: fix the problems marked BLOCKS.'
+        : isInconclusive(readiness)
+          ? 'Inconclusive: overlay networks may lose traffic. Run the manual test.'
+          : 'No blocking problems found.',
       ...(closed === 0 ? [] : [`Closed connections: ${closed}.`]),
       ...(untested === 0 ? [] : [`Connections that could not be tested: ${untested}.`]),
     ].join(' '),

@@ -38,6 +38,9 @@ const existingSecretOrConfigFields = { id: stringSchema, value: stringSchema, sp
 export const maxLocalResources = 10_000;
 const resourceListSchema = stringListSchema.check(z.maxLength(maxLocalResources));
 
+/** The limits for one burst of SendDatagrams. */
+export const maxBurst = { count: 3_000, bytes: 9_000, durationMs: 200 };
+
 /** The command groups that SKEP_AGENT_ALLOW accepts. */
 export const groupNames = [
   'reads',
@@ -93,6 +96,8 @@ export const commands = {
    */
   CompareConfig: defineCommand('read', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
   CompareSecret: defineCommand('read', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
+  /** Reads how many UDP datagrams have passed the firewall of the host that has this address. */
+  CountDatagrams: defineCommand('read', 'probes', { address: stringSchema }),
   /** The value is in base64. */
   CreateConfig: defineCommand('effect', 'swarm-secrets', createSecretOrConfigFields, ['value']),
   /** Returns at once: the swarm allocates the network’s addresses later, or never. */
@@ -170,6 +175,8 @@ export const commands = {
   ReadConfigs: defineCommand('read', 'swarm-secrets', { withoutServices }),
   /** Counts the host’s containers, and finds out why the `endedTasks` ended. */
   ReadContainers: defineCommand('read', 'reads', { endedTasks: z.nullish(stringListSchema) }),
+  /** Lists the addresses to which this host's overlay networks send their traffic. */
+  ReadDataPathAddresses: defineCommand('read', 'probes', {}),
   /** Takes minutes if volumes are large. */
   ReadDisk: defineCommand('read', 'disk', {}),
   ReadImage: defineCommand('read', 'services', { image: stringSchema, registryAuth: optionalStringSchema }, [
@@ -239,6 +246,18 @@ export const commands = {
   ),
   RollBackService: defineCommand('effect', 'services', { service: stringSchema, ...permissionFields }),
   RotateJoinToken: defineCommand('effect', 'secrets', { role: roleSchema }),
+  /**
+   * Sends `count` datagrams of `bytes` zeros, spread over `durationMs`. The agent sends only to members of its
+   * own swarm.
+   */
+  SendDatagrams: defineCommand('read', 'probes', {
+    source: stringSchema,
+    address: stringSchema,
+    port: intSchema,
+    count: intSchema,
+    bytes: intSchema,
+    durationMs: intSchema,
+  }),
   SendProbes: defineCommand('read', 'probes', {
     nonce: stringSchema,
     /** With `greet`, an agent is expected to respond at the endpoint. Otherwise the probe only connects. */

@@ -51,6 +51,20 @@ const kernelSchema = z.object({
   vxlan: nullByDefault(z.boolean()),
 });
 
+/** A longer list is not reported, because every agent would send it whenever any node restarts. */
+export const maxGossipPeers = 100;
+
+/** What a swarm member knows about its overlay networks. */
+const overlaySchema = z.object({
+  /** The MTU of the interface that has the node's address. */
+  mtu: z.optional(z.number()),
+  /**
+   * The addresses of the nodes with which the engine gossips about the ingress network, including its own.
+   * Null if there are more than `maxGossipPeers`, and absent if they are unknown.
+   */
+  gossipPeers: z.optional(z.nullable(z.array(stringSchema).check(z.maxLength(maxGossipPeers)))),
+});
+
 export const reportSchema = z.object({
   agentVersion: stringSchema.check(z.maxLength(50)),
   hostname: stringSchema.check(z.maxLength(255)),
@@ -70,10 +84,13 @@ export const reportSchema = z.object({
   ),
   swarm: nullByDefault(swarmSchema),
   kernel: nullByDefault(kernelSchema),
+  /** Absent outside a swarm, and from agents of earlier versions. */
+  overlay: z.optional(overlaySchema),
 });
 
 export type HostReport = DeepReadonly<z.infer<typeof reportSchema>>;
 export type EngineReport = NonNullable<HostReport['engine']>;
 export type SwarmReport = NonNullable<HostReport['swarm']>;
 export type KernelReport = NonNullable<HostReport['kernel']>;
+export type OverlayReport = NonNullable<HostReport['overlay']>;
 export type HostAddress = HostReport['addresses'][number];

@@ -16,6 +16,7 @@ export const resultSchemas = {
   CheckRegistryLogin: services.checkRegistryLoginResult,
   CompareConfig: secrets.compareSecretOrConfigResult,
   CompareSecret: secrets.compareSecretOrConfigResult,
+  CountDatagrams: probes.countDatagramsResult,
   CreateConfig: secrets.createSecretOrConfigResult,
   CreateNetwork: networks.createNetworkResult,
   CreateSecret: secrets.createSecretOrConfigResult,
@@ -28,6 +29,7 @@ export const resultSchemas = {
   ReadConfigData: secrets.readConfigDataResult,
   ReadConfigs: secrets.readSecretsOrConfigsResult,
   ReadContainers: workload.readContainersResult,
+  ReadDataPathAddresses: probes.readDataPathAddressesResult,
   ReadDisk: disk.readDiskResult,
   ReadImage: services.readImageResult,
   ReadJoinToken: cluster.readJoinTokenResult,
@@ -49,6 +51,7 @@ export const resultSchemas = {
   ReplaceService: services.serviceWriteResult,
   RollBackService: services.serviceWriteResult,
   RotateJoinToken: cluster.rotateJoinTokenResult,
+  SendDatagrams: probes.sendDatagramsResult,
   SendProbes: probes.sendProbesResult,
   /** False if the engine was not locked. */
   UnlockSwarm: unvalidated<{ unlocked: boolean }>(),

@@ -81,7 +81,7 @@ export const createApp = async ({
   const access = await openAccess({ config, db, events, audit, wasRestored: isRestored, clock, log });
   const { principals, scopeOf } = access;
   const inventory = await wireInventory({ storage, auditLog, clock, log });
-  const { hosts, witnesses } = inventory;
+  const { hosts, witnesses, dataPathFaults } = inventory;
   const archive = await wireAuditArchive({ config, storage, audit, witnesses, clock, log });
   const agents = wireAgents({ storage, audit, hosts, telemetry, clock, log });
   const { agentConnections, commands, channels, rejectedAgents } = agents;
@@ -117,6 +117,7 @@ export const createApp = async ({
     principals,
     identity,
     rejectedAgents,
+    dataPathFaults,
     clock,
     log,
   });
@@ -126,6 +127,7 @@ export const createApp = async ({
     archive,
     access,
     hosts,
+    dataPathFaults,
     agents,
     swarm,
     features,

@@ -9,6 +9,7 @@ import type { UpdateAgent } from '../update.ts';
 import { createNodeDiffer } from './changed-nodes.ts';
 import { readCluster, readJoinToken, readUnlockKey, rotateJoinToken } from './cluster.ts';
 import type { ExecutionResult } from './completion.ts';
+import { countDatagrams, createDatagramSender, readDataPathAddresses } from './data-path.ts';
 import { createDiskReader, freeDisk, readRemovable } from './disk.ts';
 import { CommandFailure } from './failure.ts';
 import { readLocalResources } from './local-resources.ts';
@@ -89,6 +90,7 @@ export function createExecute({
     CheckRegistryLogin: (body) => checkRegistryLogin(engine, body),
     CompareConfig: (body) => compareSecretOrConfig(engine, 'configs', body),
     CompareSecret: (body) => compareSecretOrConfig(engine, 'secrets', body),
+    CountDatagrams: async (body) => countDatagrams(body),
     CreateConfig: (body) => createSecretOrConfig(engine, 'configs', body),
     CreateNetwork: (body) => createNetwork(engine, body, serviceRules),
     CreateSecret: (body) => createSecretOrConfig(engine, 'secrets', body),
@@ -101,6 +103,7 @@ export function createExecute({
     ReadConfigData: (body) => readConfigData(engine, body.id),
     ReadConfigs: (body) => readSecretsOrConfigs(engine, 'configs', body),
     ReadContainers: (body) => readContainers(engine, body),
+    ReadDataPathAddresses: () => readDataPathAddresses(engine),
     ReadDisk: readDiskOnce,
     ReadImage: (body) => readImage(engine, body),
     ReadJoinToken: (body) => readJoinToken(engine, body),
@@ -122,6 +125,7 @@ export function createExecute({
     ReplaceService: (body) => replaceService(engine, body, serviceRules, lastServices),
     RollBackService: (body) => rollBackService(engine, body, serviceRules),
     RotateJoinToken: (body) => rotateJoinToken(engine, body),
+    SendDatagrams: createDatagramSender(engine),
     SendProbes: probePorts,
     UnlockSwarm: (body) => unlockSwarm(engine, body),
     UpdateAgent: (body) => update(body.sha256),

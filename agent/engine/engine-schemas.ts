@@ -40,6 +40,8 @@ export const infoSchema = z.object({
     NodeAddr: text,
     LocalNodeState: z.string(),
     ControlAvailable: z.boolean(),
+    /** Only managers know the number of nodes. */
+    Nodes: z.nullish(z.number()),
     Error: text,
     RemoteManagers: z.nullish(z.array(z.object({ NodeID: z.string(), Addr: z.string() }))),
     Cluster: z.nullish(z.object({ ID: text, TLSInfo: z.nullish(z.object({ TrustRoot: text })) })),

@@ -9,7 +9,12 @@ import { dial, withBody, withoutBody, withRegistryAuth } from './docker-options.
 import { type CallOptions, createEngineCall } from './engine-call.ts';
 import * as schemas from './engine-schemas.ts';
 import type { EngineTrace } from './engine-trace.ts';
-import { attachedServicesSchema, createdNetworkSchema, networksSchema } from './network-schemas.ts';
+import {
+  attachedServicesSchema,
+  createdNetworkSchema,
+  networksSchema,
+  overlayPeersSchema,
+} from './network-schemas.ts';
 import {
   configDataSchema,
   createdSecretOrConfigSchema,
@@ -221,6 +226,16 @@ export function createEngine({
     /** Finds a network by id, name or id prefix, as a service spec can refer to one. */
     network: (ref: string) =>
       json((docker) => docker.getNetwork(encode(ref)).inspect(), schemas.networkSchema, clusterRead),
+    /** With the full id of a network that is active on this node, the engine does not query the managers. */
+    overlayPeers: (id: string, isVerbose: boolean) => {
+      // Network.inspect of dockerode's typings takes no options.
+      const request = {
+        method: 'GET',
+        path: `/networks/${encode(id)}`,
+        query: { verbose: isVerbose },
+      } as const;
+      return json((docker) => dial(docker, request), overlayPeersSchema, localRead);
+    },
     /** Returns before the swarm allocates the network's addresses, which can still fail. */
     createNetwork: (body: object) =>
       json(

@@ -26,6 +26,17 @@ export const networksSchema = z.array(
   }),
 );
 
+/** GET /networks/{id} of an overlay network that is active on this engine. `Services` needs `verbose`. */
+export const overlayPeersSchema = z.object({
+  Peers: z.nullish(z.array(z.object({ IP: text }))),
+  Services: z.nullish(
+    z.record(
+      z.string(),
+      z.object({ Tasks: z.nullish(z.array(z.object({ Info: z.nullish(z.object({ 'Host IP': text })) }))) }),
+    ),
+  ),
+});
+
 const attachmentsSchema = z.nullish(
   z.array(z.object({ Target: z.string(), Aliases: z.nullish(z.array(z.string())) })),
 );

@@ -14,12 +14,24 @@ const listMtuPaths = (name: string): readonly string[] => [
 /** Lists the interfaces that have an address, omitting those whose MTU cannot be read. */
 export function readInterfaceMtus(): InterfaceMtu[] {
   return Object.keys(networkInterfaces()).flatMap((name) => {
-    for (const path of listMtuPaths(name)) {
-      const mtu = readNumber(path);
-      if (mtu !== undefined) return [{ name, mtu }];
-    }
-    return [];
+    const mtu = readMtu(name);
+    return mtu === undefined ? [] : [{ name, mtu }];
   });
+}
+
+export function readMtu(interfaceName: string): number | undefined {
+  for (const path of listMtuPaths(interfaceName)) {
+    const mtu = readNumber(path);
+    if (mtu !== undefined) return mtu;
+  }
+  return undefined;
+}
+
+/** Returns the name of the interface that has the address in the agent's own network namespace. */
+export function findInterface(address: string): string | undefined {
+  return Object.entries(networkInterfaces()).find(([, entries]) =>
+    entries?.some((entry) => entry.address === address),
+  )?.[0];
 }
 
 function readNumber(file: string): number | undefined {

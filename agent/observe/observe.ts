@@ -14,6 +14,7 @@ import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-schemas.ts';
 import { readKernel } from './kernel.ts';
+import type { ObserveOverlay } from './overlay.ts';
 
 /** Reads the host's state. An unresponsive engine is part of the report rather than an error. */
 export type ObserveHost = () => Promise<HostReport>;
@@ -31,6 +32,7 @@ export function createHostObserver({
   extraAddresses,
   interfaces,
   hostname,
+  observeOverlay,
   bootId = readBootId(),
 }: {
   engine: Engine;
@@ -40,6 +42,7 @@ export function createHostObserver({
   extraAddresses: readonly HostAddress[];
   interfaces: ReadonlySet<string> | null;
   hostname: string | undefined;
+  observeOverlay: ObserveOverlay;
   bootId?: string | undefined;
 }): ObserveHost {
   let engineName: string | undefined;
@@ -75,6 +78,7 @@ export function createHostObserver({
       const info = await engine.info();
       const versions = await getApiVersions(info);
       engineName = info.Name;
+      const overlay = observeOverlay(info.Swarm);
       return {
         ...host,
         hostname: hostname ?? engineName,
@@ -82,6 +86,7 @@ export function createHostObserver({
         engineFailure: null,
         swarm: toSwarmReport(info),
         kernel: getKernelReport(info),
+        ...(overlay && { overlay }),
       };
     } catch (error) {
       if (!(error instanceof CommandFailure)) throw error;

@@ -55,7 +55,7 @@ export const addPreflight = (runtime: CliRuntime, program: Command): void => {
     'preflight [host...]',
     {
       summary:
-        'Check that hosts are ready for a swarm: open ports, clocks, engines; default: all connected hosts',
+        'Check hosts before they join, or the network of a swarm: ports, MTU, clocks, engines; default: all connected hosts',
       isAction: true,
       examples: [
         'preflight',

@@ -31,3 +31,17 @@ export type ProbeOutcome = z.infer<typeof probeOutcome>;
 
 /** The outcomes are in the order of the probes. */
 export const sendProbesResult = z.object({ outcomes: z.array(probeOutcome) });
+
+export const countDatagramsResult = z.object({
+  /** Null if the agent is not in the network namespace that has the address, or cannot read its counters. */
+  count: z.nullable(z.number()),
+  /** The agent's monotonic clock at the time of the reading. */
+  atMs: z.number(),
+});
+
+export const readDataPathAddressesResult = z.object({ addresses: z.array(z.string()) });
+
+export const sendDatagramsResult = z.object({
+  /** OUT_OF_RANGE, NOT_A_MEMBER, or the system's error code, such as EPERM. Null if all datagrams were sent. */
+  error: z.nullable(z.string()),
+});

@@ -6,6 +6,7 @@ import type { AuditDeps } from '../audit/deps.ts';
 import type { Channels } from '../hosts/agents/channels.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
+import type { DataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import type { Authorize } from '../operations/action.ts';
 import type { Operations } from '../operations/operations.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
@@ -37,6 +38,7 @@ export const openFeatures = async ({
   principals,
   identity,
   rejectedAgents,
+  dataPathFaults,
   db,
   events,
   audit,
@@ -56,6 +58,7 @@ export const openFeatures = async ({
     principals: Pick<Principals, 'getStackScope'>;
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
+    dataPathFaults: DataPathFaults;
   }) => {
   const { clusters, managers, services, registries, versions, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
@@ -96,6 +99,7 @@ export const openFeatures = async ({
     usage,
     declarations,
     rejectedAgents,
+    dataPathFaults,
     dataTracker: swarm.dataTracker,
     nodeChanges: swarm.nodeChanges,
     clock,

@@ -121,6 +121,7 @@ export const openSwarm = async ({
       managers,
       commands,
       changes: readChanges,
+      state,
       digest: createDigest(digestKey),
     }),
     changes: readChanges,

@@ -1,4 +1,5 @@
 // Lists every action that the operation runner can execute.
+
 import {
   type AccountDeps,
   createAccountAction,
@@ -45,6 +46,7 @@ import {
   revokeHostAction,
 } from '../hosts/actions.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
+import type { MemberLinkDeps } from '../hosts/preflight/member-links.ts';
 import { preflightAction } from '../hosts/preflight/preflight.ts';
 import { type UpdateAgentsDeps, updateAgentsAction } from '../hosts/update-agents.ts';
 import type { AnyAction } from '../operations/action.ts';
@@ -99,6 +101,7 @@ import type { SwarmState } from '../swarm/services/state.ts';
 import { updateServiceAction } from '../swarm/services/update.ts';
 
 export type ActionDeps = AccountDeps &
+  MemberLinkDeps &
   MembershipDeps &
   ServicesDeps &
   StacksDeps &
@@ -120,7 +123,6 @@ export type ActionDeps = AccountDeps &
     hooks: MaintenanceDeps['hooks'];
     engineOutages: MaintenanceDeps['engineOutages'];
     tasksOf: WorkloadReader['ofNode'];
-    dataPathPortOf: (clusterId: string) => number | null;
     parseStack: ParseStack;
     planFleet: ApplyFleetDeps['planFleet'];
     declarations: ApplyFleetDeps['declarations'];

@@ -1,6 +1,8 @@
 // Wires the inventory: the known hosts, and the signed audit heads that their agents store.
+
 import type { Clock } from '../../shared/clock.ts';
 import { createWitnesses } from '../hosts/agents/audit-witnesses.ts';
+import { openDataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import { createHosts } from '../hosts/registry.ts';
 import type { Log } from '../platform/log.ts';
 import type { AuditLog } from './audit.ts';
@@ -35,5 +37,5 @@ export const wireInventory = async ({
     clock,
     log,
   });
-  return { hosts, witnesses };
+  return { hosts, witnesses, dataPathFaults: await openDataPathFaults({ db, hosts }) };
 };

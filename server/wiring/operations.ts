@@ -1,4 +1,5 @@
 // Wires the operation runner and the actions that it executes.
+
 import type { Clock } from '../../shared/clock.ts';
 import type { Access } from '../access/open.ts';
 import type { Features } from '../features/open.ts';
@@ -6,6 +7,7 @@ import { createStackLimits } from '../features/stacks/stack-limits.ts';
 import type { Hosts } from '../hosts/registry.ts';
 import { createOperations, type Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
+import { readOverlayMtu } from '../swarm/networks/mtu.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../swarm/networks/network.ts';
 import { createFindNodeChanges } from '../swarm/nodes/observed-changes.ts';
 import type { Swarm } from '../swarm/open.ts';
@@ -21,6 +23,7 @@ export const wireOperations = ({
   archive,
   access,
   hosts,
+  dataPathFaults,
   agents,
   swarm,
   features,
@@ -34,6 +37,7 @@ export const wireOperations = ({
   archive: AuditArchive;
   access: Access;
   hosts: Hosts;
+  dataPathFaults: ActionDeps['dataPathFaults'];
   agents: Agents;
   swarm: Swarm;
   features: Features;
@@ -78,6 +82,7 @@ export const wireOperations = ({
     agentConnections: agents.agentConnections,
     enrolments: agents.enrolments,
     probePorts: agents.probePorts,
+    dataPathFaults,
     agentProgram: getAgentProgram,
 
     clusters,
@@ -99,6 +104,7 @@ export const wireOperations = ({
     state: swarm.state,
     explainTask: swarm.explainTask,
     dataPathPortOf: (clusterId) => clusters.find(clusterId)?.swarm?.dataPathPort || null,
+    overlayMtuOf: (clusterId) => readOverlayMtu({ clusters, managers, commands }, clusterId),
     networksOf: async (clusterId) =>
       (await readNetworks({ clusters, managers, commands }, clusterId, true).catch(emptyNetworksOnFailure))
         .networks,

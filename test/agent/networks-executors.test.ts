@@ -132,3 +132,22 @@ test('without a leader networks cannot be read: none is missing, none counts as 
   );
   expect(networks.map(({ name }: any) => name)).toContain('kept');
 });
+
+test('datagrams go only to members of the swarm, in bounded bursts', async () => {
+  const burst = {
+    kind: 'SendDatagrams',
+    source: '127.0.0.1',
+    address: '127.0.0.2',
+    port: 4_789,
+    count: 0,
+    bytes: 100,
+    durationMs: 0,
+  } as const;
+  expect(await execute(burst)).toEqual({ error: 'NOT_A_MEMBER' });
+  for (const change of [{ port: 53 }, { count: 3_001 }, { bytes: 9_001 }, { durationMs: 201 }])
+    expect(await execute({ ...burst, ...change })).toEqual({ error: 'OUT_OF_RANGE' });
+});
+
+test('counters are read only in the network namespace that has the address', async () => {
+  expect(await execute({ kind: 'CountDatagrams', address: '192.0.2.77' })).toMatchObject({ count: null });
+});

@@ -1,14 +1,17 @@
 // Detects problems of a cluster's services from their tasks. A failed task is a problem immediately; one that
 // has not started yet gets a grace period.
+
 import { setImmediate } from 'node:timers/promises';
 import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
+import type { Cause } from '../../swarm/nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { groupTasksBySlot, hasFailed, isComplete, isJob } from '../../swarm/services/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import type { TaskExplainer, TaskReason } from '../../swarm/services/task-explainer.ts';
+import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
+import { findRestartLoop, getRestartGraceMs, type RestartLoop } from './detect-restart-loops.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 
 type DetectionContext = { clusterId: string; explainTask: TaskExplainer; now: Date };
@@ -43,10 +46,12 @@ type SlotProblem = {
   graceMs: number;
   /** The slot is running between two crashes. */
   isRunningNow: boolean;
+  loop: RestartLoop | null;
 };
 
-/** @param updatedAt earlier failures are ignored, because they belong to an older spec. */
-const diagnoseSlot = (slotTasks: readonly Task[], updatedAt: Date | null, now: Date): SlotProblem | null => {
+const diagnoseSlot = (service: Service, slotTasks: readonly Task[], now: Date): SlotProblem | null => {
+  // Earlier failures are ignored, because they belong to an older spec.
+  const updatedAt = service.updateStatus?.startedAt;
   const [newest] = slotTasks;
   if (!newest) return null;
   const running = slotTasks.find(isRunning);
@@ -63,11 +68,13 @@ const diagnoseSlot = (slotTasks: readonly Task[], updatedAt: Date | null, now: D
     lastFailure !== undefined &&
     lastFailure.state !== 'REJECTED' &&
     getStateAgeMs(running, now) < stableAfterMs;
-  const isCrashing = failures.length >= crashLoopThreshold && (!running || isBetweenCrashes);
+  const loop = findRestartLoop(service, slotTasks, now);
+  const isCrashing =
+    loop !== null || (failures.length >= crashLoopThreshold && (!running || isBetweenCrashes));
   if (running && !isCrashing) return null;
   const firstFailure = failures.at(-1);
   // Prefer the last failure, because a task that waits for its restart does not show the cause.
-  const representative = lastFailure ?? newest;
+  const representative = loop?.lastEnded ?? lastFailure ?? newest;
   const isGivenUp = !running && hasFailed(newest) && newest.desiredState !== 'READY';
   const kind = representative.endedByOomKill
     ? 'OUT_OF_MEMORY'
@@ -81,7 +88,11 @@ const diagnoseSlot = (slotTasks: readonly Task[], updatedAt: Date | null, now: D
     pending: newest.state === 'PENDING' ? newest : null,
     kind,
     since: new Date((representative === newest ? newest : (firstFailure ?? newest)).stateAt),
-    graceMs: hasFailed(representative) ? 0 : getStartupGraceMs(representative),
+    graceMs:
+      loop || hasFailed(representative)
+        ? 0
+        : Math.max(getStartupGraceMs(representative), getRestartGraceMs(service, slotTasks, now)),
+    loop,
     isRunningNow: running !== undefined,
   };
 };
@@ -95,15 +106,17 @@ const kindsByPriority: readonly ProblemKind[] = [
 
 /** Returns the summary and next step of the most common cause. The text lists all causes. */
 const findMainCause = async (slots: readonly SlotProblem[], { clusterId, explainTask }: DetectionContext) => {
-  const causes = new Map<string, { reason: TaskReason; count: number }>();
-  for (const { representative, pending } of slots.slice(0, maxCauses)) {
+  const causes = new Map<string, { reason: Cause; count: number }>();
+  for (const { representative, pending, loop } of slots.slice(0, maxCauses)) {
     const pendingReason = pending && (await explainTask.explain(clusterId, pending));
     // If some node can run the pending task, it is only waiting between two attempts.
     const isUnschedulable =
       pendingReason !== null &&
       pendingReason.nodes > 0 &&
       pendingReason.excluded.length === pendingReason.nodes;
-    const reason = isUnschedulable ? pendingReason : await explainTask.explain(clusterId, representative);
+    const reason = isUnschedulable
+      ? pendingReason
+      : (loop?.cause ?? (await explainTask.explain(clusterId, representative)));
     if (reason) causes.set(reason.text, { reason, count: (causes.get(reason.text)?.count ?? 0) + 1 });
   }
   const [first, ...others] = [...causes.values()].sort((a, b) => b.count - a.count);
@@ -191,9 +204,7 @@ const detectTaskProblems = async (
   const desiredSlots = slots.filter((slotTasks) => isSlotDesired(service, slotTasks));
   if (desiredSlots.length === 0 && service.mode === 'GLOBAL') return detectUnplaceable(service, context);
   const failingSlots = desiredSlots
-    .flatMap(
-      (slotTasks) => diagnoseSlot(slotTasks, service.updateStatus?.startedAt ?? null, context.now) ?? [],
-    )
+    .flatMap((slotTasks) => diagnoseSlot(service, slotTasks, context.now) ?? [])
     .sort((a, b) => kindsByPriority.indexOf(a.kind) - kindsByPriority.indexOf(b.kind));
   const [worst] = failingSlots;
   const running = tasks.filter(isRunning).length;
@@ -212,7 +223,9 @@ const detectTaskProblems = async (
       subject: { kind: 'SERVICE', id, name },
       what: isJob(service)
         ? `${failingSlots.length} ${failingSlots.length === 1 ? 'task' : 'tasks'} of the job ${name} cannot run`
-        : `${name} has ${stableCount} of ${desired} tasks`,
+        : failingSlots.every(({ loop }) => loop?.isIntermittent)
+          ? `${name} keeps restarting`
+          : `${name} has ${stableCount} of ${desired} tasks`,
       since: new Date(Math.min(...failingSlots.map(({ since }) => since.getTime()))),
       ...(!isJob(service) && { summary: cause?.summary ?? notStartedMessage }),
       cause: cause?.text ?? notStartedMessage,

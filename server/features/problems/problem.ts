@@ -31,6 +31,12 @@ export const problemKinds = {
   NODE_DOWN: 'A node is Down.',
   NODE_DISCONNECTED: 'The managers do not know the state of a node.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
+  MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
+  GOSSIP_BROKEN: 'Nodes do not exchange the state of overlay networks (port 7946).',
+  DATA_PATH_BLOCKED: 'A preflight found the port of overlay networks blocked between nodes.',
+  PATH_MTU_LOW:
+    'A preflight found that the packets of overlay networks are too large for the path between nodes.',
+  SUBNET_FULL: 'An overlay network has no free IP addresses, or almost none.',
   ENGINE_DOWN: 'The Docker Engine of a host does not answer.',
   SWARM_ERROR: 'The engine of a host reports an error of its swarm, such as an expired certificate.',
   AGENT_SILENT: 'The agent of a host is not connected.',

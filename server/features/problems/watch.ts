@@ -2,6 +2,7 @@
 // ends.
 
 import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
+import type { DataPathFaults } from '../../hosts/preflight/data-path-faults.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -19,6 +20,7 @@ import { detectDataProblems } from './detect-data.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, deferToMaintenance, detectTemporaryChanges } from './detect-leftovers.ts';
+import { createNetworkDetector } from './detect-network.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
@@ -31,6 +33,7 @@ export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   usage: Usage;
   declarations: Declarations;
   rejectedAgents: RejectedAgents;
+  dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
   nodeChanges: NodeChangeHistory;
 };
@@ -72,6 +75,7 @@ export const createProblems = async ({
   let auditUnavailableSince: Date | null = null;
   let listOpenOperations = (): readonly Operation[] => [];
   const risks = createRiskDetector({ state, clock, log, wake });
+  const network = createNetworkDetector(sources);
   const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
 
   const collectFindings = async (now: Date): Promise<Finding[]> => {
@@ -121,7 +125,7 @@ export const createProblems = async ({
         ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
       );
     });
-    return findings;
+    return network.addFindings(findings, now);
   };
 
   /**
@@ -129,6 +133,7 @@ export const createProblems = async ({
    * read since the server started.
    */
   const isUnknown = ({ kind, clusterId, subject }: Problem, now: Date): boolean => {
+    if (network.isUnknown({ kind, clusterId }, now.getTime() - startedAt.getTime() < settleMs)) return true;
     // This kind is derived from the stored report.
     if (kind === 'NO_FAILOVER') return false;
     // Agents reconnect gradually, and only then report their engines and disks.
@@ -200,6 +205,7 @@ export const createProblems = async ({
   hosts.onChange(wake);
   hosts.onRemove(wake);
   rejectedAgents.onChange(wake);
+  sources.dataPathFaults.onChange(wake);
   const unsubscribe = state.onChange(wake);
   let loop = Promise.resolve();
   const run = async (): Promise<void> => {

@@ -75,6 +75,8 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
   const blocked = links.filter(
     (link) => isBlocked(link) && !isolated.has(link.from) && !isolated.has(link.to),
   );
+  const isBetweenMembers = ({ from, to }: ProbedLink): boolean =>
+    [from, to].every((index) => ends[index]?.isMember);
   const isMoved = ({ to }: ProbedLink): boolean => ends[to]?.movedTo != null;
   const movedFindings = groupBy(blocked.filter(isMoved), ({ to }) => String(to)).flatMap(
     ([first]): Finding[] => {
@@ -85,7 +87,9 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
           end.hostId,
           'ADDRESS_CHANGED',
           `the swarm expects host ${end.name} at ${end.address}, but its address is now ${end.movedTo}`,
-          `give the host its old address back. Or let it join again: skep decommission ${end.name}, then skep swarm join --host ${end.name} (add --role manager for a manager)`,
+          end.isOnlyManager
+            ? 'give the host its old address back: the only manager cannot join again. If the address is gone for good, see: skep cluster advice'
+            : `give the host its old address back. Or let it join again: skep decommission ${end.name}, then skep swarm join --host ${end.name} (add --role manager for a manager)`,
         ),
       ];
     },
@@ -110,7 +114,7 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
     return [
       {
         // A host can join without the data path, but its overlay networks do not work.
-        severity: first.isData ? ('WARNS' as const) : ('BLOCKS' as const),
+        severity: first.isData && !group.some(isBetweenMembers) ? ('WARNS' as const) : ('BLOCKS' as const),
         code: isNoRoute ? 'NO_ROUTE' : 'PORT_BLOCKED',
         message: `${port} of host ${target.name} (${target.address}) is ${first.result} from ${listed.join(', ')}${more > 0 ? ` and ${more} more` : ''}: ${first.detail ?? 'refused'}; ${describePortUse(first)}`,
         hostId: isOwnFirewall || isNoRoute ? null : (ends[first.to]?.hostId ?? null),
@@ -126,8 +130,8 @@ export const checkBlockedPorts = (ends: readonly ProbeEnd[], links: readonly Pro
 };
 
 /**
- * Warns about TCP links that could not be tested, because they may be closed. UDP is skipped: it is
- * untestable on every member, whose engine holds the port.
+ * Warns about TCP links that could not be tested, because they may be closed. UDP is skipped: the engine of
+ * every member holds 7946, and the data path has its own findings.
  */
 export const checkUntestedPorts = (ends: readonly ProbeEnd[], links: readonly ProbedLink[]): Finding[] =>
   groupBy(

@@ -6,22 +6,39 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findHost, type GetClusterScope, getReachableHost } from '../actions.ts';
-import { listCandidateAddresses } from '../addresses.ts';
-import type { AgentConnections } from '../agents/agent-connections.ts';
 import type { HostDeps } from '../deps.ts';
-import { getHostClusterId, getUnreachableFailure, type Host } from '../host.ts';
+import { getHostClusterId } from '../host.ts';
 import { checkAddressPool, checkNetworkSubnets, type ListClusterNetworks } from './address-pool.ts';
 import { checkBlockedPorts, checkTakenPorts, checkUntestedPorts } from './blocked-ports.ts';
+import {
+  type CheckedDataPath,
+  createCheckDataPaths,
+  type DataPathDeps,
+  type DataPathLink,
+} from './check-data-paths.ts';
 import {
   checkEngineSettings,
   checkFirewallBackends,
   checkHostnames,
   checkHosts,
   checkKernels,
-  type HostAddresses,
-  resolveHostAddresses,
 } from './check-hosts.ts';
-import { defaultDataPathPort, managerPort, planProbeLinks } from './pairs.ts';
+import { listDataPathFindings, toLinkResult } from './data-path-findings.ts';
+import {
+  getActiveClusterId,
+  listMissingFaultLinks,
+  type MemberLinkDeps,
+  selectMemberLinks,
+} from './member-links.ts';
+import { defaultDataPathPort, planProbeLinks } from './pairs.ts';
+import {
+  findNewAddresses,
+  getManagerPort,
+  isMember,
+  listParticipants,
+  type Participant,
+  withSwarmDataPath,
+} from './participants.ts';
 import type { ProbeEnd, ProbePorts, ProbeReport } from './probe-ports.ts';
 import {
   aboutHost,
@@ -56,99 +73,13 @@ const inputSchema = z
   });
 type PreflightInput = z.infer<typeof inputSchema>;
 
-type Deps = Pick<HostDeps, 'hosts' | 'agentConnections' | 'clock'> & {
-  probePorts: ProbePorts;
-  scopeOf: GetClusterScope;
-  /** Returns null if the cluster has not been read. */
-  dataPathPortOf: (clusterId: string) => number | null;
-  networksOf: ListClusterNetworks;
-};
-
-/** A host that takes part in the probes. `isNamed` means that the preflight was requested for it. */
-type Participant = {
-  host: Host;
-  isNamed: boolean;
-  managerListenPort: number | null;
-  addresses: HostAddresses;
-};
-
-/** Finds the host's manager port in its list of all managers. Returns null if it is not a manager. */
-const getManagerPort = ({ report }: Host): number | null => {
-  if (!report?.swarm?.controlAvailable) return null;
-  const { nodeId, remoteManagers } = report.swarm;
-  const ownAddress = remoteManagers.find((manager) => manager.nodeId === nodeId)?.address;
-  return Number(/:(\d+)$/.exec(ownAddress ?? '')?.[1] ?? managerPort);
-};
-
-/** Returns a member's current addresses if it no longer has the address that the swarm expects. */
-const findNewAddresses = (host: Host, address: string | null): string | null => {
-  const { report } = host;
-  if (!report || !isMember(host) || report.addresses.some((entry) => entry.address === address)) return null;
-  return (
-    listCandidateAddresses(report)
-      .map((entry) => entry.address)
-      .join(', ') || null
-  );
-};
-
-const isUnreachable = (host: Host, agentConnections: AgentConnections): boolean =>
-  getUnreachableFailure(host, agentConnections.get(host.id) !== null) !== null;
-
-const isMember = ({ report }: Host): boolean => report?.swarm?.localState !== 'INACTIVE';
-
-/** Returns the named hosts and the connected hosts of the cluster. */
-const listParticipants = (
-  { hosts, agentConnections }: Deps,
-  plan: PreflightInput,
-): { participants: Participant[]; unreachableFindings: Finding[] } => {
-  const named = plan.hosts.flatMap((wanted) => {
-    const host = hosts.find(wanted.host);
-    return host ? [{ host, requested: wanted }] : [];
-  });
-  const members =
-    plan.cluster === null
-      ? []
-      : hosts
-          .list()
-          .filter(
-            (host) =>
-              getHostClusterId(host) === plan.cluster && !named.some((entry) => entry.host.id === host.id),
-          );
-  const noAddresses = { advertiseAddr: null, dataPathAddr: null };
-  const reachable = members.filter((host) => !isUnreachable(host, agentConnections));
-  const others = reachable.flatMap((host) => host.report?.swarm?.nodeAddress ?? []);
-  const wantsManagers = (plan.role ?? (plan.cluster === null ? 'MANAGER' : 'WORKER')) === 'MANAGER';
-  return {
-    participants: [
-      ...named.map(({ host, requested }) => ({
-        host,
-        isNamed: true,
-        managerListenPort: getManagerPort(host) ?? (wantsManagers ? managerPort : null),
-        addresses: resolveHostAddresses(host, requested, others),
-      })),
-      ...reachable.map((host) => ({
-        host,
-        isNamed: false,
-        managerListenPort: getManagerPort(host),
-        addresses: resolveHostAddresses(host, noAddresses, []),
-      })),
-    ],
-    unreachableFindings: members
-      .filter((host) => isUnreachable(host, agentConnections))
-      .map((host) =>
-        warningFinding(
-          host.id,
-          'NOT_PROBED',
-          aboutHost(
-            host.name,
-            (subject) =>
-              `${subject} of the cluster did not answer: ${getUnreachableFailure(host, agentConnections.get(host.id) !== null)?.message}`,
-          ),
-          'start its agent and engine, then try again',
-        ),
-      ),
+type Deps = Pick<HostDeps, 'hosts' | 'agentConnections'> &
+  DataPathDeps &
+  MemberLinkDeps & {
+    probePorts: ProbePorts;
+    scopeOf: GetClusterScope;
+    networksOf: ListClusterNetworks;
   };
-};
 
 const toReadyHost = (
   { host, addresses }: Participant,
@@ -203,28 +134,47 @@ const buildEspLinks = (links: readonly { from: number; to: number }[]): ReadyLin
 };
 
 /** Runs the probes and evaluates the results. */
-const runPreflight = async (deps: Deps, plan: PreflightInput): Promise<Readiness> => {
-  const { participants, unreachableFindings } = listParticipants(deps, plan);
+const runPreflight = async (
+  deps: Deps,
+  plan: PreflightInput,
+  checkDataPaths: (links: readonly DataPathLink[]) => Promise<CheckedDataPath[]>,
+): Promise<Readiness> => {
+  const { participants: listed, unreachableFindings } = listParticipants(deps, plan);
+  const participants = await Promise.all(
+    listed.map((participant) => withSwarmDataPath(deps, plan, participant)),
+  );
   const ends: ProbeEnd[] = participants.map(({ host, addresses }) => ({
     hostId: host.id,
     name: host.name,
     address: addresses.address,
     dataPath: addresses.dataPath,
     isMember: isMember(host),
+    isOnlyManager: getManagerPort(host) !== null && host.report?.swarm?.remoteManagers.length === 1,
     movedTo: findNewAddresses(host, addresses.address),
   }));
-  const clusterPort = plan.cluster === null ? null : deps.dataPathPortOf(plan.cluster);
-  const { links, leftOut } = planProbeLinks(
-    participants,
-    plan.dataPathPort ?? clusterPort ?? defaultDataPathPort,
-  );
-  const probed = await deps.probePorts(ends, links);
+  const clusterId = plan.cluster ?? participants.map(({ host }) => getActiveClusterId(host)).find(Boolean);
+  const port =
+    plan.dataPathPort ?? (clusterId ? deps.dataPathPortOf(clusterId) : null) ?? defaultDataPathPort;
+  const { links, leftOut } = planProbeLinks(participants, port);
+  links.push(...listMissingFaultLinks(deps, participants, links, port));
+  const { observations, links: probedLinks } = await deps.probePorts(ends, links);
   const hosts = participants.map((participant, index) =>
-    toReadyHost(participant, probed.observations[index] ?? null),
+    toReadyHost(participant, observations[index] ?? null),
   );
+  const memberLinks = await selectMemberLinks(deps, participants, hosts, probedLinks);
+  const dataPaths = await checkDataPaths([...memberLinks.values()]);
+  const results = new Map([...memberLinks.keys()].map((link, index) => [link, dataPaths[index]]));
+  const probed = {
+    observations,
+    links: probedLinks.map((link) => {
+      const checked = results.get(link);
+      return checked ? { ...link, ...toLinkResult(checked) } : link;
+    }),
+  };
   const findings: Finding[] = [
     ...participants.flatMap(({ addresses }) => addresses.findings),
     ...checkBlockedPorts(ends, probed.links),
+    ...listDataPathFindings(dataPaths),
     ...checkTakenPorts(ends, probed.links),
     ...checkUntestedPorts(ends, probed.links),
     ...reportUnprobedHosts(participants, probed.observations),
@@ -272,8 +222,9 @@ const runPreflight = async (deps: Deps, plan: PreflightInput): Promise<Readiness
   };
 };
 
-export const preflightAction = (deps: Deps) =>
-  defineAction({
+export const preflightAction = (deps: Deps) => {
+  const checkDataPaths = createCheckDataPaths(deps);
+  return defineAction({
     name: 'preflight',
     permission: 'host:preflight',
     input: inputSchema,
@@ -307,7 +258,7 @@ export const preflightAction = (deps: Deps) =>
       const readiness = await run.step(
         'probe',
         null,
-        () => runPreflight(deps, plan),
+        () => runPreflight(deps, plan, (links) => checkDataPaths(links, run)),
         ({ links, findings }) => `${links.length} links, ${findings.length} findings`,
       );
       run.report(readiness);
@@ -315,3 +266,4 @@ export const preflightAction = (deps: Deps) =>
       run.observed(startedAt);
     },
   });
+};

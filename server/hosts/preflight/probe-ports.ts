@@ -24,6 +24,7 @@ export type ProbeEnd = {
    * behind NAT.
    */
   movedTo?: string | null;
+  isOnlyManager?: boolean;
   /** The host is in a swarm. Its engine or kernel may need a port at any moment, so its agent binds none. */
   isMember: boolean;
 };

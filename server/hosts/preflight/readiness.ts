@@ -1,7 +1,7 @@
 // The result of a preflight. It is stored with the operation in this form.
 import type { ProbeResult } from './probe-ports.ts';
 
-/** BLOCKS: a join is refused, or would fail. WARNS: something will not work as it should. */
+/** BLOCKS: a join would fail, or a running swarm loses traffic. WARNS: something will not work as it should. */
 export const findingSeverities = ['BLOCKS', 'WARNS'] as const;
 
 export type Finding = {

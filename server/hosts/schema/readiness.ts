@@ -26,7 +26,7 @@ const ProbeProtocolEnum = builder.enumType('ProbeProtocol', {
 });
 const FindingSeverityEnum = builder.enumType('FindingSeverity', {
   description:
-    'BLOCKS: a join is refused or would fail. WARNS: a join works, but something else will not. More values may be added.',
+    'BLOCKS: a join is refused or would fail, or a running swarm loses traffic. WARNS: a join works, but something else will not. More values may be added.',
   values: findingSeverities,
 });
 
@@ -36,7 +36,7 @@ const ReadinessFinding = builder.objectRef<Finding>('ReadinessFinding').implemen
     severity: t.expose('severity', { type: FindingSeverityEnum }),
     code: t.exposeString('code', {
       description:
-        'Does not change between versions: PORT_BLOCKED, PORT_TAKEN, NO_ROUTE, ADDRESS_UNUSABLE, ADDRESS_NOT_LOCAL, ADDRESS_AMBIGUOUS, ENGINE_UNSUPPORTED, ENGINE_FAULT, FIREWALL_NFTABLES, CLOCK_DIFFERENCE, MTU_LOW, MTU_DIFFERS, HOSTNAME_TWICE, KERNEL_LACKS, NOT_PROBED, PAIRS_LEFT_OUT, ADDRESS_CHANGED, ADDRESS_FAMILY, NOT_TESTED, SUBNET_OF_HOSTS. More values may be added.',
+        'Does not change between versions: PORT_BLOCKED, PORT_TAKEN, NO_ROUTE, ADDRESS_UNUSABLE, ADDRESS_NOT_LOCAL, ADDRESS_AMBIGUOUS, ENGINE_UNSUPPORTED, ENGINE_FAULT, FIREWALL_NFTABLES, CLOCK_DIFFERENCE, MTU_LOW, MTU_DIFFERS, HOSTNAME_TWICE, KERNEL_LACKS, NOT_PROBED, PAIRS_LEFT_OUT, ADDRESS_CHANGED, ADDRESS_FAMILY, NOT_TESTED, SUBNET_OF_HOSTS, PATH_MTU_LOW, DATA_PATH_INCONCLUSIVE. More values may be added.',
     }),
     message: t.exposeString('message'),
     groupKey: t.exposeString('groupKey', {
@@ -119,13 +119,14 @@ const ReadinessLink = builder.objectRef<ReturnType<typeof toReadinessLink>>('Rea
 });
 
 /** The finding codes that mean that something could not be tested. */
-const untestedCodes: ReadonlySet<string> = new Set(['NOT_TESTED', 'NOT_PROBED']);
+const untestedCodes: ReadonlySet<string> = new Set(['NOT_TESTED', 'NOT_PROBED', 'DATA_PATH_INCONCLUSIVE']);
 
 export const ReadinessRef = builder.objectRef<Readiness>('Readiness').implement({
   description: 'Result of a preflight: whether hosts can form or join a swarm.',
   fields: (t) => ({
     ready: t.boolean({
-      description: 'No finding blocks, and all required TCP ports were tested.',
+      description:
+        'No finding blocks, and all required TCP ports and the data paths between members were tested.',
       resolve: ({ findings }) =>
         findings.every(({ severity, code }) => severity !== 'BLOCKS' && !untestedCodes.has(code)),
     }),

@@ -32,6 +32,7 @@ import { objectNameRule } from '../clusters/object-rules/object-name.ts';
 import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
 import { labelsInputSchema } from '../nodes/labels.ts';
 import { validateKernelSupport } from './kernels.ts';
+import { getLowMtuWarnings } from './mtu.ts';
 import { readNetworks } from './network.ts';
 
 const flagSchema = optional(z.boolean(), false);
@@ -247,7 +248,12 @@ export const createNetworkAction = (deps: NetworkDeps) => {
       const { guards, warnings } = validateKernelSupport(deps, plan);
       return {
         guards,
-        warnings: [...warnings, ...getHostSubnetWarnings(deps, plan), ...getIpv6Warnings(deps, plan)],
+        warnings: [
+          ...warnings,
+          ...getHostSubnetWarnings(deps, plan),
+          ...getIpv6Warnings(deps, plan),
+          ...getLowMtuWarnings(deps, plan),
+        ],
       };
     },
     execute: (run, plan) =>

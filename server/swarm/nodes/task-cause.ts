@@ -18,11 +18,13 @@ export type TaskContext = {
   service: string;
   memoryLimitBytes: number | null;
   endpoints: ServiceEndpoints;
+  /** Names the service's network that has no free address, if that is known. */
+  explainFullSubnet?: () => Cause | null;
   now: Date;
 };
 
 /** The service's networks and ports, which the managers allocate before a task is assigned to a node. */
-type ServiceEndpoints = { networks: readonly unknown[]; ports: readonly unknown[] };
+type ServiceEndpoints = { networks: readonly unknown[]; ports: readonly { mode?: string }[] };
 
 type DescribeCause = (
   groups: readonly string[],
@@ -49,6 +51,14 @@ const resourcesMutation = ({ cluster, service }: TaskContext, limits: object): N
 });
 const endsWithPattern = (text: string): RegExp => new RegExp(`${text}(?:: unknown)?\\.?$`, 'i');
 
+const addressesExhaustedPattern = endsWithPattern('ip addresses may be exhausted');
+
+/** Whether the task has long waited for an address, or was rejected because its node got none. */
+export const lacksAddress = ({ state, stateAt, error }: Task, now: Date): boolean =>
+  state === 'NEW'
+    ? now.getTime() - Date.parse(stateAt) >= allocationGraceMs
+    : addressesExhaustedPattern.test(error?.trim() ?? '');
+
 const formatMegabytes = (bytes: number): string => `${Math.round(bytes / 1e5) / 10} MB`;
 export const describeMemoryLimitExceeded = (limitBytes: number): string =>
   `it exceeded its memory limit of ${formatMegabytes(limitBytes)}`;
@@ -67,6 +77,10 @@ export const explainAllocationWait = ({
       summary,
       text: `${summary}; one of its networks may be full. For a larger subnet, create a new network`,
     };
+  }
+  if (ports.some(({ mode }) => mode === 'ingress')) {
+    const summary = 'waits for an IP address or a published port';
+    return { summary, text: `${summary}; the ingress network may be full` };
   }
   const summary = ports.length > 0 ? 'waits for a free published port' : 'waits for the managers';
   return { summary, text: summary };
@@ -126,10 +140,19 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     ([reason], context) => ['a mount is wrong', updateStep('Correct it', context, '--mount MOUNT'), reason],
   ],
   [
-    endsWithPattern('ip addresses may be exhausted'),
+    addressesExhaustedPattern,
     (_, context) => [
       'one of its networks has no free IP address',
-      updateStep('Create a network with a larger subnet, and use it', context, '--network NETWORK'),
+      context.endpoints.networks.length === 0 && context.endpoints.ports.length > 0
+        ? nextStep(
+            'Replace the ingress network with one that has a larger subnet',
+            'skep network inspect ingress',
+          )
+        : updateStep(
+            'Create a network with a larger subnet, and use it',
+            context,
+            '--network-rm OLD --network-add NEW',
+          ),
     ],
   ],
   [
@@ -320,6 +343,8 @@ const summarizeEngineMessage = (message: string): string => message.split(/[:.;]
  * Returns null if the task is running, ended normally, or is waiting for a node (see explain-placement.ts).
  */
 export const getTaskCause = (task: Task, context: TaskContext): Cause | null => {
+  const fullSubnet = lacksAddress(task, context.now) ? context.explainFullSubnet?.() : null;
+  if (fullSubnet) return fullSubnet;
   if (hasNotEnded(task)) return explainWaitingTask(task, context);
   const error = task.error?.trim();
   if (!error) return null;

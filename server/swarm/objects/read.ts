@@ -1,10 +1,12 @@
 // Reads the changes to a cluster's services, networks, secrets or configs, without any secret values.
+
 import { createHmac } from 'node:crypto';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { readNetworks } from '../networks/network.ts';
 import { readSecretsOrConfigs } from '../secrets/secret-or-config.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
+import type { WritableSwarmState } from '../services/state.ts';
 import { getEnvName, type Service } from '../services/swarm-service.ts';
 import type { ObjectKind, ObjectSnapshot } from './object.ts';
 
@@ -33,9 +35,14 @@ export const createDigest = (key: string): ((values: readonly string[]) => strin
 /** @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, NO_SUITABLE_MANAGER, or the engine's. */
 export const createReadObjects = ({
   changes,
+  state,
   digest,
   ...deps
-}: ManagerDeps & { changes: ReadChanges; digest: (values: readonly string[]) => string }): ReadObjects => {
+}: ManagerDeps & {
+  changes: ReadChanges;
+  state: WritableSwarmState;
+  digest: (values: readonly string[]) => string;
+}): ReadObjects => {
   /** The previous spec is omitted, because it contains environment values too. */
   const toServiceSnapshot = (
     clusterId: string,
@@ -61,6 +68,7 @@ export const createReadObjects = ({
     }
     if (kind === 'NETWORK') {
       const { networks } = await readNetworks(deps, clusterId, true);
+      state.setNetworks(clusterId, networks);
       return toFullRead(
         networks.map(({ optionNames: _, ...network }) => ({ ...network, clusterId, version: 0 })),
       );

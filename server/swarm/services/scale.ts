@@ -1,5 +1,6 @@
 // The scaleService action: `docker service scale` for one or more services. It succeeds when the requested
 // number of tasks run. https://docs.docker.com/engine/swarm/swarm-tutorial/scale-service/
+
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
@@ -12,7 +13,9 @@ import { toSpecChange } from './options.ts';
 import { getPlacementWarnings } from './placement-warnings.ts';
 import { createProgressAggregator } from './progress-aggregator.ts';
 import { changeServiceWithVersion } from './record-version.ts';
+import type { SwarmState } from './state.ts';
 import { isStuck } from './stuck.ts';
+import { getSubnetWarnings, type ScaledService } from './subnet-warnings.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const inputSchema = z.object({
@@ -25,7 +28,7 @@ const inputSchema = z.object({
   detach: detachSchema,
 });
 
-export const scaleServiceAction = (deps: ServicesDeps) =>
+export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =>
   defineAction({
     name: 'scaleService',
     permission: 'service:write',
@@ -59,6 +62,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
     validate: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
       const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
+      const scaled: ScaledService[] = [];
       for (const [id, desiredReplicas] of Object.entries(replicas)) {
         const read = await requireService(deps, clusterId, id, targets);
         const { service } = read;
@@ -68,6 +72,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
             `${service.name} is not a replicated service`,
             'leave it out',
           );
+        scaled.push({ service, tasks: read.tasks, replicas: desiredReplicas });
         warnings.push(
           ...warnOfManyTasks(cluster, service.name, desiredReplicas),
           ...getPlacementWarnings(
@@ -79,7 +84,13 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
         );
       }
       findSuitableManagers(deps.managers, cluster, ['UpdateService']);
-      return { warnings: [...warnings, ...warnOfMixedEngines(cluster)] };
+      return {
+        warnings: [
+          ...warnings,
+          ...getSubnetWarnings(deps.state, cluster, scaled),
+          ...warnOfMixedEngines(cluster),
+        ],
+      };
     },
     execute: (run, { clusterId, replicas, deadlineSeconds, detach }) => {
       const reportProgress = createProgressAggregator((done, total) =>

@@ -1,7 +1,9 @@
 // An in-memory cache of each cluster's last observed services and tasks. Guards and changes read the engine
 // instead.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ContainerEvent } from '../../../protocol/messages.ts';
+import type { Network } from '../../../protocol/results/networks.ts';
 import { byName, sortedBy } from '../../platform/order.ts';
 import type { Task } from '../nodes/tasks.ts';
 import type { Service } from './swarm-service.ts';
@@ -24,6 +26,8 @@ export type SwarmState = {
    * new.
    */
   knowsTasks(clusterId: string, serviceId: string): boolean;
+  /** Returns the swarm's networks, or null before their first read. */
+  networks(clusterId: string): readonly Network[] | null;
   /** When all of them were last read. Null before the first read, or if no agent may read them. */
   readAt(clusterId: string): { services: Date | null; tasks: Date | null };
   /** Whether the last read failed. */
@@ -47,6 +51,7 @@ export type WritableSwarmState = SwarmState & {
   keepServices(clusterId: string, read: ServicesRead): void;
   /** @returns the ids of the services for which the read was not outdated. */
   keepTasks(clusterId: string, read: TasksRead): string[];
+  setNetworks(clusterId: string, networks: readonly Network[]): void;
   /** Records that all tasks have been read since that time. */
   hasAllTasks(clusterId: string, since: Date): void;
   /** Adds why tasks were killed. Unlike `keepTasks`, it also applies after a later read of their service. */
@@ -63,6 +68,7 @@ type ClusterCache = {
   sorted: readonly CachedService[] | null;
   /** The tasks by service id. */
   tasks: Map<string, { tasks: readonly Task[]; at: Date }>;
+  networks: readonly Network[] | null;
   servicesAt: Date | null;
   tasksAt: Date | null;
   hasFailed: boolean;
@@ -81,6 +87,7 @@ export const createSwarmState = (): WritableSwarmState => {
       services: new Map(),
       sorted: null,
       tasks: new Map(),
+      networks: null,
       servicesAt: null,
       tasksAt: null,
       hasFailed: false,
@@ -127,6 +134,7 @@ export const createSwarmState = (): WritableSwarmState => {
       if (tasksAt === null || !service || !serviceTasks) return false;
       return serviceTasks.tasks.length > 0 || serviceTasks.at >= service.at;
     },
+    networks: (clusterId) => clusters.get(clusterId)?.networks ?? null,
     readAt: (clusterId) => {
       const { servicesAt = null, tasksAt = null } = clusters.get(clusterId) ?? {};
       return { services: servicesAt, tasks: tasksAt };
@@ -184,6 +192,14 @@ export const createSwarmState = (): WritableSwarmState => {
             : task,
         );
       }
+      notifyListeners(clusterId);
+    },
+    setNetworks: (clusterId, networks) => {
+      const known = getOrCreateCache(clusterId);
+      // The engine lists them in varying order.
+      const sorted = sortedBy(networks, byName);
+      if (isDeepStrictEqual(known.networks, sorted)) return;
+      known.networks = sorted;
       notifyListeners(clusterId);
     },
     hasAllTasks: (clusterId, since) => {

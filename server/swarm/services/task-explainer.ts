@@ -1,5 +1,6 @@
 // Explains from in-memory state why a task is not running: what it is waiting for, what ended it, or why no
 // node accepts it.
+
 import type { Clock } from '../../../shared/clock.ts';
 import type { ObservedNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
@@ -16,6 +17,7 @@ import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.
 import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/task-requirements.ts';
 import type { Task } from '../nodes/tasks.ts';
+import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
 import type { SwarmState } from './state.ts';
 
 /** `nodes` is the number of nodes that were evaluated, or 0 if the task is not waiting for a node. */
@@ -87,6 +89,7 @@ export const createTaskExplainer = ({
   findLabelLoss: FindLabelLoss;
 }): TaskExplainer => {
   const cacheByCluster = new Map<string, ClusterCache>();
+  const getAddressUsage = createAddressUsageCache(state, clusters);
   state.onChange((clusterId) => void cacheByCluster.delete(clusterId));
   clusters.onForgotten((clusterId) => void cacheByCluster.delete(clusterId));
 
@@ -229,13 +232,18 @@ export const createTaskExplainer = ({
     explain: async (clusterId, task, stacks = null) => {
       if (task.state === 'PENDING') return explainPendingTask(clusterId, task, stacks);
       const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
-      const node = clusters.find(clusterId)?.nodes.get(task.nodeId ?? '');
+      const cluster = clusters.find(clusterId);
+      const node = cluster?.nodes.get(task.nodeId ?? '');
       const cause = getTaskCause(task, {
         cluster: clusterId,
         node: node?.hostname ?? 'its node',
         service: service?.name ?? task.serviceId ?? '',
         memoryLimitBytes: service?.resources.memoryLimitBytes ?? null,
         endpoints: service ?? { networks: [], ports: [] },
+        explainFullSubnet: () =>
+          cluster && service
+            ? explainFullSubnet(getAddressUsage(cluster), cluster, service.id, stacks === null)
+            : null,
         now: clock.now(),
       });
       return cause && { ...cause, excluded: [], nodes: 0 };

@@ -41,6 +41,7 @@ import type { ServiceRead } from './read.ts';
 import { changeServiceWithVersion } from './record-version.ts';
 import { findPortDeadlock, warnIfAllAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
+import { getUpdateSubnetWarnings } from './subnet-warnings.ts';
 import { checkSwapSupport } from './swap.ts';
 import { getEnvName } from './swarm-service.ts';
 import { findServiceValidationFailure } from './validate-service.ts';
@@ -218,6 +219,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         ...(await warnOfLocalData(deps, cluster, read, spec, Boolean(restarts))),
         ...warnOfIgnoredPreferences(desired.preferences),
         ...warnOfManyTasks(cluster, service.name, desired.replicas),
+        ...getUpdateSubnetWarnings(deps.state, cluster, read, spec),
         ...warnOfMixedEngines(cluster),
         ...checkSwapSupport(cluster, edit?.spec, edit?.from),
         ...(networkingChange === null ? [] : findIpvsWarnings(deps, clusterId, networking)),

@@ -79,7 +79,7 @@ operationMutation('updateService', {
 });
 operationMutation('scaleService', {
   permission: 'service:write',
-  description: `Sets the number of tasks of replicated services and waits until they run. ${deadlineNote} ${engineVersionNote}`,
+  description: `Sets the number of tasks of replicated services and waits until they run. Warnings: SUBNET_FULL, SUBNET_NEARLY_FULL. ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     cluster: t.id({ required: true }),
     services: t.field({ type: [ServiceScaleInput], required: true }),

@@ -1,0 +1,61 @@
+// Observes what a swarm member knows about its overlay networks: its gossip peers and its MTU.
+import { maxGossipPeers, type OverlayReport } from '../../protocol/report.ts';
+import type { Clock } from '../../shared/clock.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { EngineInfo } from '../engine/engine-schemas.ts';
+import { findInterface, readMtu } from './interface-mtu.ts';
+
+/** Returns the latest observation, and starts the next one if it is due. It never waits for the engine. */
+export type ObserveOverlay = (swarm: EngineInfo['Swarm']) => OverlayReport | undefined;
+
+const intervalMs = 20_000;
+
+/** Every node is attached to the ingress network, whether it runs tasks or not. */
+export async function findIngressId(engine: Engine): Promise<string | undefined> {
+  return (await engine.swarmNetworks()).find(({ Ingress }) => Ingress)?.Id;
+}
+
+export function createOverlayObserver({ engine, clock }: { engine: Engine; clock: Clock }): ObserveOverlay {
+  let membership: { nodeId: string; report: OverlayReport; dueAtMs: number } | undefined;
+  let ingressId: string | undefined;
+  let isReading = false;
+
+  const readGossipPeers = async (): Promise<OverlayReport['gossipPeers']> => {
+    try {
+      ingressId ??= await findIngressId(engine);
+      if (ingressId === undefined) return undefined;
+      const { Peers } = await engine.overlayPeers(ingressId, false);
+      // A restarted engine is listed twice for a while.
+      const addresses = [...new Set(Peers?.flatMap(({ IP }) => IP || []))].sort();
+      if (addresses.length === 0) return undefined;
+      return addresses.length > maxGossipPeers ? null : addresses;
+    } catch {
+      // The ingress network may have been replaced.
+      ingressId = undefined;
+      return undefined;
+    }
+  };
+
+  return ({ LocalNodeState, NodeID: nodeId, NodeAddr, Nodes }) => {
+    if (LocalNodeState !== 'active' || !nodeId) {
+      membership = undefined;
+      return undefined;
+    }
+    if (membership?.nodeId !== nodeId) membership = { nodeId, report: {}, dueAtMs: Number.NEGATIVE_INFINITY };
+    const current = membership;
+    if (clock.monotonicMs() >= current.dueAtMs && !isReading) {
+      current.dueAtMs = clock.monotonicMs() + intervalMs;
+      const interfaceName = findInterface(NodeAddr ?? '');
+      current.report = { ...current.report, mtu: interfaceName ? readMtu(interfaceName) : undefined };
+      if (Nodes !== 1) {
+        isReading = true;
+        void readGossipPeers().then((gossipPeers) => {
+          current.report = { ...current.report, gossipPeers };
+          isReading = false;
+        });
+      }
+    }
+    const { mtu, gossipPeers } = current.report;
+    return mtu === undefined && gossipPeers === undefined ? undefined : current.report;
+  };
+}

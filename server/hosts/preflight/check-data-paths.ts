@@ -1,0 +1,145 @@
+// Tests the data path between the members of a running swarm, and stores the faults that it finds.
+
+import { maxBurst } from '../../../protocol/commands.ts';
+import type { Run } from '../../operations/action.ts';
+import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
+import { Failure } from '../../platform/failure.ts';
+import { groupBy } from '../../platform/group-by.ts';
+import type { HostDeps } from '../deps.ts';
+import type { Host } from '../host.ts';
+import { type DataPathFault, type DataPathFaults, toDirectionKey } from './data-path-faults.ts';
+import { type DataPathResult, measureDataPath } from './measure-data-path.ts';
+import { defaultOverlayMtu } from './overlay-mtu.ts';
+
+export type DataPathDeps = Pick<HostDeps, 'commands' | 'clock'> & { dataPathFaults: DataPathFaults };
+
+/** `mtu` is that of the interface with the address. */
+export type DataPathMember = { host: Host; address: string; mtu: number | null };
+
+/** One direction between two members. */
+export type DataPathLink = {
+  clusterId: string;
+  from: DataPathMember;
+  to: DataPathMember;
+  port: number;
+  /** The size of the largest packets that the cluster's overlay networks send, or null if they cannot be read. */
+  requiredMtu: number | null;
+  /** False if the caller chose another port or address than the swarm uses. The result is then not stored. */
+  isInUse: boolean;
+};
+
+export type CheckedDataPath = DataPathLink & { result: DataPathResult };
+
+const timeoutMs = 120_000;
+const maxConcurrentReceivers = 8;
+
+const canTestDataPath = ({ report }: Host): boolean =>
+  ['CountDatagrams', 'SendDatagrams'].every((name) => report?.allow.includes(name));
+
+/** Returns the address that a member joined with as `--data-path-addr`, or else the address of its node. */
+export const findDataPathAddress = async (
+  { commands }: DataPathDeps,
+  { id, report }: Host,
+): Promise<string | null> => {
+  const nodeAddress = report?.swarm?.nodeAddress ?? null;
+  if (nodeAddress === null || !report?.allow.includes('ReadDataPathAddresses')) return nodeAddress;
+  // Docker's bridges have the same addresses on every host.
+  const others = report.addresses.filter(
+    ({ address, interface: name }) => address !== nodeAddress && !/^(docker|br-|veth)/.test(name),
+  );
+  if (others.length === 0) return nodeAddress;
+  try {
+    const { addresses } = await commands.read(id, { kind: 'ReadDataPathAddresses' }, 5_000);
+    if (addresses.includes(nodeAddress)) return nodeAddress;
+    return others.find(({ address }) => addresses.includes(address))?.address ?? nodeAddress;
+  } catch (error) {
+    if (error instanceof Failure) return nodeAddress;
+    throw error;
+  }
+};
+
+/** The sender's kernel would fragment a packet that is larger than its interface allows, which hides the fault. */
+export const getTestedBytes = ({ from, requiredMtu }: DataPathLink): number =>
+  Math.min(requiredMtu ?? defaultOverlayMtu, from.mtu ?? maxBurst.bytes, maxBurst.bytes);
+
+const toFault = (checked: CheckedDataPath, foundAt: string): DataPathFault | null => {
+  const { clusterId, from, to, port, requiredMtu, result } = checked;
+  const base = { clusterId, from: from.host.id, to: to.host.id, port, foundAt };
+  if (result.state === 'BLOCKED') return { ...base, kind: 'BLOCKED' };
+  if (requiredMtu === null) return null;
+  if (result.state === 'MTU_LOW') return { ...base, kind: 'MTU_LOW', mtu: result.mtu, requiredMtu };
+  return result.state === 'OPEN' && from.mtu !== null && from.mtu < requiredMtu
+    ? { ...base, kind: 'MTU_LOW', mtu: from.mtu, requiredMtu }
+    : null;
+};
+
+const storeResults = (
+  { dataPathFaults, clock }: DataPathDeps,
+  checked: readonly CheckedDataPath[],
+): Promise<void> => {
+  const inUse = checked.filter(({ isInUse }) => isInUse);
+  const results = new Map(
+    inUse.map(({ from, to, result }) => [toDirectionKey({ from: from.host.id, to: to.host.id }), result]),
+  );
+  const isOutdated = (fault: DataPathFault): boolean => {
+    const result = results.get(toDirectionKey(fault));
+    if (result?.state === 'INCONCLUSIVE') return result.isPortOpen && fault.kind === 'BLOCKED';
+    // A blocked port says nothing about the packet size.
+    return result?.state === 'BLOCKED' ? fault.kind === 'BLOCKED' : result !== undefined;
+  };
+  const foundAt = clock.now().toISOString();
+  return dataPathFaults.update(
+    isOutdated,
+    inUse.flatMap((link) => toFault(link, foundAt) ?? []),
+  );
+};
+
+export const createCheckDataPaths = (deps: DataPathDeps) => {
+  // A receiver cannot tell two senders apart, so checks take turns, and so do the senders within one.
+  const limitChecks = createConcurrencyLimit(1);
+
+  const checkLink = async (link: DataPathLink, isOverdue: () => boolean): Promise<DataPathResult> => {
+    const { from, to, port } = link;
+    const unable = [from, to].find(({ host }) => !canTestDataPath(host))?.host;
+    if (unable)
+      return {
+        state: 'INCONCLUSIVE',
+        isPortOpen: false,
+        reason: `the agent of ${unable.name} is too old for this test, or SKEP_AGENT_ALLOW lacks probes`,
+      };
+    const toEnd = ({ host, address }: DataPathMember) => ({ hostId: host.id, address });
+    const path = { from: toEnd(from), to: toEnd(to), port, packetBytes: getTestedBytes(link) };
+    const result = await measureDataPath(deps.commands, path, isOverdue);
+    if (result.state !== 'MTU_LOW' || link.requiredMtu !== null) return result;
+    const reason = `the MTU is ${result.mtu}, and the networks could not be read to see whether that is enough`;
+    return { state: 'INCONCLUSIVE', isPortOpen: true, reason };
+  };
+
+  /** @returns the results in the order of the links. */
+  return async (
+    links: readonly DataPathLink[],
+    { signal, cancel }: Pick<Run, 'signal' | 'cancel'>,
+  ): Promise<CheckedDataPath[]> => {
+    if (links.length === 0) return [];
+    return limitChecks(async () => {
+      const deadlineMs = performance.now() + timeoutMs;
+      const isOverdue = (): boolean => signal.aborted || cancel.aborted || performance.now() > deadlineMs;
+      const limitReceivers = createConcurrencyLimit(maxConcurrentReceivers);
+      const results = new Map<DataPathLink, DataPathResult>();
+      await Promise.all(
+        [...groupBy(links, ({ to }) => to.host.id).values()].map((incoming) =>
+          limitReceivers(async () => {
+            for (const link of incoming) results.set(link, await checkLink(link, isOverdue));
+          }),
+        ),
+      );
+      signal.throwIfAborted();
+      const checked = links.flatMap((link) => {
+        const result = results.get(link);
+        return result ? [{ ...link, result }] : [];
+      });
+      await storeResults(deps, checked);
+      return checked;
+    });
+  };
+};

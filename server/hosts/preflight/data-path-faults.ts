@@ -1,0 +1,62 @@
+// Stores the faults that preflights found on the data paths of running swarms. Nothing observes them between
+// checks, so each stays until a later check of the same direction clears it.
+import type { Database } from '../../platform/database/database.ts';
+import { getHostClusterId } from '../host.ts';
+import type { Hosts } from '../registry.ts';
+
+/** `from` and `to` are host ids. */
+export type Direction = { clusterId: string; from: string; to: string };
+
+/** `mtu` is the largest packet size that works, and `requiredMtu` the size that overlay networks send. */
+export type DataPathFault = Direction & { port: number; foundAt: string } & (
+    | { kind: 'BLOCKED' }
+    | { kind: 'MTU_LOW'; mtu: number; requiredMtu: number }
+  );
+
+export type DataPathFaults = Awaited<ReturnType<typeof openDataPathFaults>>;
+
+const settingKey = 'dataPathFaults';
+
+export const toDirectionKey = ({ from, to }: Pick<Direction, 'from' | 'to'>): string => `${from} ${to}`;
+
+export const openDataPathFaults = async ({ db, hosts }: { db: Database; hosts: Hosts }) => {
+  const stored = await db.read.setting.findUnique({ where: { key: settingKey } });
+  let faults: readonly DataPathFault[] = JSON.parse(stored?.value ?? '[]');
+  let lastUpdate = Promise.resolve();
+  const listeners: (() => void)[] = [];
+
+  const isBetweenMembers = ({ clusterId, from, to }: Direction): boolean =>
+    [from, to].every((id) => {
+      const host = hosts.find(id);
+      return host && !host.revokedAt && getHostClusterId(host) === clusterId;
+    });
+
+  return {
+    /** Lists the faults between the current members of a cluster. */
+    list: (clusterId: string): DataPathFault[] =>
+      faults.filter((fault) => fault.clusterId === clusterId && isBetweenMembers(fault)),
+    /** Durably removes the faults that a check has cleared or found again, and adds those that it found. */
+    update: (
+      isOutdated: (fault: DataPathFault) => boolean,
+      found: readonly DataPathFault[],
+    ): Promise<void> => {
+      const update = lastUpdate.then(async () => {
+        const next = [...faults.filter((fault) => isBetweenMembers(fault) && !isOutdated(fault)), ...found];
+        if (next.length + faults.length === 0) return;
+        const value = JSON.stringify(next);
+        await db.write(async (tx) => {
+          await tx.setting.upsert({
+            where: { key: settingKey },
+            create: { key: settingKey, value },
+            update: { value },
+          });
+        });
+        faults = next;
+        for (const listener of listeners) listener();
+      });
+      lastUpdate = update.catch(() => undefined);
+      return update;
+    },
+    onChange: (listener: () => void): void => void listeners.push(listener),
+  };
+};

@@ -1,0 +1,63 @@
+// Turns the results of data path tests into the links and findings of a preflight.
+
+import { groupBy } from '../../platform/group-by.ts';
+import { formatDirections } from '../format-names.ts';
+import { type CheckedDataPath, getTestedBytes } from './check-data-paths.ts';
+import { mtuOption } from './overlay-mtu.ts';
+import type { ProbedLink } from './probe-ports.ts';
+import { blockingFinding, type Finding, warningFinding } from './readiness.ts';
+
+/** The headers of VXLAN, IP and ICMP around the payload of a ping. */
+const pingOverheadBytes = 78;
+
+export const toLinkResult = (
+  checked: CheckedDataPath,
+): Pick<ProbedLink, 'result' | 'detail' | 'sendFailure'> => {
+  const { result } = checked;
+  switch (result.state) {
+    case 'OPEN':
+      return { result: 'OPEN', detail: null };
+    case 'MTU_LOW':
+      return { result: 'OPEN', detail: `packets of ${getTestedBytes(checked)} bytes are lost` };
+    case 'INCONCLUSIVE':
+      return { result: 'UNTESTABLE', detail: result.reason };
+    case 'BLOCKED':
+      return result.isOwnFirewall
+        ? { result: 'FILTERED', sendFailure: 'OWN_FIREWALL', detail: 'the sender’s own firewall blocks it' }
+        : { result: 'FILTERED', detail: 'datagrams do not arrive' };
+  }
+};
+
+const describeDirections = (group: readonly CheckedDataPath[]): string =>
+  formatDirections(group.map(({ from, to }) => ({ from: from.host.name, to: to.host.name })));
+
+/** A ping between two ingress sandboxes takes the same way as the traffic of tasks. */
+const describeManualTest = (link: CheckedDataPath): string =>
+  `test it by hand. On ${link.to.host.name}, find ADDRESS: docker network inspect ingress --format '{{(index .Containers "ingress-sbox").IPv4Address}}'. On ${link.from.host.name}, as root: nsenter --net=/var/run/docker/netns/ingress_sbox ping -c 3 -s ${getTestedBytes(link) - pingOverheadBytes} ADDRESS. If only a ping without -s is answered, the MTU is too small`;
+
+/** Blocked ports are reported with all other ports, by `checkBlockedPorts`. */
+export const listDataPathFindings = (checked: readonly CheckedDataPath[]): Finding[] => {
+  const getGroupKey = ({ result }: CheckedDataPath): string =>
+    result.state === 'INCONCLUSIVE' ? result.reason : JSON.stringify(result);
+  return [...groupBy(checked, getGroupKey).values()].flatMap((group): Finding[] => {
+    const [first] = group;
+    if (first?.result.state === 'MTU_LOW')
+      return [
+        blockingFinding(
+          null,
+          'PATH_MTU_LOW',
+          `packets of ${getTestedBytes(first)} bytes are lost ${describeDirections(group)}, and those of ${first.result.mtu} bytes arrive; on overlay networks, large requests and responses hang`,
+          `raise the MTU of the network between these hosts to ${first.requiredMtu}, or create the overlay networks again with --opt ${mtuOption}=${first.result.mtu}`,
+        ),
+      ];
+    if (first?.result.state !== 'INCONCLUSIVE') return [];
+    return [
+      warningFinding(
+        null,
+        'DATA_PATH_INCONCLUSIVE',
+        `the test of ${first.port}/udp ${describeDirections(group)} is inconclusive: ${first.result.reason}`,
+        describeManualTest(first),
+      ),
+    ];
+  });
+};

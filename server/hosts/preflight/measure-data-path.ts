@@ -1,0 +1,132 @@
+// Measures one direction of the data path between two swarm members: whether datagrams arrive, and up to which
+// size.
+import { randomInt } from 'node:crypto';
+import { isIPv6 } from 'node:net';
+import { maxBurst } from '../../../protocol/commands.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { Commands } from '../agents/commands.ts';
+import { type CounterWindow, estimateDelivery } from './estimate-delivery.ts';
+
+export type DataPathEnd = { hostId: string; address: string };
+
+/** `packetBytes` is the size of the IP packets to test. */
+export type DataPath = { from: DataPathEnd; to: DataPathEnd; port: number; packetBytes: number };
+
+/** Why a measurement proves nothing. */
+export type Inconclusive = { reason: string };
+
+export type DataPathResult =
+  | { state: 'OPEN' }
+  | { state: 'BLOCKED'; isOwnFirewall: boolean }
+  /** `mtu` is the largest size that arrived. */
+  | { state: 'MTU_LOW'; mtu: number }
+  /** `isPortOpen` means that only the packet size is unknown. */
+  | ({ state: 'INCONCLUSIVE'; isPortOpen: boolean } & Inconclusive);
+
+type Measurement = 'ARRIVED' | 'LOST' | 'REFUSED_BY_SENDER' | Inconclusive;
+
+/** A busy receiver needs larger bursts. */
+const burstSizes = [
+  { count: 100, durationMs: 10 },
+  { count: 800, durationMs: 30 },
+  { count: maxBurst.count, durationMs: 100 },
+] as const;
+const maxBurstsPerSize = 12;
+const commandTimeoutMs = 10_000;
+const smallPacketBytes = 100;
+/** The MTUs of common tunnels and clouds. */
+const commonMtus = [
+  576, 1_000, 1_200, 1_280, 1_300, 1_350, 1_380, 1_400, 1_420, 1_450, 1_460, 1_480, 1_492, 1_500,
+];
+
+const sendErrorReasons: Readonly<Record<string, string>> = {
+  NOT_A_MEMBER: 'the sender’s engine does not list that address as a member of its swarm',
+  EADDRNOTAVAIL: 'the sender’s agent does not have its data path address, as behind NAT or in a container',
+};
+const noCounters: Inconclusive = {
+  reason: 'the receiver’s agent does not have its data path address, as behind NAT or in a container',
+};
+
+/** @param isOverdue whether the time for the check is up. */
+export const measureDataPath = async (
+  commands: Pick<Commands, 'read'>,
+  { from, to, port, packetBytes }: DataPath,
+  isOverdue: () => boolean,
+): Promise<DataPathResult> => {
+  const headerBytes = isIPv6(to.address) ? 48 : 28;
+  const readCounter = () =>
+    commands.read(to.hostId, { kind: 'CountDatagrams', address: to.address }, commandTimeoutMs);
+
+  const measureWith = async (
+    bytes: number,
+    { count, durationMs }: (typeof burstSizes)[number],
+  ): Promise<Measurement | null> => {
+    const burst = { source: from.address, address: to.address, port, bytes: bytes - headerBytes, durationMs };
+    const windows: CounterWindow[] = [];
+    let before = await readCounter();
+    for (let pair = 0; pair < maxBurstsPerSize; pair++) {
+      // The order is random, so that periodic traffic does not look like the bursts.
+      for (const hasBurst of randomInt(2) === 0 ? [true, false] : [false, true]) {
+        if (before.count === null) return noCounters;
+        if (isOverdue()) return { reason: 'the time for the check was up; name fewer hosts' };
+        const body = { kind: 'SendDatagrams', ...burst, count: hasBurst ? count : 0 } as const;
+        const { error } = await commands.read(from.hostId, body, commandTimeoutMs);
+        if (error === 'EPERM') return 'REFUSED_BY_SENDER';
+        if (error !== null) return { reason: sendErrorReasons[error] ?? `sending failed with ${error}` };
+        const after = await readCounter();
+        if (after.count === null) return noCounters;
+        windows.push({
+          hasBurst,
+          received: after.count - before.count,
+          durationMs: after.atMs - before.atMs,
+        });
+        before = after;
+      }
+      const delivery = estimateDelivery(windows, count);
+      if (delivery === 'NOISY') return null;
+      if (delivery !== 'UNDECIDED') return delivery;
+    }
+    return null;
+  };
+
+  let firstSize = 0;
+  const measure = async (bytes: number): Promise<Measurement> => {
+    try {
+      for (const [index, size] of [...burstSizes.entries()].slice(firstSize)) {
+        firstSize = index;
+        const measurement = await measureWith(bytes, size);
+        if (measurement !== null) return measurement;
+      }
+      return { reason: 'the receiver has too much other UDP traffic, or only some datagrams arrive' };
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      return { reason: error.message };
+    }
+  };
+
+  /** Returns the largest common MTU that is proven to work, or null if none is. */
+  const findMtu = async (): Promise<number | null> => {
+    let candidates = commonMtus.filter((mtu) => mtu < packetBytes);
+    let largest: number | null = null;
+    while (candidates.length > 0) {
+      const middle = candidates[Math.floor(candidates.length / 2)] ?? 0;
+      const hasArrived = (await measure(middle)) === 'ARRIVED';
+      if (hasArrived) largest = middle;
+      candidates = candidates.filter((mtu) => (hasArrived ? mtu > middle : mtu < middle));
+    }
+    return largest;
+  };
+
+  const large = await measure(packetBytes);
+  if (large === 'ARRIVED') return { state: 'OPEN' };
+  const small = await measure(smallPacketBytes);
+  if (typeof small === 'object') return { state: 'INCONCLUSIVE', isPortOpen: false, ...small };
+  if (small !== 'ARRIVED') return { state: 'BLOCKED', isOwnFirewall: small === 'REFUSED_BY_SENDER' };
+  // The path may have been repaired between the two measurements.
+  const largeAgain = typeof large === 'object' ? large : await measure(packetBytes);
+  if (largeAgain === 'ARRIVED') return { state: 'OPEN' };
+  if (typeof largeAgain === 'object') return { state: 'INCONCLUSIVE', isPortOpen: true, ...largeAgain };
+  const mtu = await findMtu();
+  const reason = `packets of ${packetBytes} bytes are lost, and only those of ${smallPacketBytes} are proven to arrive`;
+  return mtu === null ? { state: 'INCONCLUSIVE', isPortOpen: true, reason } : { state: 'MTU_LOW', mtu };
+};

@@ -1,0 +1,70 @@
+// Selects the links of a preflight that are data paths of a running swarm, which need their own test.
+import { getHostClusterId, type Host } from '../host.ts';
+import type { DataPathLink } from './check-data-paths.ts';
+import type { DataPathFaults } from './data-path-faults.ts';
+import { defaultDataPathPort } from './pairs.ts';
+import type { ProbeLink } from './probe-ports.ts';
+import type { ReadyHost } from './readiness.ts';
+
+/** `swarmDataPath` is the address that the swarm uses, whichever one the caller chose. */
+export type LinkEnd = { host: Host; isNamed: boolean; swarmDataPath: string | null };
+
+export type MemberLinkDeps = {
+  /** Returns null if the cluster has not been read. */
+  dataPathPortOf: (clusterId: string) => number | null;
+  /** Returns the size of the largest packets that the cluster's overlay networks send, or null if it is unknown. */
+  overlayMtuOf: (clusterId: string) => Promise<number | null>;
+  dataPathFaults: DataPathFaults;
+};
+
+export const getActiveClusterId = (host: Host): string | null =>
+  host.report?.swarm?.localState === 'ACTIVE' ? getHostClusterId(host) : null;
+
+/** A large cluster is only sampled, but a known fault must be tested again, or nothing would clear it. */
+export const listMissingFaultLinks = (
+  { dataPathFaults }: MemberLinkDeps,
+  ends: readonly LinkEnd[],
+  planned: readonly ProbeLink[],
+  port: number,
+): ProbeLink[] => {
+  const indexes = new Map(ends.map(({ host }, index) => [host.id, index]));
+  const included = new Set(planned.map(({ from, to }) => `${from} ${to}`));
+  const clusterIds = new Set(ends.flatMap(({ host }) => getActiveClusterId(host) ?? []));
+  return [...clusterIds].flatMap(dataPathFaults.list).flatMap((fault): ProbeLink[] => {
+    const [from, to] = [indexes.get(fault.from), indexes.get(fault.to)];
+    if (from === undefined || to === undefined || included.has(`${from} ${to}`)) return [];
+    included.add(`${from} ${to}`);
+    return ends[from]?.isNamed || ends[to]?.isNamed
+      ? [{ from, to, port, protocol: 'udp', isData: true }]
+      : [];
+  });
+};
+
+/** @param hosts in the order of `ends`. */
+export const selectMemberLinks = async <Link extends ProbeLink>(
+  deps: MemberLinkDeps,
+  ends: readonly LinkEnd[],
+  hosts: readonly ReadyHost[],
+  links: readonly Link[],
+): Promise<Map<Link, DataPathLink>> => {
+  const requiredMtus = new Map<string, Promise<number | null>>();
+  const selected = new Map<Link, DataPathLink>();
+  const toMember = (index: number) => {
+    const [end, ready] = [ends[index], hosts[index]];
+    if (!end || !ready?.dataPathAddress) return null;
+    const { dataPathAddress: address, mtu } = ready;
+    return { host: end.host, address, mtu, isInUse: address === end.swarmDataPath };
+  };
+  for (const link of links.filter(({ isData }) => isData)) {
+    const [from, to] = [toMember(link.from), toMember(link.to)];
+    const clusterId = from && getActiveClusterId(from.host);
+    if (!from || !to || !clusterId || getActiveClusterId(to.host) !== clusterId) continue;
+    const reading = requiredMtus.get(clusterId) ?? deps.overlayMtuOf(clusterId);
+    requiredMtus.set(clusterId, reading);
+    const requiredMtu = await reading;
+    const isSwarmPort = link.port === (deps.dataPathPortOf(clusterId) ?? defaultDataPathPort);
+    const isInUse = isSwarmPort && from.isInUse && to.isInUse;
+    selected.set(link, { clusterId, from, to, port: link.port, requiredMtu, isInUse });
+  }
+  return selected;
+};

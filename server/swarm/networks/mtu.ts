@@ -1,0 +1,54 @@
+// Compares the size of the packets that overlay networks send between hosts with the MTUs of the hosts.
+import { isObject, type Json } from '../../../shared/json.ts';
+import { formatNames } from '../../hosts/format-names.ts';
+import { getHostClusterId } from '../../hosts/host.ts';
+import { defaultOverlayMtu, mtuOption } from '../../hosts/preflight/overlay-mtu.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { Failure } from '../../platform/failure.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
+
+const getMtu = (options: unknown): number =>
+  (isObject(options) && Math.max(0, Math.trunc(Number(options[mtuOption])))) || defaultOverlayMtu;
+
+/**
+ * Returns the size of the largest packets of the networks that are in use, or of all if none is. Returns null
+ * if they cannot be read.
+ */
+export const readOverlayMtu = async (deps: ManagerDeps, clusterId: string): Promise<number | null> => {
+  try {
+    const body = { kind: 'ReadNetworks', withOptions: true } as const;
+    const { networks, services } = await queryManager(deps, clusterId, body);
+    const attached = new Set(services.flatMap((service) => service.networks.map(({ id }) => id)));
+    const overlays = networks.filter(({ driver }) => driver === 'overlay');
+    const inUse = overlays.filter(
+      ({ id, name, attachable }) => attachable || attached.has(id) || attached.has(name),
+    );
+    const relevant = inUse.length > 0 ? inUse : overlays;
+    // Older agents do not report options.
+    if (relevant.length === 0 || relevant.some(({ driverOptions }) => !driverOptions)) return null;
+    return Math.max(...relevant.map(({ driverOptions }) => getMtu(driverOptions)));
+  } catch (error) {
+    if (error instanceof Failure) return null;
+    throw error;
+  }
+};
+
+/** Docker does not derive a network's MTU from the hosts. */
+export const getLowMtuWarnings = (
+  { hosts }: { hosts: Hosts },
+  { cluster, spec }: { cluster: string; spec?: Json | null },
+): Warning[] => {
+  const required = getMtu(spec?.Options);
+  const narrow = hosts.list().flatMap((host) => {
+    const mtu = host.report?.overlay?.mtu;
+    return getHostClusterId(host) === cluster && mtu !== undefined && mtu < required
+      ? [{ name: host.name, mtu }]
+      : [];
+  });
+  if (narrow.length === 0) return [];
+  const names = formatNames(narrow.map(({ name, mtu }) => `${name} (${mtu})`));
+  const lowest = Math.min(...narrow.map(({ mtu }) => mtu));
+  const message = `this network sends packets of ${required} bytes, more than the MTU of ${names}, so large requests can hang. Create it with --opt ${mtuOption}=${lowest}`;
+  return [{ code: 'MTU_LOW', message, target: null }];
+};

@@ -1,0 +1,64 @@
+// Reads the current problems of a system and all that it ever listed, and runs their next steps as printed.
+import { expect } from 'vitest';
+import { queryDatabase } from './database.ts';
+import type { CliRunner, CliRunResult } from './skep.ts';
+import type { System } from './system.ts';
+import { until } from './until.ts';
+
+type Step = { text: string; command: string | null };
+export type ListedProblem = {
+  id: string;
+  kind: string;
+  severity: string;
+  subject: { name: string };
+  what: string;
+  cause: string;
+  nextStep: Step;
+  alternativeStep: Step | null;
+};
+
+export type ProblemEvent = { change: string; id: string; kind: string; what: string; cause: string };
+
+export const createProblemLog = (system: System, skep: CliRunner) => {
+  /** Lists the errors and warnings, except those about this machine, which all hosts of a lab share. */
+  const list = async (): Promise<ListedProblem[]> => {
+    const { problems } = await system.graphql(
+      '{ problems { id kind severity subject { name } what cause nextStep { text command } alternativeStep { text command } } }',
+    );
+    return problems.filter(
+      ({ severity, kind }: ListedProblem) =>
+        severity !== 'NOTE' && !['DISK_FULL', 'MEMORY_FULL'].includes(kind),
+    );
+  };
+  const find = async (kind: string, subject?: string): Promise<ListedProblem | undefined> =>
+    (await list()).find(
+      (problem) => problem.kind === kind && (subject ?? problem.subject.name) === problem.subject.name,
+    );
+  return {
+    list,
+    find,
+    waitFor: (kind: string, timeoutMs = 60_000): Promise<ListedProblem> =>
+      until(() => find(kind), `${kind} is listed`, timeoutMs),
+    waitForNone: (timeoutMs = 60_000): Promise<unknown> =>
+      until(async () => expect(await list()).toEqual([]) ?? true, 'no problem is listed', timeoutMs),
+    /** Returns every change of the list, including those that lasted too briefly for a query. */
+    history: async (): Promise<ProblemEvent[]> => {
+      const sql = `SELECT "kind", "afterJson" FROM "Event" WHERE "topic" = 'PROBLEM' ORDER BY "seq"`;
+      return (await queryDatabase(system.dir, sql)).map((row) => {
+        const { id, kind, what, cause } = JSON.parse(row.afterJson);
+        return { change: row.kind, id, kind, what, cause };
+      });
+    },
+    /** Runs `skep` commands that are joined by `&&`, and returns the result of the last one that ran. */
+    runStep: async ({ command }: Step): Promise<CliRunResult> => {
+      let result: CliRunResult = { code: 0, out: '', err: '' };
+      for (const line of (command ?? expect.fail('the step has no command')).split(' && ')) {
+        expect(line).toMatch(/^skep /);
+        if (result.code === 0) result = await skep(line.slice('skep '.length));
+      }
+      return result;
+    },
+  };
+};
+
+export type ProblemLog = ReturnType<typeof createProblemLog>;
