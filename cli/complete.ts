@@ -6,6 +6,7 @@ import { guards } from './command.ts';
 import { readContexts } from './contexts.ts';
 import { toKebabCase } from './format-operation.ts';
 import {
+  ChannelsDocument,
   ClusterNamesDocument,
   HostNamesDocument,
   NodeNamesDocument,
@@ -31,6 +32,8 @@ const nameFetchers: Record<string, (session: Session) => Promise<string[]>> = {
     (await session.request(HostNamesDocument, {})).hosts.edges.map(({ node }) => node.name),
   cluster: async (session) =>
     (await session.request(ClusterNamesDocument, {})).clusters.map(({ name }) => name),
+  channel: async (session) =>
+    (await session.request(ChannelsDocument, {})).notificationChannels.map(({ name }) => name),
   webhook: async (session) =>
     (await session.request(WebhookNamesDocument, {})).webhooks.map(({ name }) => name),
 };

@@ -15,12 +15,14 @@ import { addKey } from './commands/key.ts';
 import { addMaintenance } from './commands/maintenance.ts';
 import { addNetwork } from './commands/network.ts';
 import { addNode } from './commands/node.ts';
+import { addNotify } from './commands/notify.ts';
 import { addOperation } from './commands/operation.ts';
 import { addPreflight } from './commands/preflight.ts';
 import { addProblems } from './commands/problems.ts';
 import { addRegistry } from './commands/registry.ts';
 import { addConfig, addSecret } from './commands/secrets-and-configs.ts';
 import { addService } from './commands/services.ts';
+import { addSilence } from './commands/silence.ts';
 import { addStack } from './commands/stack.ts';
 import { addSwarm } from './commands/swarm.ts';
 import { addVersion, version } from './commands/version.ts';
@@ -43,6 +45,8 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
   },
   'Skep commands:': {
     problems: addProblems,
+    notify: addNotify,
+    silence: addSilence,
     drain: addDrain,
     decommission: addDecommission,
     maintenance: addMaintenance,

@@ -1,10 +1,14 @@
 // Resolves the names that users type to the objects and ids that the API expects.
 import { CliError, notFoundError, usageError } from './cli-error.ts';
 import {
+  type ChannelFieldsFragment,
+  ChannelsDocument,
   ClusterNamesDocument,
   type HostFieldsFragment,
   HostsDocument,
   NodesDocument,
+  ProblemsDocument,
+  SilencesDocument,
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from './generated/documents.ts';
@@ -101,6 +105,43 @@ export const resolveWebhook = async (session: Session, name: string): Promise<We
     (webhook) => [webhook.name],
     'webhook',
     'skep webhook ls',
+  );
+
+export const resolveChannel = async (session: Session, name: string): Promise<ChannelFieldsFragment> =>
+  pickByName(
+    (await session.request(ChannelsDocument, {})).notificationChannels,
+    name,
+    (channel) => [channel.name],
+    'channel',
+    'skep notify ls',
+  );
+
+/** Finds a problem by its id or the name of its subject. Notes are never sent, so they do not count. */
+export const resolveProblem = async (session: Session, name: string): Promise<{ id: string }> => {
+  const { problems } = await session.request(ProblemsDocument, {
+    cluster: await getSelectedClusterId(session),
+  });
+  // All ids of one kind start alike, so a prefix must not select one.
+  const candidates = problems.filter(
+    ({ id, severity, subject }) => severity !== 'NOTE' && (id === name || isSameName(subject.name, name)),
+  );
+  return pickByName(
+    candidates,
+    name,
+    ({ subject }) => [subject.name],
+    'problem',
+    'skep problems',
+    ({ what }) => [what],
+  );
+};
+
+export const resolveSilence = async (session: Session, name: string): Promise<{ id: string }> =>
+  pickByName(
+    (await session.request(SilencesDocument, {})).silences,
+    name,
+    ({ subjectName, subjectId }) => [subjectName, subjectId],
+    'silence',
+    'skep silence ls',
   );
 
 /** Returns undefined if no cluster is selected, because node actions can find the cluster themselves. */

@@ -105,6 +105,7 @@ export const createApp = async ({
   });
   const features = await openFeatures({
     config,
+    consoleUrl: () => urls().console,
     db,
     events,
     audit,

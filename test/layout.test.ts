@@ -36,6 +36,7 @@ const slices = [
   'features/problems',
   'features/undo',
   'features/webhooks',
+  'features/notifications',
   'features/metrics',
   'features/tracing',
   'features',
@@ -106,6 +107,7 @@ const inRealTime = [
   'server/features/tracing/otlp.ts',
   'server/features/tracing/tracing.ts',
   'server/features/webhooks/post.ts',
+  'server/features/notifications/send-mail.ts',
 ];
 
 const server = readSources('server');

@@ -18,21 +18,27 @@ const upperFirst = (text: string): string => text.replace(/^./, (letter) => lett
  * Formats one row per problem, followed by its cause and next step. The command is on its own line so that it
  * is easy to copy.
  */
-const formatProblems = (problems: readonly ProblemFieldsFragment[]): string => {
+const formatProblems = (all: readonly ProblemFieldsFragment[]): string => {
+  const problems = all.filter(({ causedById }) => causedById === null);
   const [header = '', ...rows] = formatTable(
     ['SEVERITY', 'PROBLEM', 'SINCE'],
     problems.map(({ severity, what, since }) => [severity.toLowerCase(), what, formatTimeAgo(since)]),
   ).split('\n');
   const formatStep = (text: string, command: string | null): string[] =>
     command ? [`${text}:`, `  ${command}`] : [`${text}.`];
-  const details = problems.map(({ cause, nextStep, alternativeStep: other }) =>
-    [
-      `${upperFirst(cause)}.`,
-      ...formatStep(nextStep.text, nextStep.command),
-      ...(other
-        ? formatStep(`Or ${other.text.charAt(0).toLowerCase()}${other.text.slice(1)}`, other.command)
-        : []),
-    ].map((line) => `           ${toSingleLine(line)}`),
+  const details = problems.map(
+    ({ cause, nextStep, alternativeStep: other, symptoms, isPlanned, silencedUntil }) =>
+      [
+        `${upperFirst(cause)}.`,
+        ...(isPlanned ? ['This is part of a running maintenance.'] : []),
+        ...(silencedUntil ? [`Silenced until ${silencedUntil}.`] : []),
+        ...(symptoms.length > 0 ? ['As a result:'] : []),
+        ...symptoms.map(({ what, summary }) => `  ${what}${summary ? `: ${summary}` : ''}`),
+        ...formatStep(nextStep.text, nextStep.command),
+        ...(other
+          ? formatStep(`Or ${other.text.charAt(0).toLowerCase()}${other.text.slice(1)}`, other.command)
+          : []),
+      ].map((line) => `           ${toSingleLine(line)}`),
   );
   return [header, ...rows.flatMap((row, index) => [row, ...(details[index] ?? [])])].join('\n');
 };

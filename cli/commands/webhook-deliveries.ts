@@ -25,7 +25,7 @@ type Attempt = DeliveryFieldsFragment['attempts'][number];
 const formatAttemptResult = (attempt: Attempt | undefined): string =>
   attempt ? String(attempt.status ?? capitalize(attempt.error ?? '')) : '';
 
-const columns: Column<DeliveryFieldsFragment>[] = [
+export const deliveryColumns: Column<DeliveryFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['TYPE', ({ type }) => type],
   ['STATE', ({ state }) => capitalize(state)],
@@ -34,6 +34,21 @@ const columns: Column<DeliveryFieldsFragment>[] = [
   ['LAST ANSWER', ({ attempts }) => formatAttemptResult(attempts.at(-1))],
   ['NEXT', ({ nextAttemptAt }) => nextAttemptAt ?? ''],
 ];
+
+export type DeliveryOptions = { state?: WebhookDeliveryState[]; last?: number };
+
+export const addDeliveryOptions = (command: Command): Command =>
+  command
+    .addOption(
+      repeatableParsedOption(
+        '--state <state>',
+        'only deliveries in this state: pending, failed or succeeded; may be repeated',
+        parseEnum('PENDING', 'FAILED', 'SUCCEEDED'),
+      ),
+    )
+    .addOption(
+      parsedOption('-n, --last <count>', 'number of deliveries, at most 100; default 20', parsePositiveCount),
+    );
 
 /** @param webhook the `skep webhook` command group */
 export const addWebhookDeliveries = (runtime: CliRuntime, webhook: Command): void => {
@@ -58,7 +73,7 @@ export const addWebhookDeliveries = (runtime: CliRuntime, webhook: Command): voi
     },
   );
 
-  addSubcommand<{ state?: WebhookDeliveryState[]; last?: number }>(
+  addSubcommand<DeliveryOptions>(
     runtime,
     webhook,
     'deliveries <webhook>',
@@ -66,26 +81,11 @@ export const addWebhookDeliveries = (runtime: CliRuntime, webhook: Command): voi
       summary: 'List the deliveries of a webhook, newest first',
       examples: ['webhook deliveries pager', 'webhook deliveries pager --state failed -q'],
     },
-    (command) =>
-      command
-        .addOption(
-          repeatableParsedOption(
-            '--state <state>',
-            'only deliveries in this state: pending, failed or succeeded; may be repeated',
-            parseEnum('PENDING', 'FAILED', 'SUCCEEDED'),
-          ),
-        )
-        .addOption(
-          parsedOption(
-            '-n, --last <count>',
-            'number of deliveries, at most 100; default 20',
-            parsePositiveCount,
-          ),
-        ),
+    addDeliveryOptions,
     async (session, [ref = ''], { state, last = 20 }) => {
       const { id } = await resolveWebhook(session, ref);
       const { webhook: found } = await session.request(DeliveriesDocument, { id, first: last, state });
-      printList(session, found?.deliveries.edges.map(({ node }) => node) ?? [], columns);
+      printList(session, found?.deliveries.edges.map(({ node }) => node) ?? [], deliveryColumns);
       return 'succeeded';
     },
   );

@@ -75,10 +75,10 @@ const addWebhookOptions = (command: Command): Command =>
       repeatableOption('--for-cluster <cluster>', 'send only alarms of this cluster; may be repeated'),
     );
 
-const addOutputOption = (command: Command): Command =>
+export const addOutputOption = (command: Command): Command =>
   command.option('-o, --output <file>', 'write the secret to a new file that only you can read');
 
-const readUrl = (path: string): string => {
+export const readUrl = (path: string): string => {
   // The error does not repeat the URL, which may contain a secret, because error output may be logged.
   if (/^\w+:\/\//.test(path))
     throw usageError(
@@ -88,8 +88,54 @@ const readUrl = (path: string): string => {
   return readKey(path, 'URL');
 };
 
-const resolveClusterIds = async (session: Session, refs: readonly string[] | undefined) =>
+export const resolveClusterIds = async (session: Session, refs: readonly string[] | undefined) =>
   refs && (await Promise.all(refs.map(async (ref) => (await resolveCluster(session, ref)).id)));
+
+export const addRotateSecret = (
+  runtime: CliRuntime,
+  group: Command,
+  argument: 'webhook' | 'channel',
+  resolve: (session: Session, ref: string) => Promise<{ id: string; name: string }>,
+): void => {
+  addSubcommand<{ overlap?: number; output?: string }>(
+    runtime,
+    group,
+    `rotate <${argument}>`,
+    {
+      summary: 'Rotate the signing secret; both secrets work during the overlap',
+      isAction: true,
+      examples: [
+        `${group.name()} rotate pager --overlap 48h --output pager.secret`,
+        `${group.name()} rotate pager --overlap 0 -q --reason 'it was in a log'`,
+      ],
+    },
+    (command) =>
+      addOutputOption(
+        command.addOption(
+          parsedOption(
+            '--overlap <duration>',
+            'how long the old secret stays valid; default 24h',
+            parseDuration,
+          ),
+        ),
+      ),
+    async (session, [ref = ''], options) => {
+      checkSecretOutput(session, options.output);
+      const { id, name } = await resolve(session, ref);
+      const overlapHours = options.overlap === undefined ? undefined : options.overlap / 3_600;
+      const input = { id, overlapHours };
+      const result = await performAction(session, RotateWebhookSecretDocument, input, options, {
+        secret: true,
+      });
+      return reportResult(session, result, (_, { secret, webhook: saved }) =>
+        outputSecret(session, secret, options.output, [
+          `${capitalize(argument)} ${name} has a new secret. It is not shown again.`,
+          ...(saved?.secretsUntil ?? []).map((until) => `An old secret stays valid until ${until}.`),
+        ]),
+      );
+    },
+  );
+};
 
 export const addWebhook = (runtime: CliRuntime, program: Command): void => {
   const webhook = addGroup(program, 'webhook', 'Manage webhooks for alarms');
@@ -199,44 +245,6 @@ export const addWebhook = (runtime: CliRuntime, program: Command): void => {
       }),
   );
 
-  addSubcommand<{ overlap?: number; output?: string }>(
-    runtime,
-    webhook,
-    'rotate <webhook>',
-    {
-      summary: 'Rotate the signing secret; both secrets work during the overlap',
-      isAction: true,
-      examples: [
-        'webhook rotate pager --overlap 48h --output pager.secret',
-        "webhook rotate pager --overlap 0 -q --reason 'it was in a log'",
-      ],
-    },
-    (command) =>
-      addOutputOption(
-        command.addOption(
-          parsedOption(
-            '--overlap <duration>',
-            'how long the old secret stays valid; default 24h',
-            parseDuration,
-          ),
-        ),
-      ),
-    async (session, [ref = ''], options) => {
-      checkSecretOutput(session, options.output);
-      const { id } = await resolveWebhook(session, ref);
-      const overlapHours = options.overlap === undefined ? undefined : options.overlap / 3_600;
-      const input = { id, overlapHours };
-      const result = await performAction(session, RotateWebhookSecretDocument, input, options, {
-        secret: true,
-      });
-      return reportResult(session, result, (_, { secret, webhook: saved }) =>
-        outputSecret(session, secret, options.output, [
-          `Webhook ${saved?.name} has a new secret. It is not shown again.`,
-          ...(saved?.secretsUntil ?? []).map((until) => `An old secret stays valid until ${until}.`),
-        ]),
-      );
-    },
-  );
-
+  addRotateSecret(runtime, webhook, 'webhook', resolveWebhook);
   addWebhookDeliveries(runtime, webhook);
 };

@@ -10,6 +10,21 @@ groups:
         annotations:
           summary: Skep is not scraped
 
+      # All that `skep problems` lists, once per cause. Some of the rules below cover the same: keep one of each.
+      - alert: SkepError
+        expr: max by (cluster, problem, subject, stack) (skep_problem_info{severity="error"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.subject }} does not work; see skep problems'
+
+      - alert: SkepWarning
+        expr: max by (cluster, problem, subject, stack) (skep_problem_info{severity="warning"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.subject }} needs attention; see skep problems'
+
       - alert: SwarmQuorumLost
         # By cluster alone: one alert, which goes on while the state changes from NO_LEADER to QUORUM_LOST.
         expr: >-

@@ -15,6 +15,7 @@ export const permissions = {
   'node:promote': 'Promote nodes to manager.',
   'service:write': 'Create, change, roll back and remove services, and see their environment.',
   'log:read': 'Read the logs of tasks. Each reading is recorded.',
+  'problem:silence': 'Silence the notifications of problems for a time.',
   'operation:cancel': 'Cancel an open operation.',
   'operation:undo': 'Undo operations. Each change also needs its own permission.',
   'node:demote': 'Demote managers.',
@@ -32,8 +33,9 @@ export const permissions = {
   'network:write': 'Create and remove overlay networks.',
   'registry:write': 'Save and remove registry credentials of clusters.',
   'fleet:apply': 'Apply and forget fleet documents. Each step also needs its own permission.',
-  'webhook:read': 'See webhooks, their full URLs and their deliveries.',
-  'webhook:write': 'Create, change, test and delete webhooks, and repeat deliveries.',
+  'webhook:read': 'See webhooks with their full URLs, notification channels, and their deliveries.',
+  'webhook:write':
+    'Create, change, test and delete webhooks and notification channels, and repeat deliveries.',
   'secret:rotate': 'Rotate join tokens, unlock keys and root CAs.',
   'key:admin': 'See, create and revoke API keys and accounts; see and end sessions of others.',
   'session:create': 'Create your own sign-in links and end your own sessions.',
@@ -97,6 +99,7 @@ const operator: readonly Permission[] = [
   'network:write',
   'config:write',
   'host:preflight',
+  'problem:silence',
 ];
 const allPermissions = Object.keys(permissions).filter(isPermission);
 

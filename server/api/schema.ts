@@ -22,6 +22,7 @@ import '../features/what-if/schema.ts';
 import '../features/problems/schema.ts';
 import '../features/undo/schema.ts';
 import '../features/webhooks/schema.ts';
+import '../features/notifications/schema.ts';
 import type { GraphQLSchema } from 'graphql';
 import { builder } from '../graphql/builder.ts';
 import { acceptNames } from './references.ts';

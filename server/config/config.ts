@@ -154,6 +154,10 @@ const environment = z.object({
   SKEP_WEBHOOK_DISABLE_HOURS: z.coerce.number().min(0).max(8_760).default(120),
   /** `yes`: allow webhooks to link-local addresses, where clouds serve credentials. */
   SKEP_WEBHOOK_LINK_LOCAL: yesNoSchema,
+  /** How long a problem is listed before notification channels get it. */
+  SKEP_NOTIFY_DELAY_SECONDS: z.coerce.number().min(0).max(3_600).default(30),
+  /** How long a problem is gone before they get its end. */
+  SKEP_NOTIFY_RESOLVE_SECONDS: z.coerce.number().min(10).max(86_400).default(300),
   /** `no`: turn off `/metrics`. */
   SKEP_METRICS: z.enum(['yes', 'no']).default('yes'),
   /** Send traces to this OTLP/HTTP address, without `/v1/traces`. */

@@ -19,7 +19,10 @@ import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
 import { trackEngineOutages } from './maintenance/engine-outages.ts';
 import { createMaintenanceHooks } from './maintenance/hooks.ts';
+import { createSendToChannel } from './notifications/send.ts';
+import { type NotificationSettings, startNotifier } from './notifications/watch.ts';
 import { createParsers } from './parsers.ts';
+import { createSilences } from './problems/silences.ts';
 import { createProblems } from './problems/watch.ts';
 import { createUsage } from './usage/usage.ts';
 import { openWebhooks, type WebhookSettings } from './webhooks/open.ts';
@@ -39,6 +42,7 @@ export const openFeatures = async ({
   identity,
   rejectedAgents,
   dataPathFaults,
+  consoleUrl,
   db,
   events,
   audit,
@@ -46,12 +50,13 @@ export const openFeatures = async ({
   log,
 }: AuditDeps &
   Pick<ClusterDeps, 'hosts' | 'commands' | 'scopeOf'> & {
-    config: WebhookSettings & {
-      maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
-      maintenanceHookSeconds: number;
-      driftIntervalMs: number;
-      agentUrls: readonly string[];
-    };
+    config: WebhookSettings &
+      NotificationSettings & {
+        maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
+        maintenanceHookSeconds: number;
+        driftIntervalMs: number;
+        agentUrls: readonly string[];
+      };
     swarm: Swarm;
     channels: Channels;
     authorize: Authorize;
@@ -59,6 +64,8 @@ export const openFeatures = async ({
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
     dataPathFaults: DataPathFaults;
+    /** Without a trailing slash. */
+    consoleUrl: () => string;
   }) => {
   const { clusters, managers, services, registries, versions, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
@@ -88,7 +95,8 @@ export const openFeatures = async ({
     watch: watchAlarms,
     stop: stopAlarms,
     ...webhooks
-  } = await openWebhooks({ db, events, audit, identity, settings: config, clock, log });
+  } = await openWebhooks({ db, events, audit, identity, settings: config, createSendToChannel, clock, log });
+  const silences = await createSilences({ db, clock, hosts });
   const problems = await createProblems({
     db,
     events,
@@ -102,6 +110,7 @@ export const openFeatures = async ({
     dataPathFaults,
     dataTracker: swarm.dataTracker,
     nodeChanges: swarm.nodeChanges,
+    silences,
     clock,
     log,
     connectionGraceMs: config.webhookGraceSeconds * 1_000,
@@ -116,6 +125,8 @@ export const openFeatures = async ({
     planFleet,
     usage,
     problems,
+    silences,
+    consoleUrl,
     whatIf: createWhatIf(swarm),
     hooks: createMaintenanceHooks({
       addresses: config.maintenanceHooks,
@@ -154,6 +165,18 @@ export const openFeatures = async ({
       swarm.dataTracker.start();
       problems.start(operations.listOpen);
       await watchAlarms({ hosts, clusters, declarations, problems });
+      const notifier = await startNotifier({
+        ...webhooks,
+        db,
+        problems,
+        clusters,
+        hosts,
+        state,
+        settings: config,
+        consoleUrl,
+        clock,
+        log,
+      });
       return () =>
         Promise.all([
           problems.stop(),
@@ -161,6 +184,7 @@ export const openFeatures = async ({
           drift.stop(),
           stopCleanUp(),
           swarm.dataTracker.stop(),
+          notifier.stop(),
           stopAlarms(),
           stopParsers(),
         ]);

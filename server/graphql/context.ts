@@ -38,7 +38,10 @@ export type Deps = Access &
     | 'state'
     | 'explainTask'
   > &
-  Pick<Features, 'planFleet' | 'declarations' | 'hooks' | 'webhooks' | 'deliveries' | 'usage' | 'problems'> &
+  Pick<
+    Features,
+    'planFleet' | 'declarations' | 'hooks' | 'webhooks' | 'deliveries' | 'silences' | 'usage' | 'problems'
+  > &
   Pick<ClusterDeps, 'db' | 'events' | 'clock' | 'hosts' | 'agentConnections' | 'commands'> & {
     operations: Operations;
     enrolments: Enrolments;

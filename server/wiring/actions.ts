@@ -21,6 +21,18 @@ import {
 } from '../features/maintenance/control.ts';
 import type { MaintenanceDeps } from '../features/maintenance/deps.ts';
 import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
+import {
+  type ChannelDeps,
+  createChannelAction,
+  deleteChannelAction,
+  testChannelAction,
+  updateChannelAction,
+} from '../features/notifications/actions.ts';
+import {
+  createSilenceAction,
+  deleteSilenceAction,
+  type SilenceDeps,
+} from '../features/problems/silence-actions.ts';
 import { rebalanceClusterAction } from '../features/rebalance/rebalance.ts';
 import type { StacksDeps } from '../features/stacks/checks.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
@@ -35,7 +47,6 @@ import {
   deleteWebhookAction,
   rotateWebhookSecretAction,
   updateWebhookAction,
-  type WebhookDeps,
 } from '../features/webhooks/actions.ts';
 import { redeliverAction, testWebhookAction } from '../features/webhooks/send-actions.ts';
 import {
@@ -105,7 +116,8 @@ export type ActionDeps = AccountDeps &
   MembershipDeps &
   ServicesDeps &
   StacksDeps &
-  WebhookDeps & {
+  SilenceDeps &
+  ChannelDeps & {
     /** This is a function because the runner is created after its actions. */
     operations: () => Operations;
     db: UndoDeps['db'];
@@ -205,5 +217,11 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     deleteWebhookAction(deps),
     testWebhookAction(deps),
     redeliverAction(deps),
+    createChannelAction(deps),
+    updateChannelAction(deps),
+    testChannelAction(deps),
+    deleteChannelAction(deps),
+    createSilenceAction(deps),
+    deleteSilenceAction(deps),
   ];
 };

@@ -126,6 +126,7 @@ export const wireApi = ({
     planFleet: features.planFleet,
     whatIf: features.whatIf,
     hooks: features.hooks,
+    silences: features.silences,
     webhooks: features.webhooks,
     deliveries: features.deliveries,
   };

@@ -57,6 +57,8 @@ describe('skep, on SIMULATED engines', () => {
       'audit verify',
       'key ls',
       'webhook ls',
+      'notify ls',
+      'silence ls',
       'maintenance hooks',
       'version',
       'context ls',

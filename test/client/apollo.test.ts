@@ -75,8 +75,10 @@ describe('Apollo Client, on SIMULATED engines', () => {
       ['createAccount', { ...account, role: 'VIEWER' }],
       ['createEnrolment', { name: 'later' }],
       ['createWebhook', { name: 'pager', url: receiver.url, alarms: ['NODE_DOWN'] }],
+      ['createNotificationChannel', { name: 'chat', type: 'SLACK', url: receiver.url, stacks: ['other'] }],
       ['createConfig', { name: 'shared', value: 'a' }],
       ['createSecret', { name: 'password', value: 'a' }],
+      ['createSilence', { node: worker, seconds: 86_400, reason: 'a test' }],
       ['drainNodes', { nodes: [worker] }],
       ['setNodeAvailability', { nodes: [worker], availability: 'ACTIVE' }],
       [

@@ -27,6 +27,8 @@ const payloadFields: Record<string, string> = {
   preflight: `readiness { ${readinessFields} }`,
   createApiKey: 'key apiKey { id name role clusters expiresAt permissions { name } }',
   createSignInLink: 'ticket link expiresAt',
+  createNotificationChannel: 'secret channel { id name type host minSeverity clusters stacks to username }',
+  createSilence: 'silence { id kind subjectName until reason createdBy }',
   createWebhook: 'secret webhook { id name url host alarms clusters disabledAt }',
   rotateWebhookSecret: 'secret webhook { id secretsUntil }',
   testWebhook: 'delivery { id type state body attempts { status error durationMs } }',

@@ -123,6 +123,7 @@ describe.skipIf(browserSkipReason)(
         ['/activity/1', 'Record 1'],
         ['/settings', 'Settings'],
         ['/settings/keys', 'Settings'],
+        ['/settings/notifications', 'Settings'],
         ['/settings/webhooks', 'Settings'],
         ['/settings/registries', 'Settings'],
         ['/nowhere', 'Page not found'],

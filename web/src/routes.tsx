@@ -23,6 +23,7 @@ const Network = lazy(() => import('./networks/network.tsx'));
 const Secrets = lazy(() => import('./secrets/secrets.tsx'));
 const Users = lazy(() => import('./settings/users.tsx'));
 const Keys = lazy(() => import('./settings/keys.tsx'));
+const Notifications = lazy(() => import('./settings/notifications.tsx'));
 const Webhooks = lazy(() => import('./settings/webhooks.tsx'));
 const Registries = lazy(() => import('./settings/registries.tsx'));
 const Readiness = lazy(() => import('./readiness/readiness.tsx'));
@@ -82,6 +83,7 @@ export const Routes = () => (
       <Route path="/secrets" component={Secrets} />
       <Route path="/settings" component={Users} />
       <Route path="/settings/keys" component={Keys} />
+      <Route path="/settings/notifications" component={Notifications} />
       <Route path="/settings/webhooks" component={Webhooks} />
       <Route path="/settings/registries" component={Registries} />
       <Route path="/readiness" component={Readiness} />

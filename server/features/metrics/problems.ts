@@ -1,4 +1,4 @@
-// A gauge for the number of problems, by cluster and severity.
+// Gauges for problems: their number by cluster and severity, and one series for each that needs attention.
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import { severities } from '../problems/problem.ts';
 import type { Problems } from '../problems/watch.ts';
@@ -21,5 +21,32 @@ export const createProblemMetrics = (
         value: problems.list().filter((problem) => problem.clusterId === id && problem.severity === severity)
           .length,
       })),
+  ),
+  gauge(
+    {
+      name: 'skep_problem_info',
+      help: 'Always 1. An error or warning that is not silenced, planned or listed under another.',
+      labels: ['cluster', 'problem', 'kind', 'severity', 'subject', 'stack'],
+    },
+    () =>
+      problems
+        .list()
+        .filter(
+          ({ severity, causedBy, isPlanned, silencedUntil }) =>
+            severity !== 'NOTE' && !causedBy && !isPlanned && !silencedUntil,
+        ),
+    ({ id, clusterId, kind, severity, subject, stack = '' }) => [
+      {
+        labels: {
+          cluster: clusterId ?? '',
+          problem: id,
+          kind,
+          severity: severity.toLowerCase(),
+          subject: subject.name,
+          stack,
+        },
+        value: 1,
+      },
+    ],
   ),
 ];

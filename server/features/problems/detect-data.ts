@@ -85,17 +85,20 @@ export const detectDataProblems = (
   const moves = homes.flatMap(({ move }) => move ?? []);
   if (!service || moves.length === 0) return [];
   const { id, name } = service;
+  // Its owner may have dealt with a move that Skep did not see, and an upgrade would report them all at once.
+  const isPast = moves.every((move) => move.isPast);
+  const summary = isPast ? 'may run without its data' : 'runs without its data';
   const places = listNames(moves.map(({ hostname }) => hostname));
   return [
     {
       kind: 'DATA_LEFT_BEHIND',
-      severity: 'ERROR',
+      severity: isPast ? 'NOTE' : 'ERROR',
       clusterId: cluster.id,
       subject: { kind: 'SERVICE', id, name },
-      what: `${name} runs without its data`,
-      summary: 'runs without its data',
+      what: `${name} ${summary}`,
+      summary,
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
-      cause: `it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}. What it writes now stays on ${places}`,
+      cause: `${isPast ? 'before Skep watched it, ' : ''}it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}. What it writes now stays on ${places}`,
       next: suggestWayBack(cluster, service, homes),
       alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {
         name: 'acceptDataMove',

@@ -29,15 +29,22 @@ const getTopicProblemId = (topic: 'host' | 'node', id: string): string =>
 const isEngineUnreachable = ({ report }: Host): boolean =>
   getEngineError(report)?.code === 'ENGINE_UNREACHABLE';
 
-const diagnoseDownNode = (node: ObservedNode, host: Host | null): Pick<Finding, 'cause' | 'next'> => {
-  const { id, hostname } = node;
-  const startOrRemove = nextStep(
-    `Start ${hostname}. If it does not come back, remove it from the swarm`,
-    sh`skep decommission ${id}`,
-  );
-  if (!host) return { cause: 'it has no agent, and its engine sends no heartbeats', next: startOrRemove };
+const diagnoseDownNode = (
+  node: ObservedNode,
+  host: Host | null,
+): Pick<Finding, 'cause' | 'next' | 'alternative'> => {
+  const { id, hostname, status } = node;
+  const startOrRemove = {
+    next: nextStep(
+      `Start ${hostname}. If it already answers, restart Docker on it. It rejoins by itself`,
+      // Docker reports this address for some managers.
+      sh`ping -c 3 ${status.address && status.address !== '0.0.0.0' ? status.address : hostname}`,
+    ),
+    alternative: nextStep('Remove it for good', sh`skep decommission ${id}`),
+  };
+  if (!host) return { cause: 'it has no agent, and its engine sends no heartbeats', ...startOrRemove };
   if (host.status !== 'CONNECTED')
-    return { cause: 'neither its agent nor its engine answers', next: startOrRemove };
+    return { cause: 'neither its agent nor its engine answers', ...startOrRemove };
   const { name, report } = host;
   if (!report?.swarm)
     return {

@@ -12,9 +12,10 @@ import { groupTasksBySlot, hasFailed, isComplete, isJob } from '../../swarm/serv
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import { findRestartLoop, getRestartGraceMs, type RestartLoop } from './detect-restart-loops.ts';
+import { findVacatedNodes, type NodeStates } from './displaced-tasks.ts';
 import type { Finding, ProblemKind } from './problem.ts';
 
-type DetectionContext = { clusterId: string; explainTask: TaskExplainer; now: Date };
+type DetectionContext = { clusterId: string; explainTask: TaskExplainer; now: Date; nodes?: NodeStates };
 
 const crashLoopThreshold = 3;
 const crashWindowMs = 600_000;
@@ -38,6 +39,7 @@ const getStateAgeMs = ({ stateAt }: Task, now: Date): number => now.getTime() - 
 
 /** The problem of one slot, or of one node of a global service, derived from its newest tasks. */
 type SlotProblem = {
+  tasks: readonly Task[];
   representative: Task;
   /** The slot's next attempt, while it has no node. */
   pending: Task | null;
@@ -84,6 +86,7 @@ const diagnoseSlot = (service: Service, slotTasks: readonly Task[], now: Date): 
         ? 'RESTART_GIVEN_UP'
         : 'TASKS_MISSING';
   return {
+    tasks: slotTasks,
     representative,
     pending: newest.state === 'PENDING' ? newest : null,
     kind,
@@ -202,7 +205,10 @@ const detectTaskProblems = async (
   const { id, name } = service;
   const slots = [...groupTasksBySlot(service, tasks).values()];
   const desiredSlots = slots.filter((slotTasks) => isSlotDesired(service, slotTasks));
-  if (desiredSlots.length === 0 && service.mode === 'GLOBAL') return detectUnplaceable(service, context);
+  const withVacatedNodes = (findings: Finding[], affected: readonly (readonly Task[])[]): Finding[] =>
+    findings.map((finding) => ({ ...finding, ...findVacatedNodes(affected, context.nodes) }));
+  if (desiredSlots.length === 0 && service.mode === 'GLOBAL')
+    return withVacatedNodes(detectUnplaceable(service, context), slots);
   const failingSlots = desiredSlots
     .flatMap((slotTasks) => diagnoseSlot(service, slotTasks, context.now) ?? [])
     .sort((a, b) => kindsByPriority.indexOf(a.kind) - kindsByPriority.indexOf(b.kind));
@@ -210,7 +216,11 @@ const detectTaskProblems = async (
   const running = tasks.filter(isRunning).length;
   const desired = service.mode === 'REPLICATED' ? (service.replicas ?? 0) : desiredSlots.length;
   const complete = slots.filter(([newest]) => isComplete(service, newest)).length;
-  if (!worst) return detectUnreplacedTasks(service, running, complete, context);
+  if (!worst)
+    return withVacatedNodes(
+      detectUnreplacedTasks(service, running, complete, context),
+      slots.filter((slotTasks) => !slotTasks.some(isRunning) && !isComplete(service, slotTasks[0])),
+    );
   if (desired === 0 || (running >= desired && worst.kind === 'TASKS_MISSING')) return [];
   const cause = await findMainCause(failingSlots, context);
   const stableCount = running - failingSlots.filter(({ isRunningNow }) => isRunningNow).length;
@@ -231,6 +241,11 @@ const detectTaskProblems = async (
       cause: cause?.text ?? notStartedMessage,
       next: cause?.next ?? nextStep('See its tasks', sh`skep service ps ${name}`),
       graceMs: Math.min(...failingSlots.map(({ graceMs }) => graceMs)),
+      ...((worst.kind === 'TASKS_MISSING' || worst.kind === 'RESTART_GIVEN_UP') &&
+        findVacatedNodes(
+          failingSlots.map((slot) => slot.tasks),
+          context.nodes,
+        )),
     },
   ];
 };

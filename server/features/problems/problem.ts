@@ -10,6 +10,9 @@ import { reminderCodes } from '../../swarm/clusters/health/reminders.ts';
 export const severities = ['ERROR', 'WARNING', 'NOTE'] as const;
 export type Severity = (typeof severities)[number];
 
+export const isAtLeast = (severity: Severity, minimum: Severity): boolean =>
+  severities.indexOf(severity) <= severities.indexOf(minimum);
+
 export const problemKinds = {
   QUORUM_LOST: 'The managers have no majority, so the cluster cannot be changed.',
   CLUSTER_SPLIT: 'Two running swarms have the same id.',
@@ -78,10 +81,24 @@ export type Problem = {
   alternative?: NextStep;
   /** Another problem already explains this one. It may still raise its own alarm later. */
   isCovered?: boolean;
+  /** The stack of its service. */
+  stack?: string;
+  /** The id of the problem under which this one is listed. Only that one is sent as a notification. */
+  causedBy?: string;
+  symptomCount?: number;
+  /** A running maintenance explains it. */
+  isPlanned?: boolean;
+  /** ISO 8601. */
+  silencedUntil?: string;
 };
 
+/** A consequence of another problem. It may be too recent to be a problem itself. */
+export type Symptom = Pick<Problem, 'id' | 'severity' | 'subject' | 'stack' | 'what' | 'summary'>;
+
 /** A condition that is observed now. It becomes a problem if it outlasts its grace period. */
-export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered'> & {
+export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered' | 'symptomCount' | 'silencedUntil'> & {
+  /** The nodes whose absence explains it. */
+  unavailableNodeIds?: readonly string[];
   /** The id of the problem that explains this one, if that problem is listed. */
   coveredBy?: string | null;
   /**

@@ -1,4 +1,5 @@
-// The GraphQL schema for problems: the list and its subscription.
+// The GraphQL schema for problems: the list, its subscription and silences.
 import './schema/problem.ts';
 import './schema/queries.ts';
 import './schema/events.ts';
+import './schema/silences.ts';

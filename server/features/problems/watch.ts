@@ -24,8 +24,10 @@ import { createNetworkDetector } from './detect-network.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
-import { compareProblems, type Finding, getProblemId, type Problem } from './problem.ts';
+import { groupSymptoms, linkCauses } from './link-causes.ts';
+import { compareProblems, type Finding, getProblemId, type Problem, type Symptom } from './problem.ts';
 import { createProblemPublisher, loadPublishedProblems } from './publish.ts';
+import type { Silences } from './silences.ts';
 
 export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
@@ -36,6 +38,7 @@ export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
   nodeChanges: NodeChangeHistory;
+  silences: Silences;
 };
 
 export type Problems = Awaited<ReturnType<typeof createProblems>>;
@@ -68,6 +71,8 @@ export const createProblems = async ({
   let open: ReadonlyMap<string, Problem> = await loadPublishedProblems(db);
   const publishChanges = createProblemPublisher(events, open);
   let sorted: readonly Problem[] = [...open.values()].sort(compareProblems);
+  let symptoms: ReadonlyMap<string, readonly Symptom[]> = new Map();
+  let transientIds: ReadonlySet<string> = new Set();
   const firstObservedAt = new Map<string, Date>();
   /** When each problem was last covered by another one. */
   const coveredAt = new Map<string, number>();
@@ -96,7 +101,7 @@ export const createProblems = async ({
         ...detectTemporaryChanges(cluster, state.services(cluster.id), listOpenOperations()),
         ...risks.detect(cluster),
       );
-      const context = { clusterId: cluster.id, explainTask, now };
+      const context = { clusterId: cluster.id, explainTask, now, nodes: cluster.nodes };
       findings.push(
         ...(
           await detectServiceProblems(
@@ -161,7 +166,10 @@ export const createProblems = async ({
     const observedIds = new Set<string>();
     const covers: { id: string; by: string; graceMs: number }[] = [];
     let nextMs = maxIntervalMs;
-    await mapInSlices(await collectFindings(now), ({ graceMs, topic, since, coveredBy, ...finding }) => {
+    const pending: Problem[] = [];
+    const transient = new Set<string>();
+    const findings = linkCauses(await collectFindings(now), listOpenOperations(), sources);
+    await mapInSlices(findings, ({ graceMs, topic, since, coveredBy, ...finding }) => {
       const id = getProblemId({ topic, ...finding });
       observedIds.add(id);
       if (coveredBy) covers.push({ id, by: coveredBy, graceMs });
@@ -173,7 +181,17 @@ export const createProblems = async ({
       const dueMs = Math.max(sinceAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
       if (before && before.kind !== finding.kind && isUnknown(before, now)) found.set(id, before);
       else if (before || dueMs <= 0) found.set(id, { id, ...finding, since: before?.since ?? sinceAt });
-      else nextMs = Math.min(nextMs, dueMs);
+      else {
+        pending.push({ id, ...finding, since: sinceAt });
+        nextMs = Math.min(nextMs, dueMs);
+      }
+      if (
+        finding.kind === 'TASKS_MISSING' &&
+        since &&
+        since.getTime() + graceMs > now.getTime() &&
+        graceMs > 0
+      )
+        transient.add(id);
     });
     for (const id of firstObservedAt.keys()) if (!observedIds.has(id)) firstObservedAt.delete(id);
     for (const [id, problem] of open)
@@ -188,8 +206,17 @@ export const createProblems = async ({
       if (coveredForMs > 0) nextMs = Math.min(nextMs, coveredForMs);
     }
     for (const id of coveredAt.keys()) if (!found.has(id)) coveredAt.delete(id);
-    open = found;
-    sorted = [...found.values()].filter(({ isCovered }) => !isCovered).sort(compareProblems);
+    for (const [id, { silencedUntil: _, ...problem }] of found) {
+      const until = sources.silences.findEnd(problem);
+      found.set(id, until ? { ...problem, silencedUntil: until.toISOString() } : problem);
+    }
+    ({ grouped: open, symptoms } = groupSymptoms(
+      found,
+      pending,
+      new Map(covers.map(({ id, by }) => [id, by])),
+    ));
+    transientIds = transient;
+    sorted = [...open.values()].filter(({ isCovered }) => !isCovered).sort(compareProblems);
     for (const listener of listeners) listener();
     await publishChanges(sorted);
     return nextMs;
@@ -202,6 +229,7 @@ export const createProblems = async ({
   clusters.onForgotten(wake);
   clusters.onForgotten(risks.forget);
   dataTracker.onChange(wake);
+  sources.silences.onChange(wake);
   hosts.onChange(wake);
   hosts.onRemove(wake);
   rejectedAgents.onChange(wake);
@@ -227,6 +255,9 @@ export const createProblems = async ({
     list: (): readonly Problem[] => sorted,
     /** Also includes the problems that another one covers. */
     listAll: (): readonly Problem[] => [...open.values()],
+    listSymptoms: (id: string): readonly Symptom[] => symptoms.get(id) ?? [],
+    /** Whether a service is listed only until its new tasks, which are still on time, have started. */
+    isTransient: (id: string): boolean => transientIds.has(id),
     onChange: (listener: () => void): void => void listeners.push(listener),
     /** Reports whether the latest change could be written to the audit log. */
     onAuditWrite: (succeeded: boolean): void => {

@@ -20,7 +20,7 @@ import {
   webhookNameSchema,
 } from './input.ts';
 import type { Webhooks } from './registry.ts';
-import { generateWebhookSecret, type Webhook } from './webhook.ts';
+import { generateWebhookSecret, toWebhookTarget, type Webhook } from './webhook.ts';
 
 export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
   webhooks: Webhooks;
@@ -33,17 +33,21 @@ export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & 
 /** A webhook's secret, which the mutation's payload returns only once. */
 export type WebhookSecretResult = { id: string; secret: string };
 
-const toTarget = ({ id, name }: { id: string; name: string }) => ({ kind: 'WEBHOOK', id, name });
 export const getUrlHost = (url: string): string => new URL(url).host;
 
-/** @throws Failure NOT_FOUND, also if the webhook is out of scope. */
+/**
+ * @param orSignedChannel also finds a notification channel that signs its messages.
+ * @throws Failure NOT_FOUND, also if the webhook is out of scope.
+ */
 export const findWebhook = (
   { webhooks, scopeOf }: Pick<WebhookDeps, 'webhooks' | 'scopeOf'>,
   id: string,
   requester: Parameters<GetClusterScope>[0],
+  { orSignedChannel = false } = {},
 ): Webhook => {
   const webhook = webhooks.find(id);
-  if (!webhook || !isWithinScope(webhook.clusters, scopeOf(requester)))
+  const isOtherKind = webhook?.channel && !(orSignedChannel && webhook.channel.type === 'JSON');
+  if (!webhook || isOtherKind || !isWithinScope(webhook.clusters, scopeOf(requester)))
     throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
   return webhook;
 };
@@ -58,7 +62,7 @@ export const resolveWebhookTarget = (
   locks: readonly string[] = [],
 ) => ({
   clusterId: scope === null ? null : (webhook.clusters?.[0] ?? null),
-  targets: [toTarget(webhook)],
+  targets: [toWebhookTarget(webhook)],
   locks: [`webhook:${webhook.id}`, ...locks],
 });
 
@@ -66,7 +70,7 @@ export const resolveWebhookTarget = (
  * @throws Failure NOT_FOUND for a cluster that does not exist or is out of scope; FORBIDDEN if a limited
  * caller requests all clusters.
  */
-const checkClusters = (
+export const checkClusters = (
   { clusters, scopeOf }: WebhookDeps,
   clusterIds: readonly string[] | null,
   requester: Parameters<GetClusterScope>[0],
@@ -98,17 +102,28 @@ const checkAddress = (
 /** More would indicate a mistake, because every alarm is sent to each webhook. */
 const maxWebhooks = 100;
 
+/** @throws Failure TOO_MANY */
+export const checkCount = ({ webhooks }: WebhookDeps): void => {
+  if (webhooks.list().length >= maxWebhooks)
+    throw new Failure(
+      'TOO_MANY',
+      `there are already ${maxWebhooks} webhooks and notification channels, which is the limit`,
+      'delete one: skep webhook rm WEBHOOK, or skep notify rm CHANNEL',
+    );
+};
+
 /** One lock covers all names, so that concurrent operations cannot create duplicates. */
-const nameLock = 'webhooks';
-const checkName = ({ webhooks }: WebhookDeps, name: string | null, id: string): void => {
-  if (name !== null && (webhooks.findByName(name)?.id ?? id) !== id) throw nameTaken(name, 'webhook');
+export const nameLock = 'webhooks';
+export const checkName = ({ webhooks }: WebhookDeps, name: string | null, id: string): void => {
+  const other = name === null ? null : webhooks.findByName(name);
+  if (other && other.id !== id) throw nameTaken(name, other.channel ? 'notification channel' : 'webhook');
 };
 
 /**
  * URLs and secrets are sealed in plans, because plans are stored in the database.
  * @throws Failure INTERRUPTED
  */
-const unseal = ({ seal }: WebhookDeps, sealed: string, id: string): string => {
+export const unseal = ({ seal }: WebhookDeps, sealed: string, id: string): string => {
   const text = seal.decrypt(sealed, `plan ${id}`);
   if (text !== null) return text;
   throw interrupted('the server’s key has changed since');
@@ -135,17 +150,12 @@ export const createWebhookAction = (deps: WebhookDeps) =>
       return {
         clusterId: deps.scopeOf(requester) === null ? null : (input.clusters?.[0] ?? null),
         plan,
-        targets: [toTarget(plan)],
+        targets: [toWebhookTarget(plan)],
         locks: [nameLock],
       };
     },
     validate: async ({ name, id }) => {
-      if (deps.webhooks.list().length >= maxWebhooks)
-        throw new Failure(
-          'TOO_MANY',
-          `there are already ${maxWebhooks} webhooks, which is the limit`,
-          'delete one: skep webhook rm WEBHOOK',
-        );
+      checkCount(deps);
       checkName(deps, name, id);
     },
     execute: (run, { sealed, id, name, host, alarms, clusters }) =>
@@ -263,7 +273,10 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
     }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async (input, requester) => ({
-      ...resolveWebhookTarget(findWebhook(deps, input.id, requester), deps.scopeOf(requester)),
+      ...resolveWebhookTarget(
+        findWebhook(deps, input.id, requester, { orSignedChannel: true }),
+        deps.scopeOf(requester),
+      ),
       // The secret is stored in the plan, so that a resumed operation does not generate another one and
       // displace the previous secret.
       plan: { ...input, sealed: deps.seal.encrypt(generateWebhookSecret(), `plan ${input.id}`) },

@@ -8,14 +8,32 @@ import type { Transaction } from '../../platform/database/database.ts';
 import type { Emit } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
+import { type ChannelSettings, computeChannelRetryAt, getMinIntervalMs } from './channel.ts';
 import { createDeliveryId, type Deliveries, isDeliveryInScope } from './deliveries.ts';
 import { type Attempt, computeNextAttemptAt, type Delivery, isSuccessStatus } from './delivery.ts';
 import type { WebhookMessage } from './message.ts';
 import type { Post, PostResult } from './post.ts';
 import type { Webhooks } from './registry.ts';
-import { type DisabledReason, getActiveSecrets, isSubscribedTo, type Webhook } from './webhook.ts';
+import {
+  type DisabledReason,
+  getActiveSecrets,
+  isSubscribedTo,
+  toWebhookTarget,
+  type Webhook,
+} from './webhook.ts';
 
 export type WebhookSender = ReturnType<typeof createWebhookSender>;
+
+export type SendToChannel = (
+  request: {
+    id: string;
+    url: string;
+    body: string;
+    channel: ChannelSettings;
+    signedHeaders: Record<string, string>;
+  },
+  signal: AbortSignal,
+) => Promise<PostResult>;
 
 /** A slow receiver gets no further request until one of these completes. */
 const maxConcurrentPerWebhook = 4;
@@ -24,6 +42,8 @@ const pruneIntervalMs = 3_600_000;
 /** The retry interval while the database rejects the result of an attempt. */
 const retryWriteMs = 1_000;
 const goneStatus = 410;
+/** The longest pause that a channel's receiver can request. */
+const maxPauseSeconds = 3_600;
 
 /** https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md#webhook-headers-sending-metadata-to-consumers */
 export const buildWebhookHeaders = (id: string, at: Date, body: string, secrets: readonly string[]) => ({
@@ -41,6 +61,7 @@ export const createWebhookSender = ({
   webhooks,
   deliveries,
   post,
+  sendToChannel,
   audit,
   retrySeconds,
   disableAfterMs,
@@ -51,6 +72,7 @@ export const createWebhookSender = ({
   webhooks: Webhooks;
   deliveries: Deliveries;
   post: Post;
+  sendToChannel: SendToChannel;
   retrySeconds: readonly number[];
   disableAfterMs: number;
   random?: () => number;
@@ -60,6 +82,8 @@ export const createWebhookSender = ({
   const inFlight = new Map<string, Promise<void>>();
   /** The webhook id of each in-flight delivery, by delivery id. */
   const sending = new Map<string, string>();
+  /** By channel id, the monotonic time before which its rate limit allows no request. */
+  const pausedUntilMs = new Map<string, number>();
   const listInFlight = (webhookId: string): string[] =>
     [...sending].flatMap(([id, ownerId]) => (ownerId === webhookId ? [id] : []));
 
@@ -72,12 +96,21 @@ export const createWebhookSender = ({
     if (webhook.url === null || secrets.length === 0)
       return { at, durationMs: 0, status: null, error: 'KEY_CHANGED' };
     await failpoint('webhook.beforeSend');
-    const response = await post(
-      webhook.url,
-      buildWebhookHeaders(id, at, body, secrets),
-      body,
-      stopping.signal,
-    );
+    const { url, channel } = webhook;
+    const signedHeaders = buildWebhookHeaders(id, at, body, secrets);
+    const { resetAfterSeconds = 0, ...response } = await (channel
+      ? sendToChannel({ id, url, body, channel, signedHeaders }, stopping.signal)
+      : post(url, signedHeaders, body, stopping.signal));
+    if (channel) {
+      const pauseSeconds = Math.min(
+        maxPauseSeconds,
+        Math.max(resetAfterSeconds, response.retryAfterSeconds ?? 0),
+      );
+      pausedUntilMs.set(
+        webhook.id,
+        clock.monotonicMs() + Math.max(getMinIntervalMs(channel), pauseSeconds * 1_000),
+      );
+    }
     await failpoint('webhook.answered');
     return { at, ...response };
   };
@@ -86,17 +119,17 @@ export const createWebhookSender = ({
   const disable = async (
     tx: Transaction,
     emit: Emit,
-    { id, name, host }: Webhook,
+    webhook: Webhook,
     reason: DisabledReason,
     now: Date,
   ): Promise<void> => {
-    deliveries.failPending(tx, id, now);
+    deliveries.failPending(tx, webhook.id, now);
     await audit.append(tx, emit, {
       phase: 'OBSERVED',
       action: 'webhookDisabled',
       actor: systemActor,
-      targets: [{ kind: 'WEBHOOK', id, name }],
-      input: { reason, host },
+      targets: [toWebhookTarget(webhook)],
+      input: { reason, host: webhook.host },
     });
   };
 
@@ -112,10 +145,11 @@ export const createWebhookSender = ({
     const now = clock.now();
     const accepted = isSuccessStatus(result.status);
     const tries = delivery.tries + 1;
-    const next =
-      accepted || isLast || result.status === goneStatus
-        ? null
+    const computeRetryAt = (): Date | null =>
+      webhooks.find(delivery.webhookId)?.channel
+        ? computeChannelRetryAt({ ...delivery, tries }, result, now)
         : computeNextAttemptAt(tries, retrySeconds, now, random(), retryAfterSeconds);
+    const next = accepted || isLast || result.status === goneStatus ? null : computeRetryAt();
     const state = accepted ? 'SUCCEEDED' : next === null ? 'FAILED' : 'PENDING';
     const getDisableReason = ({ disabled, failingSince }: Webhook): DisabledReason | null => {
       if (disabled || accepted || isLast) return null;
@@ -203,13 +237,33 @@ export const createWebhookSender = ({
   };
 
   /**
+   * A channel gets one message at a time and in order, so that the end of a problem cannot overtake its start.
+   * @returns the milliseconds until its next message is due.
+   */
+  const sendNextToChannel = async (id: string): Promise<number> => {
+    const next = listInFlight(id).length > 0 ? null : await deliveries.findOldestScheduled(id);
+    if (!next?.nextAttemptAt) return maxIdleMs;
+    const pauseMs = (pausedUntilMs.get(id) ?? 0) - clock.monotonicMs();
+    const dueMs = Math.max(pauseMs, next.nextAttemptAt.getTime() - clock.now().getTime());
+    if (dueMs > 0) return dueMs;
+    startSending(next);
+    return maxIdleMs;
+  };
+
+  /**
    * Starts the due deliveries.
    * @returns the milliseconds until the next one is due.
    */
   const sendDue = async (): Promise<number> => {
     const now = clock.now();
     const enabled = webhooks.list().filter(({ disabled }) => disabled === null);
-    for (const { id } of enabled) {
+    let waitMs = maxIdleMs;
+    for (const id of pausedUntilMs.keys()) if (!webhooks.find(id)) pausedUntilMs.delete(id);
+    for (const { id, channel } of enabled) {
+      if (channel) {
+        waitMs = Math.min(waitMs, await sendNextToChannel(id));
+        continue;
+      }
       const busy = listInFlight(id);
       if (busy.length >= maxConcurrentPerWebhook) continue;
       const found = await deliveries.listDue(id, now, maxConcurrentPerWebhook + busy.length);
@@ -223,9 +277,7 @@ export const createWebhookSender = ({
       enabled.map(({ id }) => id),
       now,
     );
-    return next === null
-      ? maxIdleMs
-      : Math.max(0, Math.min(maxIdleMs, next.getTime() - clock.now().getTime()));
+    return next === null ? waitMs : Math.max(0, Math.min(waitMs, next.getTime() - clock.now().getTime()));
   };
 
   const loop = (async () => {
@@ -269,6 +321,13 @@ export const createWebhookSender = ({
         if (!stopping.signal.aborted) log.error({ err: error }, 'an alarm could not be posted');
       });
     },
+    /**
+     * Like `sendUnrecorded`, for one channel.
+     * @returns whether the receiver accepted the message.
+     */
+    sendNow: async (channel: Webhook, body: string): Promise<boolean> =>
+      clock.monotonicMs() >= (pausedUntilMs.get(channel.id) ?? 0) &&
+      isSuccessStatus((await attempt({ id: createDeliveryId(), body }, channel)).status),
     /**
      * Makes a single attempt now, without retries.
      * @returns its result, or null if the delivery or its webhook no longer exists.

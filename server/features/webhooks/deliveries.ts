@@ -29,6 +29,9 @@ export const isDeliveryInScope = ({ clusterId, type }: Delivery, scope: readonly
 
 export const createDeliveryId = (): string => `msg_${uuidv7().replaceAll('-', '')}`;
 
+/** A message in the form in which it is stored. */
+export type FormattedMessage = Pick<Delivery, 'type' | 'clusterId' | 'body'>;
+
 export type Deliveries = ReturnType<typeof createDeliveries>;
 
 /** @param consoleUrl null if messages should not link to the console. */
@@ -41,12 +44,12 @@ export const createDeliveries = ({
   webhooks: Webhooks;
   consoleUrl: string | null;
 }) => {
-  const toRow = (id: string, webhookId: string, message: WebhookMessage, nextAttemptAt: Date | null) => ({
+  const toRow = (id: string, webhookId: string, message: FormattedMessage, nextAttemptAt: Date | null) => ({
     id,
     webhookId,
     type: message.type,
     clusterId: message.clusterId,
-    body: buildMessageBody(message, clock.now(), consoleUrl),
+    body: message.body,
     state: 'PENDING',
     tries: 0,
     attemptsJson: '[]',
@@ -71,6 +74,15 @@ export const createDeliveries = ({
     counts.set(webhookId, count + 1);
     return count >= maxPending;
   };
+  const addFor = async (tx: Transaction, webhookId: string, message: FormattedMessage): Promise<void> => {
+    const row = toRow(createDeliveryId(), webhookId, message, clock.now());
+    tx.$sql.insert(
+      'WebhookDelivery',
+      (await isFull(tx, webhookId))
+        ? { ...row, state: 'FAILED', nextAttemptAt: null, endedAt: clock.now() }
+        : row,
+    );
+  };
 
   return {
     /**
@@ -82,19 +94,18 @@ export const createDeliveries = ({
       if (kind === null) return 0;
       const subscribers = webhooks.list().filter((webhook) => isSubscribedTo(webhook, kind, clusterId));
       for (const webhook of subscribers) {
-        const row = toRow(createDeliveryId(), webhook.id, message, clock.now());
-        tx.$sql.insert(
-          'WebhookDelivery',
-          (await isFull(tx, webhook.id))
-            ? { ...row, state: 'FAILED', nextAttemptAt: null, endedAt: clock.now() }
-            : row,
-        );
+        await addFor(tx, webhook.id, {
+          ...message,
+          body: buildMessageBody(message, clock.now(), consoleUrl),
+        });
         await failpoint('webhook.alarmWritten');
       }
       return subscribers.length;
     },
+    /** Adds a delivery for one webhook or channel, in the caller's transaction. */
+    addFor,
     /** Adds a delivery for one webhook that is not sent automatically. */
-    addUnscheduled: (id: string, webhookId: string, message: WebhookMessage): Promise<void> =>
+    addUnscheduled: (id: string, webhookId: string, message: FormattedMessage): Promise<void> =>
       db.write(async (tx) => void tx.$sql.insert('WebhookDelivery', toRow(id, webhookId, message, null))),
     /** Builds the body that is signed and posted. */
     buildBody: (message: WebhookMessage, at: Date): string => buildMessageBody(message, at, consoleUrl),
@@ -143,6 +154,14 @@ export const createDeliveries = ({
           take,
         })
       ).map(fromDeliveryRow),
+    /** Returns the oldest delivery that is scheduled, whether or not it is due. */
+    findOldestScheduled: async (webhookId: string): Promise<Delivery | null> => {
+      const row = await db.read.webhookDelivery.findFirst({
+        where: { webhookId, state: 'PENDING', nextAttemptAt: { not: null } },
+        orderBy: { id: 'asc' },
+      });
+      return row && fromDeliveryRow(row);
+    },
     /** Returns the next future attempt time among these webhooks, or null. */
     getNextDueAt: async (webhookIds: readonly string[], now: Date): Promise<Date | null> =>
       (

@@ -4,10 +4,10 @@
 import type { AuditDeps } from '../../audit/deps.ts';
 import type { ServerIdentity } from '../../hosts/agents/server-identity.ts';
 import { createSeal } from '../../platform/seal.ts';
-import { createWebhookSender } from './deliver.ts';
+import { createWebhookSender, type SendToChannel } from './deliver.ts';
 import { createDeliveries } from './deliveries.ts';
 import type { AlarmStateDeps } from './from-state.ts';
-import { createPost } from './post.ts';
+import { createPost, type PostOptions } from './post.ts';
 import { createWebhooks } from './registry.ts';
 import { type AlarmWatcher, createAlarmWatcher } from './watch.ts';
 
@@ -27,21 +27,25 @@ export const openWebhooks = async ({
   audit,
   identity,
   settings,
+  createSendToChannel,
   clock,
   log,
 }: AuditDeps & {
   identity: ServerIdentity;
   settings: WebhookSettings;
+  createSendToChannel: (options: PostOptions) => SendToChannel;
 }) => {
   const seal = createSeal(identity.derive('webhooks'));
   const webhooks = await createWebhooks({ db, events, seal, log });
   const consoleUrl = settings.consoleUrl?.replace(/\/$/, '') ?? null;
   const deliveries = createDeliveries({ db, webhooks, consoleUrl, clock });
   const linkLocalAllowed = settings.webhookLinkLocal;
+  const postOptions = { timeoutMs: settings.webhookSeconds * 1_000, linkLocalAllowed };
   const deliver = createWebhookSender({
     webhooks,
     deliveries,
-    post: createPost({ timeoutMs: settings.webhookSeconds * 1_000, linkLocalAllowed }),
+    post: createPost(postOptions),
+    sendToChannel: createSendToChannel(postOptions),
     audit,
     retrySeconds: settings.webhookRetrySeconds,
     disableAfterMs: settings.webhookDisableHours * 3_600_000,

@@ -18,6 +18,9 @@ export const postErrors = {
   PROXY_FAILED: 'The proxy of the server’s HTTPS_PROXY cannot be used, or it refused the connection.',
   BROKEN: 'The connection failed.',
   KEY_CHANGED: 'The server’s key has changed, so it cannot read the address or secret.',
+  MAIL_LOGIN: 'The mail server did not accept the login, or requires one.',
+  MAIL_DEFERRED: 'The mail server cannot take the message now.',
+  MAIL_REJECTED: 'The mail server rejected the sender, a recipient or the message.',
 } as const;
 export type PostError = keyof typeof postErrors;
 
@@ -28,6 +31,8 @@ export type PostResult = {
   durationMs: number;
   /** The receiver's Retry-After delay, if it sent one. */
   retryAfterSeconds?: number;
+  /** The time until the receiver takes requests again, if it announced that this was the last one. */
+  resetAfterSeconds?: number;
 };
 export type Post = (
   url: string,
@@ -61,7 +66,7 @@ class BlockedAddressError extends Error {}
  * Checks the addresses that are resolved for this connection, because a name may resolve differently a moment
  * later.
  */
-const lookupAllowed: LookupFunction = (hostname, options, callback) =>
+export const lookupAllowed: LookupFunction = (hostname, options, callback) =>
   lookup(hostname, { ...options, all: true }, (error, addresses) => {
     const [first] = addresses ?? [];
     const refusal =
@@ -83,7 +88,7 @@ const checkName = async (addresses: Promise<LookupAddress[]>, signal: AbortSigna
   if (found.some(({ address }) => isLinkLocal(address))) throw new BlockedAddressError('link-local');
 };
 
-type PostOptions = {
+export type PostOptions = {
   timeoutMs: number;
   /** See SKEP_WEBHOOK_LINK_LOCAL. */
   linkLocalAllowed: boolean;
@@ -106,7 +111,7 @@ const getConnectionOptions = (
   return { agent };
 };
 
-const toPostError = (error: unknown): PostError => {
+export const toPostError = (error: unknown): PostError => {
   if (error instanceof ProxyError) return 'PROXY_FAILED';
   if (error instanceof BlockedAddressError) return 'BLOCKED_ADDRESS';
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
@@ -144,11 +149,17 @@ export const createPost =
         },
         (response) => {
           const retryAfterSeconds = parseRetryAfter(response.headers['retry-after'], Date.now());
+          // https://docs.discord.com/developers/topics/rate-limits#header-format
+          const resetAfterSeconds =
+            response.headers['x-ratelimit-remaining'] === '0'
+              ? Number(response.headers['x-ratelimit-reset-after'])
+              : 0;
           resolve({
             status: response.statusCode ?? null,
             error: response.statusCode === undefined ? 'BROKEN' : null,
             durationMs: Math.round(performance.now() - startedAt),
             ...(retryAfterSeconds !== null && { retryAfterSeconds }),
+            ...(resetAfterSeconds > 0 && { resetAfterSeconds }),
           });
           response.destroy();
         },

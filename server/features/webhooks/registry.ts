@@ -34,7 +34,12 @@ export const createWebhooks = async ({
 
   return {
     find: (id: string): Webhook | null => webhooks.get(id) ?? null,
-    /** Returns the webhooks sorted by name. */
+    /** Like `find`, but not a notification channel, whose URL must not be revealed. */
+    findAlarmWebhook: (id: string): Webhook | null => {
+      const webhook = webhooks.get(id);
+      return webhook && !webhook.channel ? webhook : null;
+    },
+    /** Returns the webhooks and notification channels sorted by name. */
     list: (): readonly Webhook[] => [...webhooks.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),
     findByName: (name: string): Webhook | null =>
       [...webhooks.values()].find((webhook) => webhook.name === name) ?? null,

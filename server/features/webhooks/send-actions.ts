@@ -9,6 +9,27 @@ import { createDeliveryId, isDeliveryInScope } from './deliveries.ts';
 import { isSuccessStatus } from './delivery.ts';
 import { postErrors } from './post.ts';
 
+/** @throws Failure DELIVERY_FAILED, NOT_FOUND */
+export const sendTestMessage = async (
+  { deliveries, deliver }: WebhookDeps,
+  webhookId: string,
+  deliveryId: string,
+  body: string,
+): Promise<void> => {
+  const existing = await deliveries.find(deliveryId);
+  if (!existing)
+    await deliveries.addUnscheduled(deliveryId, webhookId, { type: testMessageType, clusterId: null, body });
+  // If an earlier process sent and recorded the delivery, it is not sent again.
+  const attempt = existing?.attempts.at(-1) ?? (await deliver.sendOnce(deliveryId));
+  if (attempt === null) throw new Failure('NOT_FOUND', `no webhook ${webhookId}`, 'list webhooks');
+  if (!isSuccessStatus(attempt.status))
+    throw new Failure(
+      'DELIVERY_FAILED',
+      attempt.error ? postErrors[attempt.error] : `The receiver answered ${attempt.status}.`,
+      'check the receiver, then test again',
+    );
+};
+
 export const testWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'testWebhook',
@@ -21,26 +42,16 @@ export const testWebhookAction = (deps: WebhookDeps) =>
       plan: { id, delivery: createDeliveryId() },
     }),
     execute: async (run, { id, delivery }) => {
-      await run.forEachTarget(async () => {
-        const existing = await deps.deliveries.find(delivery);
-        if (!existing)
-          await deps.deliveries.addUnscheduled(delivery, id, {
-            kind: null,
-            type: testMessageType,
-            clusterId: null,
-            alarm: null,
-            payload: { page: '/' },
-          });
-        // If an earlier process sent and recorded the delivery, it is not sent again.
-        const attempt = existing?.attempts.at(-1) ?? (await deps.deliver.sendOnce(delivery));
-        if (attempt === null) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
-        if (!isSuccessStatus(attempt.status))
-          throw new Failure(
-            'DELIVERY_FAILED',
-            attempt.error ? postErrors[attempt.error] : `The receiver answered ${attempt.status}.`,
-            'check the receiver, then test again',
-          );
-      });
+      const message = {
+        kind: null,
+        type: testMessageType,
+        clusterId: null,
+        alarm: null,
+        payload: { page: '/' },
+      };
+      await run.forEachTarget(() =>
+        sendTestMessage(deps, id, delivery, deps.deliveries.buildBody(message, deps.clock.now())),
+      );
       return { delivery };
     },
   });
@@ -71,8 +82,8 @@ export const redeliverAction = (deps: WebhookDeps) =>
       if (found?.disabled)
         throw new Failure(
           'WEBHOOK_DISABLED',
-          `webhook ${found.name} is disabled`,
-          'run updateWebhook(enabled: true)',
+          `${found.channel ? 'notification channel' : 'webhook'} ${found.name} is disabled`,
+          found.channel ? 'run updateNotificationChannel(enabled: true)' : 'run updateWebhook(enabled: true)',
         );
     },
     execute: (run, { delivery, webhook }) =>

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import type { Webhook as Row } from '../../../prisma/generated/client.ts';
 import type { Seal } from '../../platform/seal.ts';
 import { type AlarmKind, isAlarmKind } from './alarms.ts';
+import { type ChannelSettings, parseChannel, serializeChannel } from './channel.ts';
 
 /** `until` is when the secret stops signing, or null for the current secret. */
 export type SigningSecret = { text: string; until: Date | null };
@@ -16,6 +17,7 @@ type EncodedColumn =
   | 'secretsJson'
   | 'alarmsJson'
   | 'clustersJson'
+  | 'channelJson'
   | 'disabledAt'
   | 'disabledReason';
 /**
@@ -34,7 +36,18 @@ export type Webhook = Omit<Row, EncodedColumn> & {
   /** Cluster ids. Null means all clusters, and alarms that belong to none. */
   clusters: readonly string[] | null;
   disabled: { at: Date; reason: DisabledReason } | null;
+  /** Set for a notification channel, which has no alarms. */
+  channel?: ChannelSettings;
 };
+
+export type Channel = Webhook & { channel: ChannelSettings };
+export const isChannel = (webhook: Webhook): webhook is Channel => webhook.channel !== undefined;
+
+export const toWebhookTarget = ({ id, name, channel }: Pick<Webhook, 'id' | 'name' | 'channel'>) => ({
+  kind: channel ? 'NOTIFICATION_CHANNEL' : 'WEBHOOK',
+  id,
+  name,
+});
 
 /** Uses the Standard Webhooks format: a prefix followed by 24 to 64 random bytes in base64. */
 export const generateWebhookSecret = (): string => `whsec_${randomBytes(32).toString('base64')}`;
@@ -43,7 +56,7 @@ const sealedSecretsSchema = z.array(z.object({ sealed: z.string(), until: z.coer
 const stringListSchema = z.array(z.string());
 
 export const fromWebhookRow = (
-  { urlSealed, secretsJson, alarmsJson, clustersJson, disabledAt, disabledReason, ...row }: Row,
+  { urlSealed, secretsJson, alarmsJson, clustersJson, channelJson, disabledAt, disabledReason, ...row }: Row,
   seal: Seal,
 ): Webhook => ({
   ...row,
@@ -56,12 +69,13 @@ export const fromWebhookRow = (
   alarms: stringListSchema.parse(JSON.parse(alarmsJson)).filter(isAlarmKind),
   clusters: clustersJson === null ? null : stringListSchema.parse(JSON.parse(clustersJson)),
   disabled: disabledAt && { at: disabledAt, reason: (disabledReason ?? 'BY_OPERATOR') as DisabledReason },
+  ...(channelJson && { channel: parseChannel(row.id, channelJson, seal) }),
 });
 
 /** Converts the fields that are set to their columns. */
 export const toWebhookColumns = (
   id: string,
-  { url, secrets, alarms, clusters, disabled, ...plainColumns }: Partial<Webhook>,
+  { url, secrets, alarms, clusters, disabled, channel, ...plainColumns }: Partial<Webhook>,
   seal: Seal,
 ): Partial<Row> => ({
   ...plainColumns,
@@ -71,6 +85,7 @@ export const toWebhookColumns = (
       secrets.map(({ text, until }) => ({ sealed: seal.encrypt(text, `secret ${id}`), until })),
     ),
   }),
+  ...(channel && { channelJson: serializeChannel(id, channel, seal) }),
   ...(alarms && { alarmsJson: JSON.stringify(alarms) }),
   ...(clusters !== undefined && { clustersJson: clusters && JSON.stringify(clusters) }),
   ...(disabled !== undefined && {

@@ -13,8 +13,11 @@ export type DataHome = LocalData & {
   mount: string;
   /** Whether it is network storage. Null if the host did not report it. */
   isShared: boolean | null;
-  /** Where the slot runs instead, and since when. Null while the data is in use or the slot has no task. */
-  move: { nodeId: string; hostname: string; source: string; at: string } | null;
+  /**
+   * Where the slot runs instead, and since when. Null while the data is in use or the slot has no task. `isPast`
+   * means that it had already moved when Skep first looked.
+   */
+  move: { nodeId: string; hostname: string; source: string; at: string; isPast?: true } | null;
 };
 
 export type HomeContext = {
@@ -104,7 +107,9 @@ export const updateHomes = (context: HomeContext, homes: readonly DataHome[], no
     const { nodeId, hostname, source } = elsewhere;
     const isShared = elsewhere.isShared ?? home.isShared ?? isSharedOn(mount, source, resources.get(nodeId));
     if (isShared && home.isShared !== false) return [];
-    return [{ ...home, move: { nodeId, hostname, source, at: home.move?.at ?? now.toISOString() } }];
+    const isPast = home.move?.isPast && home.move.nodeId === nodeId;
+    const at = home.move?.at ?? now.toISOString();
+    return [{ ...home, move: { nodeId, hostname, source, at, ...(isPast && { isPast }) } }];
   });
   const isNew = (place: DataHome): boolean =>
     !updated.some(

@@ -30,6 +30,9 @@ const wasDeleted = ({ kind, source, isShared }: DataHome, resources: HostResourc
   isShared !== null &&
   (kind === 'VOLUME' ? resources?.volumes.has(source) === false : resources?.paths.get(source) === 'MISSING');
 
+const markAsPast = (home: DataHome): DataHome =>
+  home.move ? { ...home, move: { ...home.move, isPast: true } } : home;
+
 export const createDataTracker = async ({
   clusters,
   state,
@@ -131,7 +134,8 @@ export const createDataTracker = async ({
           homes.map((home) => ({ ...home, move: null })),
         );
       const existing = homes.filter((home) => !home.move || !wasDeleted(home, resources.get(home.nodeId)));
-      return next.set(service.id, updateHomes({ ...context, resources }, existing, now));
+      const updated = updateHomes({ ...context, resources }, existing, now);
+      return next.set(service.id, stored.has(service.id) ? updated : updated.map(markAsPast));
     });
     const ids = new Set(services.map(({ id }) => id));
     for (const id of stored.keys()) if (!ids.has(id)) next.set(id, []);

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Receiver, startReceiver } from '../../server/features/webhooks/receiver.ts';
 import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { skepFile } from '../../support/skep.ts';
@@ -23,6 +24,7 @@ const proofs: [word: string, ...printed: string[]][] = [
   ['skep watch', 'updateNodeLabels', 'The audit log is complete and unchanged'],
   ['host ls', 'Connected', 'No blocking problems found.', 'exit code 7', 'deploy'],
   ['swarm leave', 'Node left the swarm.'],
+  ['notify create', 'accepted the test message'],
   ['webhook create', 'sends to receiver.example', 'LAST ANSWER'],
   ['webhook rotate', 'stays valid until'],
 ];
@@ -39,6 +41,7 @@ const inOrder = (told: string, words: readonly string[]): string[] => {
 describe(`commands of the manual, on ${enginesLabel}`, () => {
   let system: System;
   let folder: string;
+  let receiver: Receiver;
   let env: NodeJS.ProcessEnv;
   const running: ChildProcess[] = [];
 
@@ -52,6 +55,8 @@ describe(`commands of the manual, on ${enginesLabel}`, () => {
       mode: 0o755,
     });
     writeFileSync(join(folder, 'admin.key'), `${system.server.adminKey}\n`, { mode: 0o600 });
+    receiver = await startReceiver();
+    writeFileSync(join(folder, 'slack.url'), receiver.url);
     env = {
       PATH: `${join(folder, 'bin')}:${process.env.PATH}`,
       HOME: folder,
@@ -61,6 +66,7 @@ describe(`commands of the manual, on ${enginesLabel}`, () => {
   afterAll(async () => {
     for (const { pid } of running) if (pid !== undefined) process.kill(-pid, 'SIGKILL');
     await system?.stop();
+    await receiver?.close();
   });
 
   /** The names of the reader's machines. */

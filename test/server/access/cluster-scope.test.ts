@@ -20,6 +20,7 @@ import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
+import { type Receiver, startReceiver } from '../features/webhooks/receiver.ts';
 import { overHttp } from './call.ts';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
@@ -70,6 +71,9 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   let theirService: string;
   let theirKey: string;
   let theirWebhook: string;
+  let theirChannel: string;
+  let receiver: Receiver;
+  let theirSilence: string;
   let theirDelivery: string;
   let theirSession: string;
   let theirAccount: string;
@@ -86,6 +90,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     service: `id: "${theirService}", cluster: "${theirs}"`,
     services: `cluster: "${theirs}"`,
     webhook: `id: "${theirWebhook}"`,
+    notificationChannel: `id: "${theirChannel}"`,
     logs: `cluster: "${theirs}", service: "${theirService}"`,
     stacks: `cluster: "${theirs}"`,
     planStack: `input: { cluster: "${theirs}", stack: "shop", files: [{ name: "a.yml", content: "services: {web: {image: x}}" }] }`,
@@ -150,13 +155,22 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     theirKey = key.payload.apiKey.id;
     const login = { registry: 'their-registry.test', username: 'x', password: 'x' };
     await perform('saveRegistryCredentials', { cluster: theirs, ...login });
+    receiver = await startReceiver();
     const webhook = await perform('createWebhook', {
       name: 'their-webhook',
-      url: 'http://127.0.0.1:9/',
+      url: receiver.url,
       alarms: ['NODE_DOWN'],
       clusters: [theirs],
     });
     theirWebhook = webhook.payload.webhook.id;
+    const silence = await perform('createSilence', {
+      cluster: theirs,
+      seconds: 86_400,
+      reason: 'their-reason',
+    });
+    theirSilence = silence.payload.silence.id;
+    const channel = { name: 'their-channel', type: 'SLACK', url: receiver.url, clusters: [theirs] };
+    theirChannel = (await perform('createNotificationChannel', channel)).payload.channel.id;
     const tested = await perform('testWebhook', { id: theirWebhook });
     theirDelivery = tested.payload.delivery.id;
     await signIn(system.server, { key: key.payload.key });
@@ -200,6 +214,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       'the name of their service': 'their-web',
       'their webhook': theirWebhook,
       'its name   ': 'their-webhook',
+      'their channel': theirChannel,
+      'their silence': theirSilence,
       'their delivery': theirDelivery,
       'their key': key.payload.apiKey.id,
       'the name of their key': 'their-key',
@@ -211,7 +227,10 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     }))
       foreign.set(text, what.trim());
   });
-  afterAll(() => system?.stop());
+  afterAll(async () => {
+    await system?.stop();
+    await receiver?.close();
+  });
 
   const found = (answer: unknown): string[] => {
     const text = JSON.stringify(answer);
@@ -298,6 +317,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     operation: string;
     key: string;
     webhook: string;
+    channel: string;
+    silence: string;
     delivery: string;
     session: string;
     account: string;
@@ -326,6 +347,17 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     rotateWebhookSecret: ({ webhook }) => ({ id: webhook }),
     deleteWebhook: ({ webhook }) => ({ id: webhook }),
     testWebhook: ({ webhook }) => ({ id: webhook }),
+    createNotificationChannel: ({ cluster }) => ({
+      name: 'new',
+      type: 'SLACK',
+      url: receiver.url.replace('http:', 'https:'),
+      clusters: [cluster],
+    }),
+    updateNotificationChannel: ({ channel }) => ({ id: channel, enabled: false }),
+    testNotificationChannel: ({ channel }) => ({ id: channel }),
+    deleteNotificationChannel: ({ channel }) => ({ id: channel }),
+    createSilence: ({ cluster }) => ({ cluster, seconds: 60, reason: 'why not' }),
+    deleteSilence: ({ silence }) => ({ id: silence }),
     redeliver: ({ delivery }) => ({ delivery }),
     // Names nothing but its maker.
     createSignInLink: null,
@@ -413,9 +445,14 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         delivery: theirDelivery,
         session: theirSession,
         account: theirAccount,
+        channel: theirChannel,
+        silence: theirSilence,
       };
       const unknown = Object.fromEntries(
-        Object.entries(real).map(([kind, id], at) => [kind, id.replace(/[a-z0-9]/g, 'vwxyzutsr'.charAt(at))]),
+        Object.entries(real).map(([kind, id], at) => [
+          kind,
+          id.replace(/[a-z0-9]/g, 'vwxyzutsrqp'.charAt(at)),
+        ]),
       ) as Named;
       const scoped = createPerform(system.server.url, scopedKey);
       const [out, none] = [await scoped(mutation, input(real)), await scoped(mutation, input(unknown))];

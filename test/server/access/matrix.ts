@@ -86,6 +86,12 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     maintenanceHooks: { permission: 'maintenance:run', selection: 'maintenanceHooks' },
     webhooks: { permission: 'webhook:read', selection: 'webhooks { id }' },
     webhook: { permission: 'webhook:read', selection: 'webhook(id: "nosuch") { id }' },
+    notificationChannels: { permission: 'webhook:read', selection: 'notificationChannels { id }' },
+    notificationChannel: {
+      permission: 'webhook:read',
+      selection: 'notificationChannel(id: "nosuch") { id }',
+    },
+    silences: { permission: 'cluster:read', selection: 'silences { id }' },
     accounts: { permission: 'key:admin', selection: 'accounts { id }' },
     apiKeys: { permission: 'key:admin', selection: 'apiKeys { id }' },
     sessions: { permission: null, selection: 'sessions { id }' },
@@ -111,6 +117,30 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     testWebhook: {
       permission: 'webhook:write',
       selection: `testWebhook(input: { id: "nosuch", ${dryRun} }) ${payload}`,
+    },
+    createNotificationChannel: {
+      permission: 'webhook:write',
+      selection: `createNotificationChannel(input: { name: "x", type: SLACK, url: "https://127.0.0.1:1", clusters: ["nosuch"], ${dryRun} }) ${payload}`,
+    },
+    updateNotificationChannel: {
+      permission: 'webhook:write',
+      selection: `updateNotificationChannel(input: { id: "nosuch", enabled: true, ${dryRun} }) ${operation}`,
+    },
+    testNotificationChannel: {
+      permission: 'webhook:write',
+      selection: `testNotificationChannel(input: { id: "nosuch", ${dryRun} }) ${operation}`,
+    },
+    deleteNotificationChannel: {
+      permission: 'webhook:write',
+      selection: `deleteNotificationChannel(input: { id: "nosuch", ${dryRun} }) ${operation}`,
+    },
+    createSilence: {
+      permission: 'problem:silence',
+      selection: `createSilence(input: { problem: "nosuch", seconds: 60, ${dryRun} }) ${payload}`,
+    },
+    deleteSilence: {
+      permission: 'problem:silence',
+      selection: `deleteSilence(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
     redeliver: {
       permission: 'webhook:write',
@@ -428,6 +458,7 @@ const operatorPermissions = [
   'log:read',
   'maintenance:run',
   'host:preflight',
+  'problem:silence',
 ];
 const adminPermissions = [
   ...operatorPermissions,

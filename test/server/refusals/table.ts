@@ -398,6 +398,18 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
     ).map((row) =>
       row.mutation === 'updateWebhook' ? { ...row, input: () => ({ id: unknownId, enabled: false }) } : row,
     ),
+    ...forMutations(
+      ['testNotificationChannel', 'deleteNotificationChannel', 'deleteSilence'],
+      'NOT_FOUND',
+      'an id that is not there',
+      () => ({ id: unknownId }),
+    ),
+    {
+      mutation: 'createSilence',
+      code: 'NOT_FOUND',
+      of: 'a problem that is not there',
+      input: () => ({ problem: unknownId, seconds: 60 }),
+    },
     {
       mutation: 'redeliver',
       code: 'NOT_FOUND',
@@ -812,6 +824,10 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   updateWebhook: ['NAME_TAKEN', 'FORBIDDEN'],
   testWebhook: ['DELIVERY_FAILED'],
   redeliver: ['WEBHOOK_DISABLED'],
+  // notifications/ and access/cluster-scope.test.ts. The limit of channels is that of webhooks.
+  createNotificationChannel: ['NAME_TAKEN', 'TOO_MANY', 'NOT_FOUND', 'FORBIDDEN'],
+  updateNotificationChannel: ['NAME_TAKEN', 'NOT_FOUND', 'FORBIDDEN'],
+  testNotificationChannel: ['DELIVERY_FAILED'],
   // access/accounts.test.ts
   createAccount: ['NAME_TAKEN'],
   // FORBIDDEN: access/keys.test.ts.

@@ -3,8 +3,9 @@ import { OperationPartsFragmentDoc } from '../../generated/documents.ts';
 import type { RequestFn } from '../live/transport.ts';
 import { type Action, type ActionMutation, createAction } from './action.ts';
 
-/** These mutations return a secret in addition to the operation, so they have their own dialogs. */
-const secretMutationPattern = /^(create(ApiKey|Enrolment|SignInLink|Webhook)|reveal\w+|rotateWebhookSecret)$/;
+/** These mutations return more than the operation, such as a secret, so they have their own dialogs. */
+const secretMutationPattern =
+  /^(create(ApiKey|Enrolment|NotificationChannel|SignInLink|Silence|Webhook)|reveal\w+|rotateWebhookSecret)$/;
 
 /** @returns null if the mutation has its own dialog or the name is invalid. */
 export const createMutationAction = (

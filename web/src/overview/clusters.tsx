@@ -50,7 +50,8 @@ const columns: readonly Column<ClusterRow>[] = [
 const maxProblems = 6;
 
 export const ClustersOverview = () => {
-  const { clusters, problems } = useSituation();
+  const { clusters, problems: allProblems } = useSituation();
+  const problems = allProblems.filter(({ causedById }) => causedById === null);
   const getHref = useClusterHref();
   const rows = clusters.map((cluster) => ({
     ...cluster,

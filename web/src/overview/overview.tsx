@@ -20,7 +20,9 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
   const { id, name, watcher, state } = cluster;
   const openDialog = useDialog();
   // Problems without a cluster belong to the server and apply to every cluster.
-  const problems = allProblems.filter(({ clusterId }) => clusterId === id || clusterId === null);
+  const problems = allProblems.filter(
+    ({ clusterId, causedById }) => causedById === null && (clusterId === id || clusterId === null),
+  );
   const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
   const advice = problems.filter(({ severity }) => severity === 'NOTE');
   const problemSummary = formatProblemCounts(urgent);

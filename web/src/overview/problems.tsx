@@ -1,22 +1,29 @@
 // Lists problems, worst first, each with its duration, its cause and a button for the next step.
 
-import { Link } from 'wouter';
+import { lazy, Suspense } from 'react';
+import { Link, useLocation } from 'wouter';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { createMutationAction } from '../actions/mutation.ts';
 import { capitalize } from '../activity/verbs.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
+import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Dialog, useDialog } from '../ui/dialog.tsx';
 import { Mark } from '../ui/state.tsx';
 import { formatTimeOrDate, TimeSpan } from '../ui/time.tsx';
 
+const SilenceDialog = lazy(() => import('./silence-dialog.tsx'));
+
 const severityMarks = { ERROR: 'bad', WARNING: 'warn', NOTE: 'off' } as const;
 const severityLabels = { ERROR: 'Problem', WARNING: 'Warning', NOTE: 'Advice' } as const;
 
 /** Returns the URL of the object that has the problem. */
-export const getSubjectHref = ({ subject: { kind, id, name }, clusterId }: ProblemSummary): string | null => {
+export const getSubjectHref = ({
+  subject: { kind, id, name },
+  clusterId,
+}: Pick<ProblemSummary, 'subject' | 'clusterId'>): string | null => {
   if (kind === 'NODE') return `/nodes/${id}`;
   if (kind === 'HOST') return `/hosts/${id}`;
   if (kind === 'SERVICE') return `/services/${clusterId}/${encodeURIComponent(name)}`;
@@ -50,6 +57,16 @@ const NextStep = ({
   const action =
     mutation && createMutationAction(request, mutation, { title: text, meaning: toSentence(what, problem) });
   const href = getSubjectHref(problem);
+  const [path] = useLocation();
+  // The page of a node that is down has a guide with all steps.
+  if (problem.kind === 'NODE_DOWN' && problem.alternativeStep && href)
+    return (
+      path !== href && (
+        <LinkButton href={href} variant={look}>
+          How to get it back
+        </LinkButton>
+      )
+    );
   if (action)
     return (
       <Button
@@ -86,13 +103,36 @@ const NextStep = ({
 const AlternativeStep = ({ problem }: { problem: ProblemSummary }) =>
   problem.alternativeStep && (
     <NextStep
-      problem={{ ...problem, nextStep: problem.alternativeStep }}
+      problem={{ ...problem, nextStep: problem.alternativeStep, alternativeStep: null }}
       isFirst={false}
       commandLabel={problem.alternativeStep.text}
     />
   );
 
-const ProblemTitle = ({ problem }: { problem: ProblemSummary }) => {
+const SilenceButton = ({ problem }: { problem: ProblemSummary }) => {
+  const openDialog = useDialog();
+  const permissionError = usePermission()('problem:silence');
+  const { severity, causedById, silencedUntil, what } = problem;
+  if (severity === 'NOTE' || causedById !== null || silencedUntil !== null) return null;
+  return (
+    <Button
+      variant="bare"
+      label={`Silence: ${what}`}
+      disabledReason={permissionError}
+      onClick={() =>
+        openDialog((close) => (
+          <Suspense>
+            <SilenceDialog problem={problem} onClose={close} />
+          </Suspense>
+        ))
+      }
+    >
+      Silence
+    </Button>
+  );
+};
+
+const ProblemTitle = ({ problem }: { problem: Pick<ProblemSummary, 'what' | 'subject' | 'clusterId'> }) => {
   const { what, subject } = problem;
   const href = getSubjectHref(problem);
   if (!href || !what.startsWith(subject.name)) return capitalize(what);
@@ -103,6 +143,24 @@ const ProblemTitle = ({ problem }: { problem: ProblemSummary }) => {
     </>
   );
 };
+
+/** Longer lists start collapsed. */
+const maxOpenSymptoms = 5;
+
+const Symptoms = ({ problem: { symptoms, clusterId } }: { problem: ProblemSummary }) =>
+  symptoms.length > 0 && (
+    <details className="symptoms" open={symptoms.length <= maxOpenSymptoms}>
+      <summary>As a result ({symptoms.length})</summary>
+      <ul>
+        {symptoms.map((symptom) => (
+          <li key={`${symptom.subject.id} ${symptom.what}`}>
+            <ProblemTitle problem={{ ...symptom, clusterId }} />
+            {symptom.summary && `: ${symptom.summary}`}
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
 
 export const ProblemList = ({
   problems,
@@ -129,11 +187,15 @@ export const ProblemList = ({
             <p>
               {toSentence(cause, problem)}
               {!nextStep.mutation && !nextStep.command && ` ${toSentence(nextStep.text, problem)}`}
+              {problem.isPlanned && ' This is part of a running maintenance.'}
+              {problem.silencedUntil && ` Silenced until ${formatTimeOrDate(problem.silencedUntil)}.`}
             </p>
+            <Symptoms problem={problem} />
           </div>
           <div className="acts">
             <NextStep problem={problem} isFirst={index === 0 && severity === 'ERROR'} />
             <AlternativeStep problem={problem} />
+            <SilenceButton problem={problem} />
           </div>
         </li>
       );

@@ -6,6 +6,7 @@ import { PageTabs } from '../ui/tabs.tsx';
 const pages = [
   { title: 'People', href: '/settings' },
   { title: 'API keys', href: '/settings/keys' },
+  { title: 'Notifications', href: '/settings/notifications' },
   { title: 'Webhooks', href: '/settings/webhooks' },
   { title: 'Registries', href: '/settings/registries' },
 ];

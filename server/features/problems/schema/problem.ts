@@ -1,7 +1,7 @@
 // GraphQL types for a problem, with its cause and next step.
 import { builder, deprecateId, toEnumValues } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
-import { type Problem, type ProblemSubject, problemKinds, severities } from '../problem.ts';
+import { type Problem, type ProblemSubject, problemKinds, type Symptom, severities } from '../problem.ts';
 
 export const SeverityEnum = builder.enumType('ProblemSeverity', {
   description:
@@ -19,6 +19,19 @@ const SubjectRef = builder.objectRef<ProblemSubject>('ProblemSubject').implement
     id: t.exposeID('id', deprecateId('subjectId')),
     subjectId: t.exposeID('id'),
     name: t.exposeString('name'),
+  }),
+});
+
+const SymptomRef = builder.objectRef<Symptom>('ProblemSymptom').implement({
+  description: 'A consequence of a problem, such as a service that lost tasks with a node.',
+  fields: (t) => ({
+    severity: t.expose('severity', { type: SeverityEnum }),
+    subject: t.expose('subject', { type: SubjectRef }),
+    what: t.exposeString('what'),
+    summary: t.exposeString('summary', {
+      nullable: true,
+      description: 'For a service, a few words on why, such as `no node can run it`.',
+    }),
   }),
 });
 
@@ -44,6 +57,26 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
       nullable: true,
       description: 'Another way to end the problem, which gives something up, such as data on another node.',
       resolve: ({ alternative }) => alternative,
+    }),
+    causedById: t.exposeID('causedBy', {
+      nullable: true,
+      description:
+        'The problem that has this one among its `symptoms`. To show each cause once, leave out problems that have it.',
+    }),
+    symptoms: t.field({
+      type: [SymptomRef],
+      description: 'What currently suffers from it, including services whose new tasks are still starting.',
+      resolve: ({ id }, _, { problems }) => problems.listSymptoms(id),
+    }),
+    isPlanned: t.boolean({
+      description: 'A running maintenance explains it, so it starts no notification.',
+      resolve: ({ isPlanned }) => isPlanned ?? false,
+    }),
+    silencedUntil: t.field({
+      type: 'DateTime',
+      nullable: true,
+      description: 'Null if no silence covers it.',
+      resolve: ({ silencedUntil }) => (silencedUntil ? new Date(silencedUntil) : null),
     }),
   }),
 });

@@ -11,7 +11,7 @@ const WebhookAttempt = builder.objectRef<Attempt>('WebhookAttempt').implement({
     durationMs: t.exposeInt('durationMs', { description: 'Time until the status or error.' }),
     status: t.exposeInt('status', {
       nullable: true,
-      description: 'HTTP status. Null if there was no answer.',
+      description: 'HTTP status, or 250 for accepted e-mail. Null if there was no answer.',
     }),
     error: t.expose('error', {
       type: WebhookDeliveryErrorEnum,
@@ -23,7 +23,7 @@ const WebhookAttempt = builder.objectRef<Attempt>('WebhookAttempt').implement({
 
 export const WebhookDeliveryRef = builder.objectRef<Delivery>('WebhookDelivery').implement({
   description:
-    'One message to one webhook. Ended deliveries are kept for 30 days, at most 1,000 per webhook.',
+    'One message to one webhook or notification channel. Ended deliveries are kept for 30 days, at most 1,000 per webhook.',
   fields: (t) => ({
     id: t.exposeID('id', {
       description: 'The `webhook-id` header. The same in every attempt, so the receiver can drop duplicates.',
@@ -31,11 +31,15 @@ export const WebhookDeliveryRef = builder.objectRef<Delivery>('WebhookDelivery')
     webhook: t.field({
       type: WebhookRef,
       nullable: true,
-      resolve: ({ webhookId }, _, { webhooks }) => webhooks.find(webhookId),
+      description: 'Null for the delivery of a notification channel.',
+      resolve: ({ webhookId }, _, { webhooks }) => webhooks.findAlarmWebhook(webhookId),
     }),
     type: t.exposeString('type', { description: '`node.down`, `node.up` …; docs/monitoring.md has them.' }),
     state: t.expose('state', { type: WebhookDeliveryStateEnum }),
-    body: t.exposeString('body', { description: 'The exact JSON that is signed and posted.' }),
+    body: t.exposeString('body', {
+      description:
+        'The exact JSON that is signed and posted. For ntfy it lacks the topic; for e-mail it has subject and text.',
+    }),
     attempts: t.expose('attempts', { type: [WebhookAttempt], description: 'The latest 40, oldest first.' }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
     nextAttemptAt: t.expose('nextAttemptAt', {

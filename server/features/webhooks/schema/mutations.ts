@@ -20,7 +20,7 @@ const secretPayloadFields = (t: PayloadFields) => ({
   webhook: t.field({
     type: WebhookRef,
     nullable: true,
-    resolve: ({ secret }, _, { webhooks }) => secret && webhooks.find(secret.id),
+    resolve: ({ secret }, _, { webhooks }) => secret && webhooks.findAlarmWebhook(secret.id),
   }),
   secret: t.string({
     nullable: true,
@@ -67,7 +67,7 @@ operationMutation('updateWebhook', {
 payloadMutation<WebhookSecretResult>('rotateWebhookSecret', {
   permission: 'webhook:write',
   description:
-    'Creates a new signing secret. Messages carry both signatures for a while, so that you can update the receiver. NOT_FOUND.',
+    'Creates a new signing secret for a webhook or a JSON notification channel. Messages carry both signatures for a while, so that you can update the receiver. NOT_FOUND.',
   fields: (t) => ({
     id: t.id({ required: true }),
     overlapHours: t.float({

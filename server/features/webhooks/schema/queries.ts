@@ -12,7 +12,7 @@ builder.queryFields((t) => ({
     ),
     resolve: (_, __, { webhooks, scopeOf, requester }) => {
       const scope = scopeOf(requester);
-      return webhooks.list().filter(({ clusters }) => isWithinScope(clusters, scope));
+      return webhooks.list().filter(({ clusters, channel }) => !channel && isWithinScope(clusters, scope));
     },
   }),
   webhook: t.field({
@@ -21,7 +21,7 @@ builder.queryFields((t) => ({
     ...withPermission('webhook:read', 'One webhook. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
     resolve: (_, { id }, { webhooks, scopeOf, requester }) => {
-      const found = webhooks.find(id);
+      const found = webhooks.findAlarmWebhook(id);
       return found && isWithinScope(found.clusters, scopeOf(requester)) ? found : null;
     },
   }),

@@ -1,16 +1,30 @@
 // The GraphQL type for a webhook, with its deliveries.
 import { builder, keysetArgs } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
 import { paginateByKeyset } from '../../../graphql/pagination.ts';
-import type { Delivery } from '../delivery.ts';
+import type { Delivery, DeliveryState } from '../delivery.ts';
 import { WebhookDeliveryRef } from './delivery.ts';
 import { AlarmKindEnum, WebhookDeliveryStateEnum, WebhookDisabledReasonEnum } from './enums.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
-const WebhookDeliveryConnection = builder.connectionObject({
+export const WebhookDeliveryConnection = builder.connectionObject({
   type: WebhookDeliveryRef,
   name: 'WebhookDeliveryConnection',
 });
 const isId = (value: unknown): value is string => typeof value === 'string' && value.length <= 64;
+
+export const listDeliveries = (
+  id: string,
+  { state, ...page }: Parameters<typeof paginateByKeyset>[0] & { state?: DeliveryState[] | null | undefined },
+  { deliveries, scopeOf, requester }: Context,
+) =>
+  paginateByKeyset(
+    page,
+    100,
+    (delivery: Delivery) => delivery.id,
+    isId,
+    (range) => deliveries.list(id, { ...range, states: state ?? null, scope: scopeOf(requester) }),
+  );
 
 WebhookRef.implement({
   description: 'Posts signed alarms to an HTTPS address. Its secret is shown once, when you create it.',
@@ -59,14 +73,7 @@ WebhookRef.implement({
         state: t.arg({ type: [WebhookDeliveryStateEnum], description: 'Default: all.' }),
         ...keysetArgs(t.arg),
       },
-      resolve: ({ id }, { state, ...page }, { deliveries, scopeOf, requester }) =>
-        paginateByKeyset(
-          page,
-          100,
-          (delivery: Delivery) => delivery.id,
-          isId,
-          (range) => deliveries.list(id, { ...range, states: state ?? null, scope: scopeOf(requester) }),
-        ),
+      resolve: ({ id }, args, context) => listDeliveries(id, args, context),
     }),
   }),
 });

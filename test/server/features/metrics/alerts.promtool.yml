@@ -25,7 +25,22 @@ tests:
       - { series: 'skep_host_info{host="h",name="web-3",hostname="web-3",agent_version="1",engine_version="28.5",job="skep",instance="a"}', values: '1x60' }
       # The first failure ever, and a later one after a restart.
       - { series: 'skep_operations_total{cluster="q",action="drainNodes",state="FAILED",job="skep",instance="a"}', values: '_x10 1x50' }
+      # One problem whose kind changes.
+      - { series: 'skep_problem_info{cluster="q",problem="service:s",kind="TASKS_MISSING",severity="error",subject="shop_web",stack="shop"}', values: '1 1 stale' }
+      - { series: 'skep_problem_info{cluster="q",problem="service:s",kind="CRASH_LOOP",severity="error",subject="shop_web",stack="shop"}', values: '_ _ 1x58' }
+      - { series: 'skep_problem_info{cluster="q",problem="disk-full:h",kind="DISK_FULL",severity="warning",subject="web-3"}', values: '1x60' }
     alert_rule_test:
+      - eval_time: 1m30s
+        alertname: SkepError
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: q, problem: 'service:s', subject: shop_web, stack: shop }
+            exp_annotations: { summary: shop_web does not work; see skep problems }
+      - { eval_time: 4m, alertname: SkepWarning, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: SkepWarning
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: q, problem: 'disk-full:h', subject: web-3 }
+            exp_annotations: { summary: web-3 needs attention; see skep problems }
       - { eval_time: 9m, alertname: SkepDown, exp_alerts: [] }
       - eval_time: 15m
         alertname: SkepDown

@@ -19,6 +19,7 @@ const startDeliver = (due: () => Promise<object[]>, post: Post, changes: object[
     clusters: null,
   };
   return createWebhookSender({
+    sendToChannel: () => Promise.reject(new Error('there is no channel')),
     webhooks: {
       list: () => [webhook],
       find: () => webhook,

@@ -1,0 +1,75 @@
+// Decides which notifications are due. An incident is one problem from its first message to its last. All
+// functions are pure.
+import { isAtLeast, type Problem, type Severity, type Symptom } from '../problems/problem.ts';
+import type { Channel } from '../webhooks/webhook.ts';
+import type { ProblemNotification } from './notification.ts';
+
+export type Incident = {
+  id: string;
+  /** As of its last message. */
+  problem: Problem;
+  /** What each channel was last told, by channel id. */
+  sent: Readonly<Record<string, { severity: Severity; what: string }>>;
+  /** Since when the problem is no longer listed. */
+  clearedAt: Date | null;
+};
+
+/** How long a problem has needed attention. Short interruptions do not reset it, so that flapping is reported. */
+export type Exposure = { totalMs: number; lastSeenMs: number; isCounting: boolean };
+
+export type DueMessage = Pick<ProblemNotification, 'type' | 'problem' | 'symptoms'> & { channel: Channel };
+
+/** The time that services get to start again after their node is back, or its maintenance is over. */
+const recoveryMs = 120_000;
+
+/** @param isTransient see `Problems.isTransient`. */
+export const updateExposure = (
+  before: Exposure | undefined,
+  problem: Problem,
+  isTransient: boolean,
+  nowMs: number,
+): Exposure => {
+  const isExplained =
+    problem.causedBy !== undefined || problem.isPlanned === true || problem.isCovered === true;
+  if (isExplained)
+    return {
+      totalMs: problem.subject.kind === 'SERVICE' ? -recoveryMs : 0,
+      lastSeenMs: nowMs,
+      isCounting: false,
+    };
+  const totalMs = (before?.totalMs ?? 0) + (before?.isCounting ? nowMs - before.lastSeenMs : 0);
+  return { totalMs, lastSeenMs: nowMs, isCounting: !isTransient };
+};
+
+const coversCluster = ({ clusters }: Channel, { clusterId }: Problem): boolean =>
+  clusters === null || (clusterId !== null && clusters.includes(clusterId));
+
+/** A cluster that cannot be read hides the problems of all its stacks, so each of them is told. */
+const affectsAllStacks = ({ subject, severity }: Problem): boolean =>
+  subject.kind === 'CLUSTER' && severity === 'ERROR';
+
+/** Returns the first message for each channel, or a second one if a warning has become an error. */
+export const listStartMessages = (
+  problem: Problem,
+  allSymptoms: readonly Symptom[],
+  sent: Incident['sent'],
+  channels: readonly Channel[],
+): DueMessage[] =>
+  channels.flatMap((channel): DueMessage[] => {
+    const { minSeverity, stacks } = channel.channel;
+    const before = sent[channel.id];
+    if (before && isAtLeast(before.severity, problem.severity)) return [];
+    if (!isAtLeast(problem.severity, minSeverity) || !coversCluster(channel, problem)) return [];
+    const isInStacks = ({ stack }: Symptom): boolean => stacks === null || stacks.includes(stack ?? '');
+    const symptoms = allSymptoms.filter(isInStacks);
+    if (!isInStacks(problem) && symptoms.length === 0 && !affectsAllStacks(problem)) return [];
+    return [{ channel, type: before ? 'problem.escalated' : 'problem.started', problem, symptoms }];
+  });
+
+/** Only channels that were told of the start are told of the end, in the same words. */
+export const listEndMessages = ({ problem, sent }: Incident, channels: readonly Channel[]): DueMessage[] =>
+  channels.flatMap((channel): DueMessage[] =>
+    sent[channel.id] && coversCluster(channel, problem)
+      ? [{ channel, type: 'problem.resolved', problem: { ...problem, ...sent[channel.id] }, symptoms: [] }]
+      : [],
+  );

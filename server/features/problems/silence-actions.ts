@@ -1,0 +1,146 @@
+// The actions that create and delete silences.
+import * as z from 'zod';
+import type { Requester } from '../../audit/actor.ts';
+import { defineAction } from '../../operations/action.ts';
+import { runSingleTarget } from '../../operations/action-result.ts';
+import { optional } from '../../operations/input.ts';
+import { Failure } from '../../platform/failure.ts';
+import { uuidv7 } from '../../platform/ids.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import { findCluster, listClustersInScope } from '../../swarm/clusters/find.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { requireOnlyCluster } from '../../swarm/clusters/reference.ts';
+import { listNodeIdsByHostname } from '../../swarm/nodes/reference.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
+import type { Silence, Silences } from './silences.ts';
+import type { Problems } from './watch.ts';
+
+export type SilenceDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
+  state: SwarmState;
+  problems: Pick<Problems, 'list'>;
+  silences: Silences;
+};
+
+const maxSilences = 1_000;
+const maxSeconds = 30 * 86_400;
+
+const referenceSchema = optional(z.string().trim().min(1).max(500));
+const inputSchema = z
+  .object({
+    problem: referenceSchema,
+    cluster: referenceSchema,
+    node: referenceSchema,
+    stack: referenceSchema,
+    seconds: z
+      .number()
+      .min(1, 'must be at least 1')
+      .max(maxSeconds, `must be at most ${maxSeconds} (30 days)`),
+  })
+  .refine(
+    ({ problem, cluster, node, stack }) =>
+      [problem, node, stack].filter(Boolean).length === 1 || (cluster && !problem && !node && !stack),
+    { path: ['problem'], message: 'name one problem, node or stack, or only a cluster' },
+  );
+
+const isInScope = (clusterId: string | null, scope: readonly string[] | null): boolean =>
+  scope === null || (clusterId !== null && scope.includes(clusterId));
+
+/** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE */
+const resolveSubject = (
+  { clusters, scopeOf, state, problems }: SilenceDeps,
+  { problem, cluster, node, stack }: z.infer<typeof inputSchema>,
+  requester: Requester,
+): Pick<Silence, 'kind' | 'subjectId' | 'subjectName' | 'clusterId' | 'maxSeverity'> => {
+  const scope = scopeOf(requester);
+  if (problem !== null) {
+    const found = problems.list().find(({ id, clusterId }) => id === problem && isInScope(clusterId, scope));
+    if (!found) throw new Failure('NOT_FOUND', `no problem ${problem}`, 'list their ids: skep problems -q');
+    // A silenced warning must not hide the error that it turns into, such as a lost quorum.
+    const { clusterId, what, severity } = found;
+    return { kind: 'PROBLEM', subjectId: problem, subjectName: what, clusterId, maxSeverity: severity };
+  }
+  const found =
+    cluster === null
+      ? requireOnlyCluster(listClustersInScope(clusters, scope))
+      : findCluster(clusters, cluster, scopeOf, requester);
+  const base = { clusterId: found.id, maxSeverity: 'ERROR' as const };
+  if (stack !== null) {
+    if (!state.services(found.id).some((service) => getStackName(service) === stack))
+      throw new Failure('NOT_FOUND', `no stack ${stack}`, 'list them: skep stack ls');
+    return { ...base, kind: 'STACK', subjectId: stack, subjectName: stack };
+  }
+  if (node === null) return { ...base, kind: 'CLUSTER', subjectId: found.id, subjectName: found.name };
+  const [id, other] = found.nodes.has(node) ? [node] : listNodeIdsByHostname([found], node);
+  if (id === undefined) throw new Failure('NOT_FOUND', `no node ${node}`, 'list them: skep node ls');
+  if (other) throw new Failure('AMBIGUOUS_REFERENCE', `${node} fits several nodes`, 'use the id');
+  return { ...base, kind: 'NODE', subjectId: id, subjectName: found.nodes.get(id)?.hostname ?? id };
+};
+
+export const createSilenceAction = (deps: SilenceDeps) =>
+  defineAction({
+    name: 'createSilence',
+    permission: 'problem:silence',
+    writesServerData: true,
+    input: inputSchema,
+    resolve: async (input, requester) => {
+      const subject = resolveSubject(deps, input, requester);
+      const id = uuidv7();
+      const until = new Date(deps.clock.now().getTime() + input.seconds * 1_000).toISOString();
+      return {
+        clusterId: subject.clusterId,
+        plan: { ...subject, id, until },
+        targets: [{ kind: 'SILENCE', id, name: subject.subjectName }],
+        locks: ['silences'],
+      };
+    },
+    validate: async (_, { reason, dryRun }) => {
+      if (reason === null && !dryRun)
+        throw new Failure(
+          'BAD_USER_INPUT',
+          'a silence requires a reason',
+          'say why nobody is to be notified',
+        );
+      if (deps.silences.list().length >= maxSilences)
+        throw new Failure(
+          'TOO_MANY',
+          `there are already ${maxSilences} silences, which is the limit`,
+          'delete one: skep silence rm SILENCE',
+        );
+    },
+    execute: (run, plan) =>
+      runSingleTarget<{ id: string }>(run, async () => {
+        const { reason, actor, startedAt } = run.operation;
+        await deps.silences.create({
+          ...plan,
+          until: new Date(plan.until),
+          reason: reason ?? '',
+          createdBy: actor.name,
+          createdAt: startedAt,
+        });
+        run.changed(plan.id, [{ path: 'until', old: null, new: plan.until }]);
+        return { id: plan.id };
+      }),
+  });
+
+export const deleteSilenceAction = (deps: SilenceDeps) =>
+  defineAction({
+    name: 'deleteSilence',
+    permission: 'problem:silence',
+    writesServerData: true,
+    input: z.object({ id: z.string().min(1) }),
+    namedTargets: ({ id }) => [{ kind: 'SILENCE', name: id }],
+    resolve: async ({ id }, requester) => {
+      const scope = deps.scopeOf(requester);
+      const found = deps.silences
+        .list()
+        .find((other) => other.id === id && isInScope(other.clusterId, scope));
+      if (!found) throw new Failure('NOT_FOUND', `no silence ${id}`, 'list them: skep silence ls');
+      return {
+        clusterId: found.clusterId,
+        plan: { id },
+        targets: [{ kind: 'SILENCE', id, name: found.subjectName }],
+        locks: ['silences'],
+      };
+    },
+    execute: (run, { id }) => run.forEachTarget(() => deps.silences.remove(id)),
+  });

@@ -1,0 +1,63 @@
+// Stores silences. While one lasts, the problems that it matches stay listed but start no notification.
+import type { Silence as Row } from '../../../prisma/generated/client.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import type { Platform } from '../../platform/platform.ts';
+import { isAtLeast, type Problem, type Severity } from './problem.ts';
+
+export const silenceKinds = ['PROBLEM', 'NODE', 'STACK', 'CLUSTER'] as const;
+
+/** `subjectId` is the id of the problem, node or cluster, or the name of the stack. */
+export type Silence = Omit<Row, 'kind' | 'maxSeverity'> & {
+  kind: (typeof silenceKinds)[number];
+  maxSeverity: Severity;
+};
+
+export type Silences = Awaited<ReturnType<typeof createSilences>>;
+
+export const createSilences = async ({
+  db,
+  clock,
+  hosts,
+}: Pick<Platform, 'db' | 'clock'> & { hosts: Pick<Hosts, 'find'> }) => {
+  let silences = (await db.read.silence.findMany()) as Silence[];
+  const listeners: (() => void)[] = [];
+  const listActive = (): Silence[] => {
+    const now = clock.now();
+    return silences.filter(({ until }) => until > now);
+  };
+  const replaceCache = (next: Silence[]): void => {
+    silences = next.sort((a, b) => a.until.getTime() - b.until.getTime());
+    for (const listener of listeners) listener();
+  };
+  replaceCache(silences);
+
+  const matches = ({ kind, subjectId, clusterId, maxSeverity }: Silence, problem: Problem): boolean => {
+    if (clusterId !== problem.clusterId || !isAtLeast(maxSeverity, problem.severity)) return false;
+    if (kind === 'PROBLEM') return problem.id === subjectId;
+    if (kind === 'STACK') return problem.stack === subjectId;
+    if (kind === 'CLUSTER') return true;
+    const { id } = problem.subject;
+    return subjectId === (problem.subject.kind === 'HOST' ? hosts.find(id)?.membership?.nodeId : id);
+  };
+
+  return {
+    /** Returns the silences that have not expired, the next to expire first. */
+    list: listActive,
+    /** Returns when the last silence that matches the problem expires, or null if none matches. */
+    findEnd: (problem: Problem): Date | null =>
+      listActive().findLast((silence) => matches(silence, problem))?.until ?? null,
+    /** Also deletes expired silences. It can be repeated. */
+    create: async (silence: Silence): Promise<void> => {
+      await db.write(async (tx) => {
+        await tx.silence.deleteMany({ where: { OR: [{ id: silence.id }, { until: { lte: clock.now() } }] } });
+        await tx.silence.create({ data: silence });
+      });
+      replaceCache([...listActive().filter(({ id }) => id !== silence.id), silence]);
+    },
+    remove: async (id: string): Promise<void> => {
+      await db.write((tx) => tx.silence.deleteMany({ where: { id } }));
+      replaceCache(listActive().filter((silence) => silence.id !== id));
+    },
+    onChange: (listener: () => void): void => void listeners.push(listener),
+  };
+};

@@ -1,0 +1,2 @@
+// Runs outage.test.ts on real engines.
+import './outage.test.ts';
