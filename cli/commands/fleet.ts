@@ -8,13 +8,28 @@ import {
   ApplyFleetDocument,
   ClusterFleetDocument,
   ForgetFleetDocument,
+  LastFleetApplyDocument,
   PlanFleetDocument,
 } from '../generated/documents.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
+import type { Session } from '../session.ts';
 import { readDocument } from '../values.ts';
 
 const stdinHelp = '- reads standard input';
+
+/** Skep keeps a document only when all of its steps have succeeded. Returns null if no later apply did a part. */
+const describePartialApply = async (session: Session, cluster: string): Promise<string | null> => {
+  const { operations } = await session.request(LastFleetApplyDocument, { cluster });
+  for (const { node } of operations.edges) {
+    if (node.state === 'SUCCEEDED') break;
+    const done = node.targets.filter(({ state }) => state === 'SUCCEEDED').length;
+    const hasStarted = node.targets.some(({ state }) => state === 'FAILED' || state === 'RUNNING');
+    if (done > 0 || (hasStarted && node.state !== 'REFUSED'))
+      return `${done} of ${node.targets.length} steps are done (skep op show ${node.id})`;
+  }
+  return null;
+};
 
 export const addFleet = (runtime: CliRuntime, program: Command): void => {
   /** Returns undefined for a document without stacks, because older servers do not know this input. */
@@ -88,6 +103,13 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
     async (session, [name]) => {
       const { id } = await resolveCluster(session, name);
       const { cluster } = await session.request(ClusterFleetDocument, { cluster: id });
+      const partial = await describePartialApply(session, id);
+      if (partial && !cluster?.fleet)
+        throw notFoundError(
+          `A fleet document was applied to ${cluster?.name ?? id} only in part: ${partial}.`,
+          'Skep keeps it when all steps have succeeded. Apply it again: skep fleet apply FILE',
+        );
+      if (partial) session.err(`Warning: A later document was applied only in part: ${partial}`);
       if (!cluster?.fleet)
         throw notFoundError(
           `No fleet document was applied to ${cluster?.name ?? id}.`,

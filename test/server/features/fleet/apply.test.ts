@@ -8,6 +8,7 @@ import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { gracefulCommand } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';
@@ -254,8 +255,13 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     ]);
     // What it was declared to be is still the last one that was reached.
     expect((await declared()).document).toBe(document());
+    const skep = createAdminCli(system);
+    expect((await skep('fleet show')).err).toContain(
+      `only in part: 0 of 2 steps are done (skep op show ${failed.id})`,
+    );
     const done = await apply({ services: services.slice(1) });
     expect(done.state).toBe('SUCCEEDED');
+    expect((await skep('fleet show')).err).toBe('');
     await callDocker(manager(), 'DELETE', '/services/broken');
   });
 
