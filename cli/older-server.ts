@@ -1,24 +1,38 @@
 // Keeps commands working with older servers. This is the only file that parses the text of their messages.
 
 /** Fields that `skep` can do without. No other field that it selects may have one of these names. */
-const newerFields = ['waitReason', 'childOperationId', 'groupKey', 'summary', 'unchecked', 'alternativeStep'];
+const newerFields = [
+  'waitReason',
+  'childOperationId',
+  'groupKey',
+  'summary',
+  'unchecked',
+  'alternativeStep',
+  'containerLogs',
+  'recoveryPlan',
+];
 
 /** `Impact.services`, whose name other types use too. */
 const impactServices = /^ *services \{\n *serviceId\n *name\n *fate\n[^}]*\}\n/gm;
 
-const alternativeStep = /^( *)alternativeStep \{\n.*?^\1\}\n/gms;
+const newerSelections = /^( *)(?:alternativeStep|containerLogs|recoveryPlan) \{\n.*?^\1\}\n/gms;
+
+/** `Query.stacks` got `allowStale` together with `Stack.stale`. */
+const staleStacks = /(?<=stacks\(cluster: \$cluster), allowStale: true|^ *isStale: stale\n/gm;
 
 /** Whether a server rejected a document for one of these fields. It validates first, so nothing was executed. */
 export const isNewerFieldError = (error: unknown): boolean =>
   error instanceof Error &&
   (error.message.startsWith('Cannot query field "services" on type "Impact"') ||
+    error.message.startsWith('Unknown argument "allowStale" on field "Query.stacks"') ||
     newerFields.some((field) => error.message.startsWith(`Cannot query field "${field}" `)));
 
 /** The code generator prints each field on its own line. */
 export const withoutNewerFields = (document: string): string =>
   document
     .replace(impactServices, '')
-    .replace(alternativeStep, '')
+    .replace(newerSelections, '')
+    .replace(staleStacks, '')
     .split('\n')
     .filter((line) => !newerFields.includes(line.trim()))
     .join('\n');

@@ -73,11 +73,5 @@ export const formatTimeAgo = (time: string | null | undefined): string => {
 };
 
 /** Uses binary units and four significant digits: `7.912 GiB`. */
-export const formatBytes = (bytes: number): string => {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-  const power = bytes < 1 ? 0 : Math.min(Math.floor(Math.log2(bytes) / 10), units.length - 1);
-  return `${Number((bytes / 1_024 ** power).toPrecision(4))} ${units[power]}`;
-};
-
 export const formatValue = (value: unknown): string =>
   value === null || value === undefined ? 'none' : typeof value === 'string' ? value : JSON.stringify(value);

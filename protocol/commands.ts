@@ -189,6 +189,8 @@ export const commands = {
     paths: resourceListSchema,
     images: resourceListSchema,
   }),
+  /** Estimates the sizes of the containers' logs, which can take a minute. */
+  ReadLogSizes: defineCommand('read', 'disk', {}),
   /** `withOptions` adds the values of driver options, which may be secret. */
   ReadNetworks: defineCommand('read', 'networks', { withoutServices, withOptions: z.nullish(booleanSchema) }),
   ReadSecrets: defineCommand('read', 'swarm-secrets', { withoutServices }),

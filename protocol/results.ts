@@ -34,6 +34,7 @@ export const resultSchemas = {
   ReadImage: services.readImageResult,
   ReadJoinToken: cluster.readJoinTokenResult,
   ReadLocalResources: disk.readLocalResourcesResult,
+  ReadLogSizes: disk.readLogSizesResult,
   ReadNetworks: networks.readNetworksResult,
   ReadRemovable: disk.readRemovableResult,
   ReadSecrets: secrets.readSecretsOrConfigsResult,

@@ -111,6 +111,7 @@ export const createApp = async ({
     audit,
     swarm,
     hosts,
+    agentConnections,
     commands,
     channels,
     scopeOf,
@@ -119,6 +120,10 @@ export const createApp = async ({
     identity,
     rejectedAgents,
     dataPathFaults,
+    getServerCertificate: () => {
+      const certificate = tls.certificate();
+      return certificate && { cert: certificate.cert, isSelfSigned: config.tls?.kind === 'self-signed' };
+    },
     clock,
     log,
   });
@@ -238,6 +243,7 @@ export const createApp = async ({
       await stopped;
       await closeListener();
       await retention.stop();
+      await swarm.lastKnown.stop();
       await auditLog.backfill.stop();
       await auditLog.denials.stop();
       await auditLog.heads.stop();

@@ -28,6 +28,7 @@ const toDiskContainer = ({ Id, Names, ImageID, State, Labels, SizeRw }: EngineCo
   image: ImageID,
   state: State,
   task: Labels['com.docker.swarm.task.id'] ?? null,
+  service: Labels['com.docker.swarm.service.name'] ?? null,
   bytes: toSize(SizeRw),
 });
 

@@ -13,6 +13,7 @@ import { countDatagrams, createDatagramSender, readDataPathAddresses } from './d
 import { createDiskReader, freeDisk, readRemovable } from './disk.ts';
 import { CommandFailure } from './failure.ts';
 import { readLocalResources } from './local-resources.ts';
+import { createLogSizeReader } from './log-sizes.ts';
 import { initSwarm, joinSwarm, leaveSwarm, recoverSwarm, unlockSwarm } from './membership.ts';
 import { createNetwork, readNetworks, removeNetwork } from './networks.ts';
 import { readTasks, removeNode, updateNode } from './nodes.ts';
@@ -108,6 +109,7 @@ export function createExecute({
     ReadImage: (body) => readImage(engine, body),
     ReadJoinToken: (body) => readJoinToken(engine, body),
     ReadLocalResources: (body) => readLocalResources(engine, body, hostRoot),
+    ReadLogSizes: createLogSizeReader(engine),
     ReadNetworks: (body) => readNetworks(engine, body),
     ReadRemovable: () => readRemovable(engine),
     ReadSecrets: (body) => readSecretsOrConfigs(engine, 'secrets', body),

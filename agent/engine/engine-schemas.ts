@@ -207,6 +207,7 @@ export const execSchema = z.object({ Running: z.boolean(), ExitCode: z.nullish(z
 
 /** GET /containers/{id}/json, reduced to the fields that affect reading its log. */
 export const containerLogConfigSchema = z.object({
+  LogPath: z.nullish(z.string()),
   State: z.object({ Running: z.boolean(), Status: z.nullish(z.string()) }),
   Config: z.nullish(z.object({ Tty: z.nullish(z.boolean()) })),
   HostConfig: z.nullish(

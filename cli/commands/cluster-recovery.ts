@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { toCliWording } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { formatRecoveryPlan } from '../format-recovery.ts';
 import { ClusterAdviceDocument, RecoverClusterDocument } from '../generated/documents.ts';
 import { resolveCluster, resolveHostsOrSelected } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
@@ -16,7 +17,7 @@ export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void 
     cluster,
     'advice [cluster]',
     {
-      summary: 'Show how to restore a lost or weak quorum',
+      summary: 'Show how to restore a weak quorum, or a cluster that lost managers',
       examples: ['cluster advice', 'cluster advice shop --format json'],
     },
     noOptions,
@@ -28,6 +29,8 @@ export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void 
       if (session.format === 'json') session.out(JSON.stringify(found, null, 2));
       else if (advice !== null) session.out(toCliWording(advice));
       else if (!session.quiet) session.out('Nothing to do: the quorum is fine.');
+      if (found.recoveryPlan && session.format !== 'json')
+        session.out(formatRecoveryPlan(found.recoveryPlan));
       return advice === null ? 'succeeded' : 'differs';
     },
   );

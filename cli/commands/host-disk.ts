@@ -1,16 +1,24 @@
 // `skep host df` and `skep host prune`: the equivalents of `docker system df` and `docker system prune` for
 // hosts.
 import type { Command } from 'commander';
+import { formatBytes } from '../../shared/format-bytes.ts';
 import { usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { confirm } from '../confirm.ts';
-import { HostDiskDocument, PruneHostsDocument, type PruneHostsMutation } from '../generated/documents.ts';
-import { formatBytes, formatTable, printList } from '../print.ts';
+import {
+  HostDiskDocument,
+  type HostDiskQuery,
+  PruneHostsDocument,
+  type PruneHostsMutation,
+} from '../generated/documents.ts';
+import { formatTable, printList } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
 import { resolveHost, resolveHosts } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
+import type { Session } from '../session.ts';
 
 type HostPrune = PruneHostsMutation['pruneHosts']['hosts'][number];
+type HostLogs = NonNullable<NonNullable<HostDiskQuery['host']>['disk']>['containerLogs'];
 
 const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 const formatNameList = (noun: string, names: readonly string[], qualifier = ''): string[] =>
@@ -37,14 +45,49 @@ const formatPrunePreview = (host: HostPrune, name: string): string[] => {
     ),
     ...(cache === 0 ? [] : [`  build cache${cache === null ? '' : `: up to ${formatBytes(cache)}`}`]),
   ];
+  // The sizes of containers and volumes are unknown without a scan.
+  const effect = totalBytes > 0 ? `frees ${qualifier} ${formatBytes(totalBytes)}` : 'removes';
   return [
-    `${name}: ${removals.length === 0 ? 'nothing to remove' : `frees ${qualifier} ${formatBytes(totalBytes)}`}`,
+    `${name}: ${removals.length === 0 ? 'nothing to remove' : effect}`,
     ...removals,
     ...(unused.length === 0
       ? []
       : [`  Unused volumes stay: ${unused.join(', ')}. To remove some: --volumes NAME,…`]),
   ];
 };
+
+const printLogUsage = (session: Session, logs: HostLogs | null | undefined, host: string): void => {
+  // An older server does not know this field.
+  if (logs === undefined) return;
+  if (logs === null) {
+    session.err(`Warning: The agent of ${host} does not measure logs. Update it, or allow ReadLogSizes.`);
+    return;
+  }
+  const { byService, omittedContainers } = logs;
+  if (byService.length === 0) return;
+  const rows = byService.map((item) => [
+    item.isService ? item.name : `${item.name} (container)`,
+    String(item.containers),
+    item.bytes === null
+      ? '-'
+      : `${formatBytes(item.bytes, 2)}${item.isExtrapolated ? ' (extrapolated)' : ''}`,
+    formatBytes(item.reclaimableBytes, 2),
+    item.isRotated ? 'yes' : 'no',
+  ]);
+  session.out(
+    `\n${formatTable(['LOGS OF', 'CONTAINERS', 'ESTIMATED SIZE', 'RECLAIMABLE', 'ROTATED'], rows)}`,
+  );
+  if (omittedContainers > 0) session.err(`Warning: The logs of ${omittedContainers} containers are missing.`);
+  if (byService.some(({ isService, isRotated }) => isService && !isRotated))
+    session.hint(
+      'Logs that are not rotated grow without limit: skep service update --log-driver json-file --log-opt max-size=10m --log-opt max-file=3 SERVICE',
+    );
+};
+
+const collectNames = (text: string, previous: string[] = []): string[] => [
+  ...previous,
+  ...text.split(',').flatMap((name) => name.trim() || []),
+];
 
 export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
   addSubcommand(
@@ -88,11 +131,12 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
             ]),
           )}`,
         );
+      if (!session.quiet) printLogUsage(session, disk.containerLogs, name);
       return 'succeeded';
     },
   );
 
-  addSubcommand<{ all?: boolean; volumes?: string[]; force?: boolean }>(
+  addSubcommand<{ all?: boolean; volumes?: string[]; logs?: string[]; force?: boolean }>(
     runtime,
     host,
     'prune <host...>',
@@ -103,21 +147,25 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         'host prune cloud02 --dry-run',
         'host prune cloud02 cloud03 --all',
         'host prune cloud02 --volumes old-db,cache --force',
+        'host prune cloud02 --logs web',
       ],
     },
     (command) =>
       command
         .option('-a, --all', 'also remove unused images that have a tag')
+        .option('--volumes <name,…>', 'unused volumes to remove, with their data; others stay', collectNames)
         .option(
-          '--volumes <name,…>',
-          'unused volumes to remove, with their data; others stay',
-          (text: string, previous: string[] = []) => [...previous, ...text.split(',').filter(Boolean)],
+          '--logs <service,…>',
+          'remove only the stopped containers of these services, with their logs',
+          collectNames,
         )
         .option('-f, --force', 'do not ask for confirmation'),
-    async (session, refs, { all, volumes, force, ...options }) => {
+    async (session, refs, { all, volumes, logs, force, ...options }) => {
+      // An empty list would prune everything else.
+      if (logs?.length === 0) throw usageError('--logs needs the name of a service.');
       const hosts = await resolveHosts(session, refs);
       const getHostName = (id: string): string => hosts.find((item) => item.id === id)?.name ?? id;
-      const input = { hosts: hosts.map(({ id }) => id), allImages: all, volumes };
+      const input = { hosts: hosts.map(({ id }) => id), allImages: all, volumes, logs };
       const preview = await performAction(session, PruneHostsDocument, input, { ...options, dryRun: true });
       const isRefused = preview.operation.state !== 'SUCCEEDED';
       if (isRefused || (options.dryRun && session.format === 'json')) return reportResult(session, preview);
@@ -126,7 +174,10 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         for (const item of hostPreviews)
           for (const line of formatPrunePreview(item, getHostName(item.host))) session.err(line);
       if (options.dryRun) return reportResult(session, preview);
-      if (hostPreviews.every(hasNothingToPrune)) return 'succeeded';
+      if (hostPreviews.every(hasNothingToPrune)) {
+        if (force && !session.quiet) session.err('Nothing to remove.');
+        return 'succeeded';
+      }
       if (!force)
         for (const { code, message } of preview.operation.warnings)
           if (code === 'LOCAL_DATA') session.err(`Warning: ${toSingleLine(message)}`);

@@ -12,6 +12,7 @@ import {
 import { toPrintableLogLine, toSingleLine } from '../printable.ts';
 import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
+import { isUnreadableError } from '../stale.ts';
 import { parseCount, parseTime } from '../values.ts';
 
 type LogBatch = NonNullable<LogLinesSubscription['logLines']>;
@@ -110,8 +111,15 @@ const printLogs = async (
   return hasMissingLines;
 };
 
-const isService = async (session: Session, cluster: string, id: string): Promise<boolean> =>
-  (await session.request(IsServiceDocument, { cluster, id })).service !== null;
+const isService = (session: Session, cluster: string, id: string): Promise<boolean> =>
+  session.request(IsServiceDocument, { cluster, id }).then(
+    ({ service }) => service !== null,
+    (error: unknown) => {
+      // It is not among the last known services, but can be one of their tasks.
+      if (isUnreadableError(error)) return false;
+      throw error;
+    },
+  );
 
 const summaries: Record<LogSourceKind, string> = {
   service: 'Fetch the logs of a service or task, also of ended tasks while their containers exist',

@@ -31,6 +31,7 @@ import { formatPrettyService } from '../service/pretty.ts';
 import { formatPublishedPorts } from '../service/published-ports.ts';
 import { withDockerDefaults } from '../service/with-defaults.ts';
 import type { Session } from '../session.ts';
+import { warnStale } from '../stale.ts';
 import { formatTaskCauses, printTasks } from '../tasks.ts';
 import { parseCount } from '../values.ts';
 import { addHistory } from './history.ts';
@@ -82,9 +83,6 @@ export const printServices = (
 
 const serviceNotFoundError = (name: string): CliError =>
   notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
-
-const warnStale = (session: Session, cluster: string): void =>
-  session.err(`Warning: Cannot read ${cluster} now; showing the last known state`);
 
 export const addService = (runtime: CliRuntime, program: Command): void => {
   const service = addGroup(program, 'service', 'Manage services');
@@ -155,14 +153,17 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
     },
     addPrettyOption,
     async (session, names, options) => {
-      const { id: cluster } = await resolveCluster(session);
+      const { id: cluster, name } = await resolveCluster(session);
       const results = [];
-      for (const id of names)
-        results.push(
-          (await session.request(ServiceDetailsDocument, { cluster, id })).service ??
-            serviceNotFoundError(id),
-        );
-      const networks = options.pretty ? await fetchNetworkNames(session, cluster) : new Map<string, string>();
+      let isStale = false;
+      for (const id of names) {
+        const { service: found } = await session.request(ServiceDetailsDocument, { cluster, id });
+        isStale ||= found?.stale ?? false;
+        results.push(found ?? serviceNotFoundError(id));
+      }
+      if (isStale) warnStale(session, name);
+      const networks =
+        options.pretty && !isStale ? await fetchNetworkNames(session, cluster) : new Map<string, string>();
       await showFound(results, (found) =>
         printInspected(
           session,
@@ -172,7 +173,7 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
           ({ docker }) =>
             formatPrettyService(replaceIdsWithNames(withDockerDefaults(Object(docker)), networks)),
           // Docker's fields, plus the fields that Skep printed before it added those.
-          ({ docker, ...skepFields }) => ({ ...withDockerDefaults(Object(docker)), ...skepFields }),
+          ({ docker, stale: _, ...skepFields }) => ({ ...withDockerDefaults(Object(docker)), ...skepFields }),
         ),
       );
       return 'succeeded';

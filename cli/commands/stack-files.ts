@@ -4,6 +4,7 @@ import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
 import { ExportStackDocument } from '../generated/documents.ts';
 import { resolveCluster } from '../resolve-names.ts';
+import { warnStale } from '../stale.ts';
 
 export type FileOptions = { composeFile?: string[][]; variablesFile?: string[] };
 
@@ -60,10 +61,11 @@ export const addStackExport = (runtime: CliRuntime, stack: Command): void => {
         'write stack.yml and the contents of its configs into this folder; needs config:reveal',
       ),
     async (session, [name = ''], { outputDir }) => {
-      const { id: cluster } = await resolveCluster(session);
+      const { id: cluster, name: clusterName } = await resolveCluster(session);
       const variables = { cluster, stack: name, withConfigs: outputDir !== undefined };
       const { exportStack: exported } = await session.request(ExportStackDocument, variables);
       if (!exported) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
+      if (exported.stale) warnStale(session, clusterName);
       for (const { message } of exported.limitations) session.err(`Warning: ${message}`);
       if (outputDir !== undefined) {
         const paths = (await import('../write-export.ts')).writeExport(outputDir, exported);

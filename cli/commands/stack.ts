@@ -22,6 +22,7 @@ import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult, runForEach } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { reportStackResult } from '../stack-result.ts';
+import { warnStale } from '../stale.ts';
 import { printTasks } from '../tasks.ts';
 import { parseDuration, parseEnum, parsePositiveCount } from '../values.ts';
 import { addHistory } from './history.ts';
@@ -45,8 +46,10 @@ const stackColumns: Column<{ name: string; services: ServiceRowFragment[] }>[] =
 ];
 
 const fetchStacks = async (session: Session) => {
-  const { id: cluster } = await resolveCluster(session);
-  return { cluster, stacks: (await session.request(StacksDocument, { cluster })).stacks ?? [] };
+  const { id: cluster, name } = await resolveCluster(session);
+  const stacks = (await session.request(StacksDocument, { cluster })).stacks ?? [];
+  if (stacks.some(({ isStale }) => isStale)) warnStale(session, name);
+  return { cluster, stacks: stacks.map(({ isStale: _, ...stack }) => stack) };
 };
 
 const addDeploy = (runtime: CliRuntime, stack: Command): void => {
@@ -257,11 +260,12 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
     { summary: 'List the tasks of a stack', template: true, examples: ['stack ps shop'] },
     addTaskFlags,
     async (session, [name = ''], options) => {
-      const { id: cluster } = await resolveCluster(session);
+      const { id: cluster, name: clusterName } = await resolveCluster(session);
       const found = (await session.request(StackTasksDocument, { cluster })).stacks?.find(
         (candidate) => candidate.name === name,
       );
       if (!found) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
+      if (found.isStale) warnStale(session, clusterName);
       const tasks = found.services.flatMap((service) => service.tasks ?? []);
       await printTasks(session, tasks, [cluster], options);
       return 'succeeded';

@@ -1,5 +1,6 @@
 // `skep node top` and `skep service top`: show current resource usage, highest first.
 import type { Command } from 'commander';
+import { formatBytes } from '../../shared/format-bytes.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import {
@@ -9,7 +10,7 @@ import {
   TasksTopDocument,
 } from '../generated/documents.ts';
 import { fetchAllPages } from '../pagination.ts';
-import { type Column, formatBytes, printList } from '../print.ts';
+import { type Column, printList } from '../print.ts';
 import { getSelectedClusterId, resolveCluster } from '../resolve-names.ts';
 import type { Session } from '../session.ts';
 import { parseEnum } from '../values.ts';

@@ -1,9 +1,10 @@
 // Formats a service like `docker service inspect --pretty`.
 
+import { formatBytes } from '../../shared/format-bytes.ts';
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
 import { formatDuration } from '../../stack-file/string-formats.ts';
 import { formatGoValue } from '../go-format.ts';
-import { formatBytes, formatTimeAgo } from '../print.ts';
+import { formatTimeAgo } from '../print.ts';
 
 type Line = string | false | undefined | null;
 

@@ -22,6 +22,8 @@ const diskContainer = z.object({
   state: z.nullable(z.string()),
   /** Null if the container never belonged to a task. */
   task: z.nullable(z.string()),
+  /** The name of that task's service. Older agents omit it. */
+  service: z.nullish(z.string()),
   bytes,
 });
 export type DiskContainer = z.infer<typeof diskContainer>;
@@ -33,6 +35,25 @@ export const readDiskResult = z.object({
   volumes: z.array(z.object({ name: z.string(), bytes, isUsed: z.boolean() })),
   buildCache: z.array(z.object({ bytes: z.number(), isUsed: z.boolean(), isShared: z.boolean() })),
 });
+
+const containerLog = z.object({
+  id: z.string(),
+  name: z.string(),
+  /** The name of its service, or null if the container never belonged to a task. */
+  service: z.nullable(z.string()),
+  isRunning: z.boolean(),
+  path: z.nullable(z.string()),
+  /** The limit of all its files together. Null if the log is not rotated. */
+  maxBytes: z.nullable(z.number()),
+  /** An estimate. */
+  bytes,
+  /** The part of `bytes` that was not extrapolated. */
+  countedBytes: z.number(),
+});
+export type ContainerLog = z.infer<typeof containerLog>;
+
+/** `omitted` is the number of containers beyond the agent's limit. */
+export const readLogSizesResult = z.object({ logs: z.array(containerLog), omitted: z.number() });
 
 export const readRemovableResult = z.object({
   images: z.array(diskImage),

@@ -19,6 +19,7 @@ import '../features/fleet/schema.ts';
 import '../features/maintenance/schema.ts';
 import '../features/rebalance/schema.ts';
 import '../features/what-if/schema.ts';
+import '../features/recovery/schema.ts';
 import '../features/problems/schema.ts';
 import '../features/undo/schema.ts';
 import '../features/webhooks/schema.ts';

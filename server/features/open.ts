@@ -23,7 +23,9 @@ import { createSendToChannel } from './notifications/send.ts';
 import { type NotificationSettings, startNotifier } from './notifications/watch.ts';
 import { createParsers } from './parsers.ts';
 import { createSilences } from './problems/silences.ts';
+import type { GetServerCertificate } from './problems/detect-certificates.ts';
 import { createProblems } from './problems/watch.ts';
+import { diagnoseDisk } from './usage/diagnose-disk.ts';
 import { createUsage } from './usage/usage.ts';
 import { openWebhooks, type WebhookSettings } from './webhooks/open.ts';
 import { createWhatIf } from './what-if/what-if.ts';
@@ -34,6 +36,7 @@ export const openFeatures = async ({
   config,
   swarm,
   hosts,
+  agentConnections,
   commands,
   channels,
   scopeOf,
@@ -43,13 +46,14 @@ export const openFeatures = async ({
   rejectedAgents,
   dataPathFaults,
   consoleUrl,
+  getServerCertificate,
   db,
   events,
   audit,
   clock,
   log,
 }: AuditDeps &
-  Pick<ClusterDeps, 'hosts' | 'commands' | 'scopeOf'> & {
+  Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
     config: WebhookSettings &
       NotificationSettings & {
         maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
@@ -66,6 +70,7 @@ export const openFeatures = async ({
     dataPathFaults: DataPathFaults;
     /** Without a trailing slash. */
     consoleUrl: () => string;
+    getServerCertificate: GetServerCertificate;
   }) => {
   const { clusters, managers, services, registries, versions, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
@@ -111,13 +116,23 @@ export const openFeatures = async ({
     dataTracker: swarm.dataTracker,
     nodeChanges: swarm.nodeChanges,
     silences,
+    diagnoseDisk: (host, space) => diagnoseDisk({ ...swarm, hosts, agentConnections, commands }, host, space),
+    getServerCertificate,
     clock,
     log,
     connectionGraceMs: config.webhookGraceSeconds * 1_000,
     agentUrls: config.agentUrls,
   });
   return {
-    readLogs: createReadLogs({ clusters, services, state, hosts, channels, clock }),
+    readLogs: createReadLogs({
+      clusters,
+      services,
+      state,
+      lastKnown: swarm.lastKnown,
+      hosts,
+      channels,
+      clock,
+    }),
     recordAccess: createRecordAccess({ events, audit, clock, log }),
     declarations,
     parseStack,

@@ -36,6 +36,8 @@ export type Deps = Access &
     | 'versions'
     | 'services'
     | 'state'
+    | 'lastKnown'
+    | 'dataTracker'
     | 'explainTask'
   > &
   Pick<

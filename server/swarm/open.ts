@@ -21,6 +21,7 @@ import { createClusterReader } from './clusters/observe/read.ts';
 import { createListCluster } from './clusters/observe/read-from-host.ts';
 import { type ClusterWatcher, createClusterWatcher } from './clusters/observe/watch.ts';
 import { createClusters } from './clusters/registry.ts';
+import { createLastKnown } from './last-known/last-known.ts';
 import { createNodeUpdater } from './nodes/change.ts';
 import { createNodeChangeHistory } from './nodes/change-history.ts';
 import { createDrainGuards } from './nodes/drain-guards.ts';
@@ -48,7 +49,7 @@ export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 /**
  * @param digestKey this installation's key for digests of environment variables.
  * @param seal encrypts registry credentials.
- * @param versionSeal encrypts versions.
+ * @param versionSeal encrypts versions and the last known services.
  * @param openOperations returns all unfinished operations in order of arrival.
  * @param isTakeover whether this server was a standby before it became active.
  */
@@ -111,8 +112,19 @@ export const openSwarm = async ({
   const { maxVersions } = config;
   const versions = await createVersionStore({ db, clusters, seal: versionSeal, maxVersions, clock, log });
   const stopVersionPruning = startVersionPruning({ db, state, clock, log });
-  const readServices = createReadServices({ clusters, managers, commands, explainKills, state, clock });
-  const readChanges = createReadChanges({ clusters, managers, commands, state, explainKills, clock });
+  const withValues = versions.isEnabled;
+  const lastKnown = await createLastKnown({ db, seal: versionSeal, clusters, state, withValues, clock, log });
+  const readDeps = {
+    clusters,
+    managers,
+    commands,
+    explainKills,
+    state,
+    onRead: lastKnown.noteService,
+    clock,
+  };
+  const readServices = createReadServices(readDeps);
+  const readChanges = createReadChanges(readDeps);
   const watchObjects = createObjectWatcher({
     clusters,
     hosts,
@@ -164,6 +176,7 @@ export const openSwarm = async ({
     dataTracker: await createDataTracker({ clusters, state, workload, db, clock, log }),
     registries,
     versions,
+    lastKnown,
     services: readServices,
     /** The cached services and tasks. Reading them does not query an engine. */
     state: state as SwarmState,

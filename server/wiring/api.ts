@@ -114,6 +114,8 @@ export const wireApi = ({
     workload: swarm.workload,
     registries: swarm.registries,
     versions: swarm.versions,
+    lastKnown: swarm.lastKnown,
+    dataTracker: swarm.dataTracker,
     explainTask: swarm.explainTask,
 
     declarations,

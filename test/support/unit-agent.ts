@@ -47,7 +47,7 @@ export const startUnitAgent: typeof startAgent = async ({ server, enrolment, env
   // The drop-in only redirects the output, which systemd opens before it drops privileges.
   await machine.type(`
     hostname '${host.hostname}'
-    [ -x /usr/bin/node ] || install '${process.execPath}' /usr/local/bin/node
+    [ -x /usr/bin/node ] || [ -x /usr/local/bin/node ] || install '${process.execPath}' /usr/local/bin/node
     mkdir -p /usr/local/lib/skep-agent /var/lib/docker /etc/skep /etc/systemd/system/skep-agent.service.d
     install -m 644 '${join(root, 'dist/agent.cjs')}' /usr/local/lib/skep-agent/agent.cjs
     printf '#!/bin/sh\\nexec node /usr/local/lib/skep-agent/agent.cjs\\n' > /usr/local/bin/skep-agent

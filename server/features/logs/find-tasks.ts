@@ -4,6 +4,7 @@ import type { Clock } from '../../../shared/clock.ts';
 import { Failure } from '../../platform/failure.ts';
 import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
+import type { LastKnown } from '../../swarm/last-known/last-known.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
@@ -34,11 +35,17 @@ export type PlacedTask = {
   isRunning: boolean;
 };
 
-export type TaskFinderDeps = { clusters: Clusters; services: ReadServices; state: SwarmState; clock: Clock };
+export type TaskFinderDeps = {
+  clusters: Clusters;
+  services: ReadServices;
+  state: SwarmState;
+  lastKnown: Pick<LastKnown, 'getState'>;
+  clock: Clock;
+};
 
 export type TaskFinder = {
   /**
-   * Returns the tasks, newest first. Falls back to the cached state if no manager responds.
+   * Returns the tasks, newest first. Falls back to the last known state if no manager responds.
    * @throws Failure NOT_FOUND, or the failure of reading services.
    */
   find(clusterId: string, selection: LogSelection): Promise<PlacedTask[]>;
@@ -79,9 +86,14 @@ const findCurrentTask = (tasks: readonly Task[], slot: number): Task[] => {
   return [slotTasks.find(hasNotEnded) ?? slotTasks[0]].filter((task) => task !== undefined);
 };
 
-export const createTaskFinder = ({ clusters, services, state, clock }: TaskFinderDeps): TaskFinder => {
+export const createTaskFinder = (deps: TaskFinderDeps): TaskFinder => {
+  const { clusters, services, lastKnown, clock } = deps;
   /** Returns null if the referenced object does not exist. */
-  const select = (clusterId: string, { kind, ref, stacks }: LogSelection): readonly Task[] | null => {
+  const select = (
+    state: SwarmState,
+    clusterId: string,
+    { kind, ref, stacks }: LogSelection,
+  ): readonly Task[] | null => {
     const isVisible = ({ serviceId }: Task): boolean => {
       const service = serviceId === null ? null : state.service(clusterId, serviceId);
       return stacks === null || (service != null && isInStacks(stacks, service));
@@ -108,7 +120,7 @@ export const createTaskFinder = ({ clusters, services, state, clock }: TaskFinde
     return found.length === 0 ? null : found;
   };
 
-  const toPlacedTasks = (clusterId: string, tasks: readonly Task[]): PlacedTask[] =>
+  const toPlacedTasks = (state: SwarmState, clusterId: string, tasks: readonly Task[]): PlacedTask[] =>
     tasks
       .flatMap((task): PlacedTask[] => {
         const { id, slot, nodeId, createdAt } = task;
@@ -135,35 +147,45 @@ export const createTaskFinder = ({ clusters, services, state, clock }: TaskFinde
       })
       .sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime());
 
+  /** Returns the state in which to look for the tasks, after reading the service anew if there is one. */
+  const readState = async (clusterId: string, service: string | undefined): Promise<SwarmState> => {
+    const hasCachedTasks = (): boolean => deps.state.readAt(clusterId).tasks !== null;
+    for (let waitedMs = 0; ; waitedMs += 100) {
+      try {
+        // The read updates the cached state.
+        if (service !== undefined) await services.one(clusterId, service);
+        else if (!hasCachedTasks())
+          throw new Failure('CLUSTER_UNREACHABLE', 'the tasks of this cluster could not be read yet');
+        return deps.state;
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+        // Logs matter most when there is no leader, and the cache still knows where the tasks are.
+        if (hasCachedTasks()) return deps.state;
+        const isFinal =
+          error.code !== 'CLUSTER_UNREACHABLE' || waitedMs >= clock.workTimeoutMs(initialReadTimeoutMs);
+        const isUnreadable = error.code !== 'NOT_ALLOWED' && (isFinal || clusters.find(clusterId)?.readError);
+        const known = isUnreadable ? await lastKnown.getState(clusterId) : null;
+        if (known?.readAt(clusterId).tasks) return known;
+        if (isFinal) throw error;
+        await clock.delay(100);
+      }
+    }
+  };
+
   return {
     find: async (clusterId, selection) => {
       const { kind, ref } = selection;
       const service = kind === 'SERVICE' ? ref : kind === 'TASK' ? parseSlotRef(ref)?.service : undefined;
-      const hasCachedTasks = (): boolean => state.readAt(clusterId).tasks !== null;
-      for (let waitedMs = 0; ; waitedMs += 100) {
-        try {
-          // The read updates the cached state.
-          if (service !== undefined) await services.one(clusterId, service);
-          else if (!hasCachedTasks())
-            throw new Failure('CLUSTER_UNREACHABLE', 'the tasks of this cluster could not be read yet');
-          break;
-        } catch (error) {
-          if (!(error instanceof Failure)) throw error;
-          // Logs matter most when there is no leader, and the cache still knows where the tasks are.
-          if (hasCachedTasks()) break;
-          if (error.code !== 'CLUSTER_UNREACHABLE' || waitedMs >= clock.workTimeoutMs(initialReadTimeoutMs))
-            throw error;
-          await clock.delay(100);
-        }
-      }
-      const tasks = select(clusterId, selection);
+      const state = await readState(clusterId, service);
+      const tasks = select(state, clusterId, selection);
       const referenced = state.service(clusterId, ref);
       if (tasks === null && kind === 'TASK' && referenced && isInStacks(selection.stacks, referenced))
         throw new Failure('NOT_FOUND', `${ref} is a service`, `name one of its tasks, such as ${ref}.1`);
       if (tasks === null)
         throw new Failure('NOT_FOUND', `there is no ${kind.toLowerCase()} ${ref}`, hints[kind]);
-      return toPlacedTasks(clusterId, tasks);
+      return toPlacedTasks(state, clusterId, tasks);
     },
-    findCached: (clusterId, selection) => toPlacedTasks(clusterId, select(clusterId, selection) ?? []),
+    findCached: (clusterId, selection) =>
+      toPlacedTasks(deps.state, clusterId, select(deps.state, clusterId, selection) ?? []),
   };
 };

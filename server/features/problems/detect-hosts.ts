@@ -5,7 +5,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { getEngineError } from '../../hosts/engine-error.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { nextStep } from '../../operations/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import type { HostUsage } from '../usage/usage.ts';
@@ -14,8 +14,6 @@ import { type Finding, getProblemId } from './problem.ts';
 const nearlyFullRatio = 0.85;
 const fullRatio = 0.95;
 const warningGraceMs = 60_000;
-/** A shorter grace period for a disk that will soon reject writes. */
-const diskFullGraceMs = 10_000;
 const maxClockSkewMs = 2_000;
 
 /** A host or node has only one problem per topic at a time, so the id does not depend on the kind. */
@@ -140,48 +138,24 @@ export const detectNodeProblems = (
   ];
 };
 
-const formatPercent = (ratio: number): string => `${Math.floor(ratio * 100)} %`;
-
-const detectUsageProblems = (base: Pick<Finding, 'clusterId' | 'subject'>, usage: HostUsage): Finding[] => {
+const detectFullMemory = (base: Pick<Finding, 'clusterId' | 'subject'>, usage: HostUsage): Finding[] => {
   const { name } = base.subject;
-  const checkResource = (
-    kind: 'DISK_FULL' | 'MEMORY_FULL',
-    resource: string,
-    used: number | null,
-    total: number | null,
-    next: NextStep,
-  ): Finding[] => {
-    const ratio = used !== null && total ? used / total : 0;
-    if (ratio < nearlyFullRatio) return [];
-    const severity = kind === 'DISK_FULL' && ratio >= fullRatio ? 'ERROR' : 'WARNING';
-    return [
-      {
-        ...base,
-        kind,
-        severity,
-        what: `the ${resource} of ${name} is nearly full`,
-        since: null,
-        // The threshold is reported instead of the exact value, so that the problem does not change with
-        // every reading.
-        cause: `more than ${formatPercent(ratio >= fullRatio ? fullRatio : nearlyFullRatio)} of it is in use`,
-        next,
-        graceMs: severity === 'ERROR' ? diskFullGraceMs : warningGraceMs,
-      },
-    ];
-  };
-  const prune = nextStep(`Free space on ${name}`, sh`skep host prune ${name}`);
-  const disk = checkResource('DISK_FULL', 'disk', usage.diskUsedBytes, usage.diskTotalBytes, prune);
+  const { memoryUsedBytes: used, memoryTotalBytes: total } = usage;
+  const ratio = used !== null && total ? used / total : 0;
+  if (ratio < nearlyFullRatio) return [];
   return [
-    ...(disk.length > 0
-      ? disk
-      : checkResource('DISK_FULL', 'inode table', usage.inodesUsed, usage.inodesTotal, prune)),
-    ...checkResource(
-      'MEMORY_FULL',
-      'memory',
-      usage.memoryUsedBytes,
-      usage.memoryTotalBytes,
-      nextStep('See what uses it', sh`skep node ps ${name}`),
-    ),
+    {
+      ...base,
+      kind: 'MEMORY_FULL',
+      severity: 'WARNING',
+      what: `the memory of ${name} is nearly full`,
+      since: null,
+      // The threshold is reported instead of the exact value, so that the problem does not change with
+      // every reading.
+      cause: `more than ${Math.floor(100 * (ratio >= fullRatio ? fullRatio : nearlyFullRatio))} % of it is in use`,
+      next: nextStep('See what uses it', sh`skep node ps ${name}`),
+      graceMs: warningGraceMs,
+    },
   ];
 };
 
@@ -307,6 +281,6 @@ export const detectHostProblems = (
   return [
     ...detectClockSkew(baseWithoutTopic, clockAheadMs),
     ...detectUnreadableDisk(baseWithoutTopic, unreadableDisk),
-    ...(usage ? detectUsageProblems(baseWithoutTopic, usage) : []),
+    ...(usage ? detectFullMemory(baseWithoutTopic, usage) : []),
   ];
 };

@@ -51,6 +51,8 @@ export const problemKinds = {
   MEMORY_FULL: 'The memory of a host is nearly full.',
   CLOCK_DIFFERENCE: 'The clock of a host differs from the server’s.',
   QUORUM_AT_RISK: 'A cluster has lost most of its managers, or would with the next one.',
+  NODE_CERTIFICATE_EXPIRES: 'A node has been down for so long that its certificate may expire.',
+  SERVER_CERTIFICATE_EXPIRES: 'The server’s TLS certificate expires within 14 days or has expired.',
   FLEET_DRIFT: 'A cluster differs from its fleet document.',
   ...reminderCodes,
 } as const;

@@ -14,9 +14,15 @@ import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { Usage } from '../usage/usage.ts';
+import {
+  createServerCertificateDetector,
+  detectNodeCertificates,
+  type GetServerCertificate,
+} from './detect-certificates.ts';
 import { detectClusterProblems } from './detect-clusters.ts';
 import { detectContainerProblems } from './detect-containers.ts';
 import { detectDataProblems } from './detect-data.ts';
+import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, deferToMaintenance, detectTemporaryChanges } from './detect-leftovers.ts';
@@ -39,6 +45,8 @@ export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   dataTracker: DataTracker;
   nodeChanges: NodeChangeHistory;
   silences: Silences;
+  diagnoseDisk: DiagnoseDisk;
+  getServerCertificate: GetServerCertificate;
 };
 
 export type Problems = Awaited<ReturnType<typeof createProblems>>;
@@ -82,9 +90,12 @@ export const createProblems = async ({
   const risks = createRiskDetector({ state, clock, log, wake });
   const network = createNetworkDetector(sources);
   const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
+  const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, wake, clock, log });
+  const detectServerCertificate = createServerCertificateDetector(sources.getServerCertificate);
 
   const collectFindings = async (now: Date): Promise<Finding[]> => {
     const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
+    findings.push(...detectServerCertificate(now));
     for (const cluster of clusters.list()) {
       if (cluster.dissolvedAt) continue;
       findings.push(
@@ -100,6 +111,7 @@ export const createProblems = async ({
         ...(await detectDrainedNodes(cluster, listOpenOperations())),
         ...detectTemporaryChanges(cluster, state.services(cluster.id), listOpenOperations()),
         ...risks.detect(cluster),
+        ...detectNodeCertificates(cluster, now),
       );
       const context = { clusterId: cluster.id, explainTask, now, nodes: cluster.nodes };
       findings.push(
@@ -125,6 +137,7 @@ export const createProblems = async ({
       findings.push(
         ...detectHostProblems(host, hostUsage, connectionGraceMs),
         ...detectFailoverProblems(host, agentUrls),
+        ...disks.detect(host),
       );
       findings.push(
         ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
@@ -232,6 +245,7 @@ export const createProblems = async ({
   sources.silences.onChange(wake);
   hosts.onChange(wake);
   hosts.onRemove(wake);
+  hosts.onRemove(disks.forget);
   rejectedAgents.onChange(wake);
   sources.dataPathFaults.onChange(wake);
   const unsubscribe = state.onChange(wake);

@@ -38,6 +38,7 @@ const serviceSchema = z
 
 /** A service as the engine stores it, including its environment. */
 export type DeployedService = z.output<typeof serviceSchema>;
+export const parseDeployedService = (raw: unknown): DeployedService => serviceSchema.parse(raw);
 export type StackState = {
   services: DeployedService[];
   /** The networks, secrets and configs are those of the whole cluster. */
@@ -79,7 +80,7 @@ export const readStackServices = async (
     ofStack: stack,
   });
   // Older agents ignore the filter and return all services.
-  return services.map((item) => serviceSchema.parse(item)).filter((item) => item.stack === stack);
+  return services.map(parseDeployedService).filter((item) => item.stack === stack);
 };
 
 /** @throws Failure as `queryManager` does. */

@@ -19,13 +19,15 @@ export type HostDisk = {
   containers: DiskCategory;
   volumes: DiskCategory & { named: { name: string; bytes: number | null; isUsed: boolean }[] };
   buildCache: DiskCategory;
+  /** The size of each container's own files, by its id. */
+  containerBytes: ReadonlyMap<string, number | null>;
 };
 
 /** Matches how long an agent waits for its engine, which scans every volume. */
 const readTimeoutMs = 900_000;
 
 type DiskItem = { bytes: number | null; isUsed: boolean };
-const sumBytes = (items: readonly DiskItem[]): number =>
+export const sumBytes = (items: readonly Pick<DiskItem, 'bytes'>[]): number =>
   items.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
 const summarize = (items: readonly DiskItem[]): DiskCategory => ({
   total: items.length,
@@ -33,6 +35,9 @@ const summarize = (items: readonly DiskItem[]): DiskCategory => ({
   bytes: sumBytes(items),
   reclaimableBytes: sumBytes(items.filter(({ isUsed }) => !isUsed)),
 });
+
+export const getDockerBytes = ({ images, containers, volumes, buildCache }: HostDisk): number =>
+  images.bytes + containers.bytes + volumes.bytes + buildCache.bytes;
 
 /** Returns a failure if the agent does not allow the disk command, or null. */
 export const checkDiskCommandAllowed = (
@@ -79,6 +84,7 @@ export const readHostDisk = async (
   return {
     images: { ...imageSummary, bytes, reclaimableBytes },
     containers: summarize(disk.containers.map((item) => ({ bytes: item.bytes, isUsed: isActive(item) }))),
+    containerBytes: new Map(disk.containers.map((item) => [item.id, item.bytes])),
     volumes: { ...summarize(volumes), named: volumes },
     buildCache: summarize(
       disk.buildCache.map((item) => ({ ...item, bytes: item.isShared ? 0 : item.bytes })),

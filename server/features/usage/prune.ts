@@ -15,7 +15,13 @@ import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { checkDiskCommandAllowed } from './disk.ts';
-import { type NeededResources, type PruneSelection, readRemovable, selectRemovable } from './removable.ts';
+import {
+  type NeededResources,
+  type PruneSelection,
+  readRemovable,
+  selectEndedTasks,
+  selectRemovable,
+} from './removable.ts';
 
 export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
   workload: Pick<WorkloadReader, 'ofNode'>;
@@ -28,6 +34,7 @@ const inputSchema = z.object({
   hosts: z.array(z.string().min(1)).min(1).max(100),
   allImages: optional(z.boolean(), false),
   volumes: optional(z.array(z.string().min(1).max(255)).max(1_000), []),
+  logs: optional(z.array(z.string().min(1).max(255)).max(1_000), []),
 });
 type Input = z.infer<typeof inputSchema>;
 
@@ -42,7 +49,8 @@ export type HostPrune = PruneSelection & {
   /** Explains why more than necessary is retained, or null. */
   note: string | null;
 };
-export type PrunePlan = { allImages: boolean; hosts: HostPrune[] };
+/** `isOnlyLogs` is missing in the plans of earlier versions. */
+export type PrunePlan = { allImages: boolean; isOnlyLogs?: boolean; hosts: HostPrune[] };
 
 /**
  * Items are removed in batches, because the engine deletes file by file. Other changes on the host wait for
@@ -51,12 +59,15 @@ export type PrunePlan = { allImages: boolean; hosts: HostPrune[] };
 const batchSize = 10;
 const workTimeoutMs = 900_000;
 
-const checkCanPrune = ({ agentConnections }: PruneDeps, host: Host): Failure | null =>
+const checkCanPrune = (
+  { agentConnections }: Pick<PruneDeps, 'agentConnections'>,
+  host: Host,
+): Failure | null =>
   getUnreachableFailure(host, agentConnections.get(host.id) !== null) ??
   checkDiskCommandAllowed(agentConnections, host, 'FreeDisk');
 
 const readNeededResources = async (
-  { workload, services }: PruneDeps,
+  { workload, services }: Pick<PruneDeps, 'workload' | 'services'>,
   host: Host,
 ): Promise<NeededResources> => {
   const cluster = getHostClusterId(host);
@@ -72,15 +83,28 @@ const readNeededResources = async (
   };
 };
 
-const planHostPrune = async (
-  deps: PruneDeps,
+/** @throws Failure HOST_OFFLINE, NOT_ALLOWED, or the engine's failure. */
+export const planHostPrune = async (
+  deps: Omit<PruneDeps, 'scopeOf'>,
   host: Host,
-  { allImages, volumes }: Input,
+  { allImages, volumes, logs }: Omit<Input, 'hosts'>,
 ): Promise<HostPrune> => {
   const refusal = checkCanPrune(deps, host);
   if (refusal) throw refusal;
   // Read the disk first, so that the container of a task that starts now is not listed as removable.
   const removable = await readRemovable(deps.commands, host.id);
+  if (logs.length > 0) {
+    const containers = selectEndedTasks(removable.containers, logs);
+    return {
+      host: host.id,
+      containers,
+      images: [],
+      volumes: [],
+      unusedVolumes: [],
+      buildCacheBytes: 0,
+      note: null,
+    };
+  }
   let note: string | null = null;
   const needed = await readNeededResources(deps, host).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
@@ -122,7 +146,31 @@ const warnOfServiceVolumes = ({ hosts, state, dataTracker }: PruneDeps, plan: Ho
   );
 };
 
-const pruneHost = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: boolean): Promise<void> => {
+/** A mistyped name must not pass as a service without ended tasks. */
+const checkLogOwners = (
+  { state }: PruneDeps,
+  hosts: readonly Host[],
+  plans: HostPrune[],
+  names: string[],
+): void => {
+  const isKnown = (name: string): boolean =>
+    hosts.some((host) => state.service(getHostClusterId(host) ?? '', name)?.name === name) ||
+    plans.some(({ containers }) => containers.some((item) => item.name.startsWith(`${name}.`)));
+  const unknown = names.filter((name) => !isKnown(name));
+  if (unknown.length > 0)
+    throw new Failure(
+      'NOT_FOUND',
+      `no service with the name ${unknown.join(', ')}`,
+      'skep host df HOST lists the logs by service',
+    );
+};
+
+const pruneHost = async (
+  deps: PruneDeps,
+  run: Run,
+  plan: HostPrune,
+  { allImages, isOnlyLogs }: PrunePlan,
+): Promise<void> => {
   const { host, containers, images, volumes } = plan;
   const items = [
     ...containers.map(({ id, name }) => ({ kind: 'containers' as const, ref: id, name })),
@@ -147,7 +195,7 @@ const pruneHost = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: 
           containers: getRefs('containers'),
           images: getRefs('images'),
           volumes: getRefs('volumes'),
-          buildCache: !isLast ? 'none' : allImages ? 'all' : 'unused',
+          buildCache: !isLast || isOnlyLogs ? 'none' : allImages ? 'all' : 'unused',
         },
         workTimeoutMs,
       });
@@ -185,9 +233,17 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
   input: inputSchema as z.ZodType<Input>,
   namedTargets: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
   resolve: async (input, requester) => {
+    const isOnlyLogs = input.logs.length > 0;
+    if (isOnlyLogs && (input.allImages || input.volumes.length > 0))
+      throw new Failure(
+        'BAD_USER_INPUT',
+        'logs cannot be removed together with images or volumes',
+        'prune twice',
+      );
     const scope = deps.scopeOf(requester);
     const found = [...new Set(input.hosts)].map((id) => findHost(deps.hosts, id, scope));
     const hosts = await Promise.all(found.map((host) => planHostPrune(deps, host, input)));
+    checkLogOwners(deps, found, hosts, input.logs);
     const missing = input.volumes.filter((name) => !hosts.some(({ volumes }) => volumes.includes(name)));
     if (missing.length > 0)
       throw new Failure(
@@ -198,7 +254,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
     const clusters = new Set(found.map(getHostClusterId));
     return {
       clusterId: clusters.size === 1 ? ([...clusters][0] ?? null) : null,
-      plan: { allImages: input.allImages, hosts },
+      plan: { allImages: input.allImages, isOnlyLogs, hosts },
       targets: found.map(({ id, name }) => ({ kind: 'HOST', id, name })),
       locks: found.map(({ id }) => `disk:${id}`),
     };
@@ -219,7 +275,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
     run.forEachTarget(
       async ({ id }) => {
         const hostPlan = plan.hosts.find(({ host }) => host === id);
-        if (hostPlan) await pruneHost(deps, run, hostPlan, plan.allImages);
+        if (hostPlan) await pruneHost(deps, run, hostPlan, plan);
       },
       { parallel: true },
     ),

@@ -48,6 +48,21 @@ const getTag = (ref: string): string => {
 const isSkepImage = ({ tags, digests }: DiskImage): boolean =>
   [...tags, ...digests].some((ref) => /(?:^|\/)skep(?:-[a-z-]+)?[:@]/.test(ref));
 
+/** Older agents do not report the service, but the name of a task's container is SERVICE.SLOT.TASK. */
+const getContainerService = ({ service, task, name }: DiskContainer): string | null =>
+  task === null ? null : (service ?? name.split('.').slice(0, -2).join('.'));
+
+/** Selects the stopped containers of services, including those in the task history. */
+export const selectEndedTasks = (
+  containers: readonly DiskContainer[],
+  services: readonly string[],
+): PruneSelection['containers'] =>
+  containers
+    // A task that waits to start already has its container.
+    .filter((item) => !isRunning(item) && item.state !== 'created')
+    .filter((item) => services.includes(getContainerService(item) ?? ''))
+    .map(({ id, name }) => ({ id, name }));
+
 /** @param allImages if false, only untagged images are selected, as with `docker image prune`. */
 export const selectRemovable = (
   { images, containers }: Pick<ResultOf<'ReadRemovable'>, 'images' | 'containers'>,

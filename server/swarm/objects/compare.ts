@@ -58,17 +58,19 @@ const diffObjects = (before: ObjectSnapshot | null, after: ObjectSnapshot): Chan
 /**
  * Keeps the higher version, so that a read through a lagging manager reverts nothing.
  * @param removedIds the removed objects, or null for all that are not in `observed`.
+ * @param acceptsOlder lets the observed version win.
  */
 export const compareObjects = async (
   before: ReadonlyMap<string, ObjectSnapshot>,
   observed: readonly ObjectSnapshot[],
   removedIds: readonly string[] | null,
+  acceptsOlder = false,
 ): Promise<{ objects: Map<string, ObjectSnapshot>; differences: ObjectDifference[] }> => {
   const objects = new Map(before);
   const differences: ObjectDifference[] = [];
   await mapInSlices(observed, (current) => {
     const old = before.get(current.id) ?? null;
-    const after = old !== null && old.version > current.version ? old : current;
+    const after = old !== null && !acceptsOlder && old.version > current.version ? old : current;
     objects.set(after.id, after);
     if (old === after) return;
     const changes = diffObjects(old, after);

@@ -22,6 +22,8 @@ export type ObjectsRead = {
   seen: readonly ObjectSnapshot[];
   gone: readonly string[] | null;
   ids: readonly string[] | null;
+  /** It is the first read after no manager was available. They may have been restored from a copy since. */
+  isAfterGap: boolean;
   began: Date;
   ended: Date;
 };
@@ -89,7 +91,7 @@ export const createPublishObjects = ({
     const previous = await loadObserved(clusterId, kind);
     // Nothing is published before the first full read.
     if (previous.at === null && ids !== null) return false;
-    const { objects, differences } = await compareObjects(previous.objects, seen, gone);
+    const { objects, differences } = await compareObjects(previous.objects, seen, gone, read.isAfterGap);
     const readTimes = ids === null ? [] : [...previous.readTimes, ...ids.map((id) => [id, began] as const)];
     const next = { at: ids === null ? began : previous.at, readTimes: new Map(readTimes), objects };
     const key = `${clusterId} ${kind}`;

@@ -66,6 +66,8 @@ export const createObjectWatcher = ({
 }) => {
   const stopping = new AbortController();
   const watched = new Map<string, ReadHints>();
+  /** The kinds of each cluster that were read since its managers were last unavailable. */
+  const readKinds = new Set<string>();
   const listeners: ((clusterId: string) => void)[] = [];
 
   /**
@@ -85,16 +87,24 @@ export const createObjectWatcher = ({
     taskServices: Set<string>,
   ): Promise<boolean> => {
     const began = clock.now();
+    const key = `${clusterId} ${kind}`;
     try {
       const { acknowledge, ...result } = await read(kind, clusterId, ids);
       // No event named these services, so none reported their tasks either.
       if (kind === 'SERVICE' && ids === null) for (const { id } of result.seen) taskServices.add(id);
-      const isPublished = await publish({ clusterId, kind, ...result, ids, began, ended: clock.now() });
+      const isAfterGap = !readKinds.has(key);
+      const ended = clock.now();
+      const isPublished = await publish({ clusterId, kind, ...result, ids, isAfterGap, began, ended });
       acknowledge();
+      if (ids === null) readKinds.add(key);
       if (isPublished) for (const listener of listeners) listener(clusterId);
       return isPublished;
     } catch (error) {
       if (kind === 'SERVICE') state.failed(clusterId);
+      if (error instanceof Failure && error.code === 'CLUSTER_UNREACHABLE') {
+        for (const each of objectKinds) readKinds.delete(`${clusterId} ${each}`);
+        changes.forgetTasks(clusterId);
+      }
       logUnexpectedError(clusterId, kind, error);
       return false;
     }
@@ -177,6 +187,7 @@ export const createObjectWatcher = ({
       if (wasWoken) await clock.delay(debounceMs);
     }
     watched.delete(clusterId);
+    for (const kind of objectKinds) readKinds.delete(`${clusterId} ${kind}`);
   };
 
   const startWatching = (clusterId: string): ReadHints => {

@@ -4,6 +4,7 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks } from '../nodes/tasks.ts';
+import type { OnServiceRead } from './read.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
 
@@ -34,9 +35,15 @@ const maxTasks = 1_000;
 export const createReadChanges = ({
   state,
   explainKills,
+  onRead,
   clock,
   ...deps
-}: ManagerDeps & { state: WritableSwarmState; explainKills: ExplainKills; clock: Clock }) => {
+}: ManagerDeps & {
+  state: WritableSwarmState;
+  explainKills: ExplainKills;
+  onRead: OnServiceRead;
+  clock: Clock;
+}) => {
   const clusters = new Map<string, Marks>();
   deps.clusters.onForgotten((clusterId) => void clusters.delete(clusterId));
   const getMarks = (clusterId: string): Marks => {
@@ -111,6 +118,7 @@ export const createReadChanges = ({
       const foundIds = new Set(found.map(({ id }) => id));
       const gone = (!isFirst && response.gone) || queriedIds.filter((id) => !foundIds.has(id));
       state.keepServices(clusterId, { found, gone, at, isWhole });
+      for (const [index, raw] of response.services.entries()) onRead(clusterId, found[index] as Service, raw);
       return {
         found,
         gone: isFirst ? null : gone,
@@ -124,6 +132,8 @@ export const createReadChanges = ({
         },
       };
     },
+    /** Makes the next read return all tasks, whatever their versions. */
+    forgetTasks: (clusterId: string): void => clusters.get(clusterId)?.tasks.clear(),
     /**
      * Reads the tasks of these services.
      * @throws Failure from `queryManager`; also NOT_ALLOWED for agents up to 0.1.0

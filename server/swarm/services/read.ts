@@ -54,7 +54,7 @@ const listUpToDateTasks = (
 };
 
 /** Removes the fields that the agent adds. */
-const toInspectOutput = (
+export const toInspectOutput = (
   { Privileged: _, MissingToRollBack: __, ServiceStatus: ___, ...service }: AnnotatedService,
   withValues: boolean,
 ): Json => (withValues ? service : redactFields(service, ''));
@@ -71,17 +71,22 @@ export type ServiceRead = {
   startedAt: Date;
 };
 
+/** Receives each service that was added to the state, and the engine's JSON of it. */
+export type OnServiceRead = (clusterId: string, service: Service, raw: AnnotatedService) => void;
+
 export type ReadServices = ReturnType<typeof createReadServices>;
 
 export const createReadServices = ({
   explainKills,
   state,
+  onRead,
   clock,
   ...deps
 }: ManagerDeps & {
   explainKills: ExplainKills;
   /** The in-memory state, which each read of a single service updates. */
   state: WritableSwarmState;
+  onRead: OnServiceRead;
   clock: Clock;
 }) => {
   const queryServices = async (clusterId: string, ofService: string | null): Promise<Service[]> => {
@@ -103,6 +108,7 @@ export const createReadServices = ({
     }
     const explained = await explainKills(tasks);
     state.keepServices(clusterId, { found: [service], gone: [], at: began, isWhole: false });
+    for (const raw of response.services) onRead(clusterId, service, raw);
     state.keepTasks(clusterId, {
       found: explained,
       of: new Map([[service.id, tasks.map(({ id }) => id)]]),

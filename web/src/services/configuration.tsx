@@ -31,7 +31,7 @@ const renderOptionValue = (
 export const ServiceConfiguration = ({ cluster, id }: { cluster: string; id: string }) => {
   const { data, errors, loading, reload } = useLiveQuery(
     ServiceOptionsDocument,
-    { cluster, id, toEdit: false },
+    { cluster, id, toEdit: false, allowStale: true },
     { topics: ['service'], onlyIds: [id] },
   );
   const { getNetworkName } = useNetworkNames(cluster);

@@ -27,6 +27,7 @@ import { useServiceMenu } from './service-menu.ts';
 import { ServiceProgress } from './service-progress.tsx';
 import { ServiceTasks } from './service-tasks.tsx';
 import { ServicesUnavailable } from './services-unavailable.tsx';
+import { StaleBanner } from './stale-banner.tsx';
 
 /** Returns text such as `6 tasks are running, image web:2.42.0, on port 443.` */
 const describeService = (service: ServiceSummary): string => {
@@ -80,6 +81,7 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
         </>
       }
     >
+      <StaleBanner services={[service]} />
       <ServiceProgress service={service} hasProblems={serviceProblems.length > 0} />
       <ProblemsSection problems={serviceProblems} />
       <Tabs

@@ -22,6 +22,7 @@ import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceActionName } from './service-actions.ts';
 import { useServiceMenu } from './service-menu.ts';
 import { ServicesUnavailable } from './services-unavailable.tsx';
+import { StaleBanner } from './stale-banner.tsx';
 import { TasksByNode } from './tasks-by-node.tsx';
 import { useServices } from './use-services.ts';
 
@@ -126,6 +127,7 @@ export default () => {
       }
     >
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
+      <StaleBanner services={rows} />
       {loading && <Loading what="services" />}
       {!loading && rows.length === 0 && errors.length === 0 && (
         <EmptyState title="No services yet">

@@ -8,6 +8,7 @@ import { useRequest } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemList } from '../overview/problems.tsx';
 import { serviceColumns } from '../services/columns.tsx';
+import { StaleBanner } from '../services/stale-banner.tsx';
 import { useServices } from '../services/use-services.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -96,6 +97,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       }
     >
       <ErrorList errors={errors} onRetry={reload} />
+      <StaleBanner services={services} />
       {running && <ActiveOperationBanner operation={running} />}
       {problems.length > 0 && (
         <Section title="Problems">

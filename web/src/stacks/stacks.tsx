@@ -5,6 +5,7 @@ import { useCluster } from '../frame/cluster.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { CpuCores, MemoryUsage } from '../services/columns.tsx';
 import { ServicesUnavailable } from '../services/services-unavailable.tsx';
+import { StaleBanner } from '../services/stale-banner.tsx';
 import { useServices } from '../services/use-services.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
@@ -155,6 +156,7 @@ export default () => {
       }
     >
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
+      <StaleBanner services={services} />
       {loading && <Loading what="stacks" />}
       {services && rows.length === 0 && errors.length === 0 && (
         <EmptyState title="No stacks yet">

@@ -5,24 +5,21 @@ import { imageLabel } from '../../../../stack-file/conversion.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
-import type { ManagerDeps } from '../../../swarm/clusters/managers/query-manager.ts';
 import { indexByName } from '../by-name.ts';
 import { normalizeStack } from '../checks.ts';
 import { diffServiceSpec, withDeployedImage } from '../compare.ts';
 import type { ParseStack } from '../source.ts';
 import { createNetworkNameResolver, type DeployedService } from '../stack-state.ts';
-import { readRunningStack } from './read-specs.ts';
+import type { ExportLimitation, RunningStack } from './read-specs.ts';
 import type { ExportedStackFile, StackSpecs } from './to-stack-file.ts';
 
-/** Something of the running stack that the file does not reproduce. `fields` are Docker's. */
-export type ExportLimitation = { name: string; fields: string[]; message: string };
 export type StackExport = Pick<ExportedStackFile, 'content' | 'attachments'> & {
   limitations: ExportLimitation[];
 };
 
 /** Runs `toStackFile` off the main thread. */
 export type WriteStackFile = (specs: StackSpecs) => Promise<ExportedStackFile>;
-export type ExportDeps = ManagerDeps & { parseStack: ParseStack; writeStackFile: WriteStackFile };
+export type ExportDeps = { parseStack: ParseStack; writeStackFile: WriteStackFile };
 
 const listNetworkLimitations = (network: Network): ExportLimitation[] => {
   const { name, ipv6, subnets, optionNames = [], driverOptions = {} } = network;
@@ -67,14 +64,12 @@ const parseExport = async (deps: ExportDeps, name: string, file: ExportedStackFi
     }),
   );
 
-/** @throws Failure as `queryManager` does. */
 export const exportStack = async (
   deps: ExportDeps,
-  clusterId: string,
-  options: { name: string; services: DeployedService[]; withConfigs: boolean },
+  services: DeployedService[],
+  { specs, networks, ownNetworks, limitations: unread }: RunningStack,
 ): Promise<StackExport> => {
-  const { name, services } = options;
-  const { specs, networks, ownNetworks } = await readRunningStack(deps, clusterId, options);
+  const { name } = specs;
   const file = await deps.writeStackFile(specs);
   const limitations = file.omittedServices.map((service) => ({
     name: service,
@@ -94,6 +89,6 @@ export const exportStack = async (
       message: `correct the file before you deploy it: ${error.message}`,
     });
   }
-  limitations.push(...ownNetworks.flatMap(listNetworkLimitations));
+  limitations.push(...unread, ...ownNetworks.flatMap(listNetworkLimitations));
   return { content: file.content, attachments: file.attachments, limitations };
 };

@@ -1,13 +1,21 @@
 // Reads the running services of a stack, and its networks and configs, in the form that the export converts.
 import type { Network } from '../../../../protocol/results/networks.ts';
 import { subnetContains } from '../../../platform/subnet.ts';
+import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { type ManagerDeps, queryManager } from '../../../swarm/clusters/managers/query-manager.ts';
-import { readSecretsOrConfigs, rotationLabel } from '../../../swarm/secrets/secret-or-config.ts';
+import {
+  readSecretsOrConfigs,
+  rotationLabel,
+  type SecretOrConfig,
+} from '../../../swarm/secrets/secret-or-config.ts';
 import { getReferencedIds } from '../references.ts';
 import { createNetworkNameResolver, type DeployedService, getStackLabel } from '../stack-state.ts';
 import type { ExportedConfig, ExportedNetwork } from './declarations.ts';
 import type { StackSpecs } from './to-stack-file.ts';
+
+/** Something of the running stack that the file does not reproduce. `fields` are Docker's. */
+export type ExportLimitation = { name: string; fields: string[]; message: string };
 
 export type RunningStack = {
   specs: StackSpecs;
@@ -15,6 +23,8 @@ export type RunningStack = {
   networks: Network[];
   /** The stack's own networks that its services use. */
   ownNetworks: Network[];
+  /** What could not be read. */
+  limitations: ExportLimitation[];
 };
 
 type AddressPool = { defaultAddrPool: readonly string[]; subnetSize: number };
@@ -40,6 +50,16 @@ const toNetworkSpec = (network: Network, pool: AddressPool): ExportedNetwork['sp
   },
 });
 
+export const toExportedConfig = (
+  { name, labels }: Pick<SecretOrConfig, 'name' | 'labels'>,
+  { data, templateDriver }: { data: string; templateDriver?: string | null | undefined },
+): ExportedConfig => {
+  const { [rotationLabel]: baseName, ...otherLabels } = labels;
+  const isVersion = baseName !== undefined && name.replace(/-v\d+$/, '') === baseName;
+  const spec = { Labels: isVersion ? otherLabels : labels, Templating: { Name: templateDriver } };
+  return { name, spec, data, ...(isVersion && { baseName }) };
+};
+
 const readOwnConfigs = async (
   deps: ManagerDeps,
   clusterId: string,
@@ -51,27 +71,27 @@ const readOwnConfigs = async (
   // Each config can have a megabyte, so they are read one after another.
   for (const { id, name, labels } of kept) {
     if (!usedIds.has(id) || getStackLabel({ labels }) !== stack) continue;
-    const { data, templateDriver } = await queryManager(deps, clusterId, { kind: 'ReadConfigData', id });
-    const { [rotationLabel]: baseName, ...otherLabels } = labels;
-    const isVersion = baseName !== undefined && name.replace(/-v\d+$/, '') === baseName;
-    const spec = { Labels: isVersion ? otherLabels : labels, Templating: { Name: templateDriver } };
-    configs.push({ name, spec, data, ...(isVersion && { baseName }) });
+    const content = await queryManager(deps, clusterId, { kind: 'ReadConfigData', id });
+    configs.push(toExportedConfig({ name, labels }, content));
   }
   return configs;
 };
 
-/** @throws Failure as `queryManager` does. */
-export const readRunningStack = async (
-  deps: ManagerDeps,
-  clusterId: string,
-  { name, services, withConfigs }: { name: string; services: DeployedService[]; withConfigs: boolean },
-): Promise<RunningStack> => {
-  const usedIds = new Set(services.flatMap(({ spec }) => getReferencedIds(spec)));
-  const [{ networks }, configs] = await Promise.all([
-    queryManager(deps, clusterId, { kind: 'ReadNetworks', withoutServices: true, withOptions: true }),
-    withConfigs ? readOwnConfigs(deps, clusterId, name, usedIds) : [],
-  ]);
-  const pool = requireCluster(deps.clusters, clusterId).swarm ?? { defaultAddrPool: [], subnetSize: 0 };
+export const listUsedIds = (services: readonly DeployedService[]): Set<string> =>
+  new Set(services.flatMap(({ spec }) => getReferencedIds(spec)));
+
+/** @param networks those of the whole cluster. */
+export const toRunningStack = (
+  { swarm }: Cluster,
+  {
+    name,
+    services,
+    networks,
+    configs,
+  }: { name: string; services: DeployedService[]; networks: Network[]; configs: ExportedConfig[] },
+): RunningStack => {
+  const usedIds = listUsedIds(services);
+  const pool = swarm ?? { defaultAddrPool: [], subnetSize: 0 };
   const ownNetworks = networks.filter(
     (network) => getStackLabel(network) === name && (usedIds.has(network.id) || usedIds.has(network.name)),
   );
@@ -86,5 +106,18 @@ export const readRunningStack = async (
     networks: exportedNetworks,
     configs,
   };
-  return { specs, networks, ownNetworks };
+  return { specs, networks, ownNetworks, limitations: [] };
+};
+
+/** @throws Failure as `queryManager` does. */
+export const readRunningStack = async (
+  deps: ManagerDeps,
+  clusterId: string,
+  { name, services, withConfigs }: { name: string; services: DeployedService[]; withConfigs: boolean },
+): Promise<RunningStack> => {
+  const [{ networks }, configs] = await Promise.all([
+    queryManager(deps, clusterId, { kind: 'ReadNetworks', withoutServices: true, withOptions: true }),
+    withConfigs ? readOwnConfigs(deps, clusterId, name, listUsedIds(services)) : [],
+  ]);
+  return toRunningStack(requireCluster(deps.clusters, clusterId), { name, services, networks, configs });
 };

@@ -2,7 +2,10 @@
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
-import { type ExportLimitation, exportStack, type StackExport } from '../export/export-stack.ts';
+import { allowStaleDescription } from '../../../swarm/services/schema/queries.ts';
+import { exportStack, type StackExport } from '../export/export-stack.ts';
+import { readLastKnownServices, readLastKnownStack } from '../export/last-known.ts';
+import { type ExportLimitation, readRunningStack } from '../export/read-specs.ts';
 import { readStackServices } from '../stack-state.ts';
 
 const AttachmentRef = builder
@@ -24,11 +27,14 @@ const LimitationRef = builder.objectRef<ExportLimitation>('StackExportLimitation
   }),
 });
 
-const StackExportRef = builder.objectRef<StackExport>('StackExport').implement({
+const StackExportRef = builder.objectRef<StackExport & { stale: boolean }>('StackExport').implement({
   description: 'A running stack as a stack file.',
   fields: (t) => ({
     content: t.exposeString('content', {
       description: 'The stack file, with environment values. It refers to secrets as external.',
+    }),
+    stale: t.exposeBoolean('stale', {
+      description: 'The managers cannot be read, so this is the last known state.',
     }),
     attachments: t.expose('attachments', { type: [AttachmentRef], description: 'Only with `withConfigs`.' }),
     limitations: t.expose('limitations', {
@@ -50,6 +56,7 @@ builder.queryField('exportStack', (t) =>
     args: {
       cluster: t.arg.id({ required: true }),
       stack: t.arg.string({ required: true }),
+      allowStale: t.arg.boolean({ description: allowStaleDescription }),
       withConfigs: t.arg.boolean({
         description:
           'Also return the contents of the stack’s own configs, which needs config:reveal. Otherwise the file refers to them as external.',
@@ -68,7 +75,16 @@ builder.queryField('exportStack', (t) =>
           'exporting the contents of configs needs the permission config:reveal',
           'export without them, or ask an admin',
         );
-      const services = await readStackServices(context, clusterId, name);
+      const readLive = async () => ({
+        services: await readStackServices(context, clusterId, name),
+        stale: false,
+      });
+      const { services, stale } = await (args.allowStale
+        ? context.lastKnown.readWithFallback(clusterId, readLive, async (known) => ({
+            services: await readLastKnownServices(context, clusterId, known, name),
+            stale: true,
+          }))
+        : readLive());
       if (services.length === 0) return null;
       await recordAccess(requester, {
         action: 'exportStack',
@@ -76,7 +92,9 @@ builder.queryField('exportStack', (t) =>
         target: { kind: 'STACK', id: null, name },
         input: { revealsConfigs: withConfigs },
       });
-      return exportStack(context, clusterId, { name, services, withConfigs });
+      const readStack = stale ? readLastKnownStack : readRunningStack;
+      const found = await readStack(context, clusterId, { name, services, withConfigs });
+      return { ...(await exportStack(context, services, found)), stale };
     },
   }),
 );

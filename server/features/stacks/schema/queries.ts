@@ -4,6 +4,8 @@ import { builder, withPermission } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
+import { allowStaleDescription } from '../../../swarm/services/schema/queries.ts';
+import { listStaleServices, type ServiceView } from '../../../swarm/services/schema/swarm-service.ts';
 import { findMissingPermissions, getCallerRights } from '../checks.ts';
 import { planDeployment } from '../plan-deployment.ts';
 import { deployOptionFields, loadStack, stackNameSchema, stackSourceFields } from '../source.ts';
@@ -23,19 +25,26 @@ builder.queryFields((t) => ({
       'The stacks of a cluster, sorted by name, also those that docker deployed. Null if the cluster does not exist or you may not see it. Read live, with the codes of `services`.',
     ),
     extensions: { cost: 500 },
-    args: { cluster: t.arg.id({ required: true }) },
-    resolve: async (_, { cluster }, { clusters, scopeOf, requester, services, principals }) => {
+    args: {
+      cluster: t.arg.id({ required: true }),
+      allowStale: t.arg.boolean({ description: allowStaleDescription }),
+    },
+    resolve: async (
+      _,
+      { cluster, allowStale },
+      { clusters, scopeOf, requester, services, lastKnown, principals },
+    ) => {
       const found = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => id === String(cluster),
       );
       if (!found) return null;
-      const allServices = await services.all(found.id);
+      const readLive = async (): Promise<ServiceView[]> =>
+        (await services.all(found.id)).map((service) => ({ ...service, clusterId: found.id }));
+      const allServices = await (allowStale
+        ? lastKnown.readWithFallback(found.id, readLive, (known) => listStaleServices(known, found.id))
+        : readLive());
       const stackScope = principals.getStackScope(requester.actor);
-      return groupByStack(
-        allServices
-          .filter((service) => isInStacks(stackScope, service))
-          .map((service) => ({ ...service, clusterId: found.id })),
-      );
+      return groupByStack(allServices.filter((service) => isInStacks(stackScope, service)));
     },
   }),
   planStack: t.field({

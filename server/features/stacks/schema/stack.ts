@@ -11,6 +11,10 @@ export const StackRef = builder.objectRef<StackView>('Stack').implement({
   fields: (t) => ({
     name: t.exposeString('name'),
     services: t.expose('services', { type: [ServiceRef], description: 'Sorted by name.' }),
+    stale: t.boolean({
+      description: 'The managers cannot be read, so this is the last known state.',
+      resolve: ({ services }) => services.some(({ staleState }) => staleState !== undefined),
+    }),
   }),
 });
 

@@ -1,8 +1,10 @@
 // GraphQL types for the disk usage of hosts, and the pruneHosts mutation.
 import { builder } from '../../../graphql/builder.ts';
+import type { Host } from '../../../hosts/host.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { payloadMutation } from '../../../operations/schema/operation-mutation.ts';
-import { type DiskCategory, type HostDisk, readHostDisk } from '../disk.ts';
+import { type DiskCategory, getDockerBytes, type HostDisk, readHostDisk } from '../disk.ts';
+import { type HostLogs, type LogUsage, readLogSizes, summarizeLogs } from '../log-usage.ts';
 import type { HostPrune, PrunePlan } from '../prune.ts';
 
 const DiskPartRef = builder.objectRef<DiskCategory>('DiskPart').implement({
@@ -22,7 +24,35 @@ const HostVolumeRef = builder.objectRef<HostDisk['volumes']['named'][number]>('H
     inUse: t.exposeBoolean('isUsed', { description: 'A container has it, running or not.' }),
   }),
 });
-const HostDiskRef = builder.objectRef<HostDisk>('HostDisk').implement({
+const LogUsageRef = builder.objectRef<LogUsage>('LogUsage').implement({
+  description:
+    'The logs of a service’s containers on a host, or of one container that belongs to no service.',
+  fields: (t) => ({
+    name: t.exposeString('name', { description: 'Of the service or container.' }),
+    isService: t.exposeBoolean('isService'),
+    containers: t.int({ description: 'Also stopped ones.', resolve: ({ containers }) => containers.length }),
+    bytes: t.exposeFloat('bytes', {
+      nullable: true,
+      description: 'An estimate. Null: the log is compressed, or its driver is not json-file.',
+    }),
+    reclaimableBytes: t.exposeFloat('reclaimableBytes', { description: 'The part in stopped containers.' }),
+    isExtrapolated: t.exposeBoolean('isExtrapolated', {
+      description: 'The log is too long to count, so `bytes` assumes a steady rate and can be far off.',
+    }),
+    isRotated: t.exposeBoolean('isRotated', {
+      description: 'Whether the logs of its running containers have a size limit, or of all if none runs.',
+    }),
+  }),
+});
+const HostLogsRef = builder.objectRef<HostLogs>('HostLogs').implement({
+  description: 'Disk space that the logs of containers use on a host.',
+  fields: (t) => ({
+    bytes: t.exposeFloat('bytes'),
+    byService: t.expose('owners', { type: [LogUsageRef], description: 'The largest first.' }),
+    omittedContainers: t.exposeInt('omitted', { description: 'Only the newest 5,000 are measured.' }),
+  }),
+});
+const HostDiskRef = builder.objectRef<HostDisk & { host: Host }>('HostDisk').implement({
   description: 'Disk space that Docker uses on a host, as in `docker system df`.',
   fields: (t) => ({
     images: t.expose('images', { type: DiskPartRef }),
@@ -34,6 +64,18 @@ const HostDiskRef = builder.objectRef<HostDisk>('HostDisk').implement({
       description: 'The largest first.',
       resolve: ({ volumes }) => volumes.named,
     }),
+    containerLogs: t.field({
+      type: HostLogsRef,
+      nullable: true,
+      description:
+        'Estimated from short reads of each log, which can take a minute. Null if the agent is too old or does not allow ReadLogSizes.',
+      extensions: { cost: 1_000 },
+      resolve: async (disk, _, { commands, usage }) => {
+        const sizes = await readLogSizes(commands, disk.host);
+        const usedBytes = usage.getHostUsage(disk.host.id)?.diskUsedBytes ?? Number.POSITIVE_INFINITY;
+        return sizes && summarizeLogs(sizes, usedBytes - getDockerBytes(disk));
+      },
+    }),
   }),
 });
 builder.objectField(HostRef, 'disk', (t) =>
@@ -43,7 +85,7 @@ builder.objectField(HostRef, 'disk', (t) =>
     description:
       'Read live. The engine walks each volume, which takes minutes if they are large. Null, with an error, if the read fails.',
     extensions: { cost: 5_000 },
-    resolve: (host, _, context) => readHostDisk(context, host),
+    resolve: async (host, _, context) => ({ ...(await readHostDisk(context, host)), host }),
   }),
 );
 
@@ -90,6 +132,10 @@ payloadMutation('pruneHosts', {
     }),
     volumes: t.stringList({
       description: 'Names of unused volumes to remove, with their data. Others stay.',
+    }),
+    logs: t.stringList({
+      description:
+        'Names of services. Removes only their stopped containers, with their logs, also those in the task history.',
     }),
   }),
   payload: (t) => ({

@@ -100,6 +100,21 @@ export const compareNodes = (
   return { nodes, differences };
 };
 
+/**
+ * Returns the nodes with the version 0 for those that were observed with a lower one, so that the observation
+ * wins. The same map is returned if there are none.
+ */
+export const resetNewerVersions = (
+  nodes: Cluster['nodes'],
+  observed: readonly NodeObservation[],
+): Cluster['nodes'] => {
+  const reset = observed.flatMap(({ id, version }) => {
+    const node = nodes.get(id);
+    return node && node.version > version ? [[id, { ...node, version: 0 }] as const] : [];
+  });
+  return reset.length === 0 ? nodes : new Map([...nodes, ...reset]);
+};
+
 /** Whether an individually read node is already cached, with a lower version. */
 export const hasNewerVersion = ({ nodes }: Cluster, { id, version }: NodeObservation): boolean =>
   version > (nodes.get(id)?.version ?? Number.POSITIVE_INFINITY);

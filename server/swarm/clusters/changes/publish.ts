@@ -17,6 +17,7 @@ import {
   isOrderedByVersion,
   isUserChange,
   type NodeDifference,
+  resetNewerVersions,
 } from './compare.ts';
 import { type AttributedChange, recordNodeChanges } from './node-changes.ts';
 import { updateSecretTimes } from './secret-times.ts';
@@ -112,6 +113,13 @@ export const createClusterPublisher = ({
       return clock.monotonicMs() - since > hostnameGraceMs;
     });
 
+  /** Managers that were restored from a copy have lower versions, so the leader's first read after a gap wins. */
+  const getBaseline = (cluster: Cluster, { nodes }: Observation, hostId: string): Cluster['nodes'] =>
+    (cluster.readError !== null || cluster.watchedThrough === null) &&
+    nodes.some(({ id, managerStatus }) => managerStatus?.leader && findHostId(id) === hostId)
+      ? resetNewerVersions(cluster.nodes, nodes)
+      : cluster.nodes;
+
   const publishList: ClusterPublisher['list'] = async ({
     clusterId,
     observation: read,
@@ -129,6 +137,7 @@ export const createClusterPublisher = ({
       'trustRoot' in cached.swarm &&
       cached.readError === null &&
       differences.length === 0 &&
+      getBaseline(cached, observation, hostId) === cached.nodes &&
       compareSwarm(cached.swarm, observation).length === 0 &&
       cached.swarm.version === observation.swarm.version &&
       ![...cached.nodes.values()].some((node) => node.unexplained || isNewlyMatched(node));
@@ -222,7 +231,12 @@ export const createClusterPublisher = ({
     if (before.dissolvedAt || (before.observedAt && began < before.observedAt)) return null;
     const isFirstRead = before.swarm === null;
     const isOld = (nodeId: string): boolean => began <= (nodeReadTimes.get(nodeId) ?? epoch);
-    const { nodes, differences } = compareNodes(before.nodes, observation.nodes, isOld);
+    const current = { ...observation, nodes: observation.nodes.filter(({ id }) => !isOld(id)) };
+    const { nodes, differences } = compareNodes(
+      getBaseline(before, current, hostId),
+      observation.nodes,
+      isOld,
+    );
     const attribution = await loadAttribution(tx, before.id, before.observedAt, snapshot);
     const interval = { observedBetween: { from: before.observedAt, to: ended } };
 

@@ -6,6 +6,7 @@ import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../
 import { isAutolocked } from '../settings.ts';
 import { formatUnlockHint } from './locked-managers.ts';
 import {
+  areAllLost,
   findOfflineMajority,
   isRecoverable,
   listFormerManagers,
@@ -33,6 +34,9 @@ const joinAdvice = (heading: string, items: readonly Advice[]): Advice => {
   );
   return { cause: `${heading}: ${cause}`, remedy };
 };
+
+const allLostRemedy =
+  'Start a manager or its agent. If none comes back, restore a copy of the swarm’s state, or move the stored stacks to a new swarm';
 
 const formatNames = (list: readonly { name: string }[]): string => list.map(({ name }) => name).join(', ');
 const filterByState = (all: readonly ObservedManager[], state: ObservedManager['state']): ObservedManager[] =>
@@ -161,7 +165,7 @@ const adviseOnLostQuorum = (managers: readonly ObservedManager[], isLocked: bool
     ? 'Autolock is on, so Docker cannot start over with one manager: restore the missing managers from a backup of their /var/lib/docker/swarm'
     : up.length > 0
       ? `If the others cannot come back, run recoverCluster on ${up.length > 1 ? 'one of ' : ''}${formatNames(up)}: the cluster starts over with one manager and keeps its services`
-      : 'Nothing can be recovered without a manager that is up';
+      : allLostRemedy;
   return { cause: `${lost}: ${steps}`, remedy: next };
 };
 
@@ -237,7 +241,7 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
     case 'QUORUM_LOST':
       return lostQuorum();
     case 'UNREACHABLE':
-      return { cause: describeUnreachable(managers) };
+      return { cause: describeUnreachable(managers), ...(areAllLost(managers) && { remedy: allLostRemedy }) };
     default: {
       const former = listFormerManagers(cluster, hosts);
       if (former.length > 0) return adviseOnFormerManagers(former);

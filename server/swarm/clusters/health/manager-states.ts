@@ -63,3 +63,7 @@ export const listFormerManagers = (cluster: Cluster, hosts: Hosts): ObservedMana
 /** Whether the manager can return without data loss: its engine at most needs to be started or unlocked. */
 export const isRecoverable = ({ state }: ObservedManager): boolean =>
   state === 'UP' || state === 'ENGINE_DOWN' || state === 'LOCKED';
+
+/** Whether no manager is known to run, or to wait only for its unlock key. */
+export const areAllLost = (managers: readonly ObservedManager[]): boolean =>
+  managers.length > 0 && managers.every(({ state }) => state !== 'UP' && state !== 'LOCKED');

@@ -7,8 +7,9 @@ import { dependsOn } from '../../../graphql/projection.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
 import { isInStacks } from '../../clusters/object-rules/stack-scope.ts';
+import type { SwarmState } from '../state.ts';
 import { ServiceModeEnum } from './enums.ts';
-import { ServiceConnection, ServiceRef, type ServiceView } from './swarm-service.ts';
+import { listStaleServices, ServiceConnection, ServiceRef, type ServiceView } from './swarm-service.ts';
 
 const ServiceLabelFilterInput = builder.inputType('ServiceLabelFilter', {
   description: 'Matches a service label by its key, and optionally its value.',
@@ -47,18 +48,19 @@ export const matchesServiceFilter = (
 
 const cacheNote =
   'Answered from memory, which follows the cluster. While the managers cannot be read, it fails unless you set `allowStale`. Codes: CLUSTER_UNREACHABLE, NO_SUITABLE_MANAGER, NOT_ALLOWED (the agent does not allow services), and the engine’s.';
-const allowStale = 'Answer with what was seen last if the managers cannot be read. `stale` says so.';
+export const allowStaleDescription =
+  'Answer with what was seen last if the managers cannot be read, also after a restart of the server. `stale` says so.';
 
-/**
- * Checks whether the in-memory state can be used: it is current, or the caller accepts stale data and some
- * exists.
- */
-const canServeFromCache = (
-  { state, services }: Context,
+/** Returns the stale result from memory at once. After a restart, the managers are tried before the database. */
+const readAllowingStale = <Result>(
+  { state, lastKnown }: Context,
   clusterId: string,
-  acceptsStale: boolean | null | undefined,
-): boolean =>
-  services.isCurrent(clusterId) || (acceptsStale === true && state.readAt(clusterId).services !== null);
+  readLive: () => Promise<Result>,
+  readStale: (known: SwarmState) => Result | Promise<Result>,
+): Result | Promise<Result> =>
+  state.readAt(clusterId).services === null
+    ? lastKnown.readWithFallback(clusterId, readLive, readStale)
+    : readStale(state);
 
 const canSeeService = ({ principals, requester }: Context, service: Pick<ServiceView, 'labels'>): boolean =>
   isInStacks(principals.getStackScope(requester.actor), service);
@@ -80,25 +82,28 @@ builder.queryFields((t) => ({
       cluster: t.arg.id({ required: true }),
       filter: t.arg({ type: ServiceFilterInput }),
       ...pageArgs(t.arg),
-      allowStale: t.arg.boolean({ description: allowStale }),
+      allowStale: t.arg.boolean({ description: allowStaleDescription }),
     },
     resolve: (_, { cluster, filter, allowStale, ...page }, context) => {
       const clusterId = findVisibleClusterId(context, String(cluster));
       if (clusterId === null) return null;
       const { state, services, clock } = context;
-      const toPage = (all: readonly ServiceView[], observedAt: Date | null) => {
+      const toPage = (all: readonly ServiceView[], observedAt: Date | null, isStale = false) => {
         const found = all.filter(
           (service) => matchesServiceFilter(filter, service) && canSeeService(context, service),
         );
-        return { ...paginateSorted(found, byName, page), clusterId, observedAt };
+        return { ...paginateSorted(found, byName, page), clusterId, observedAt, isStale };
       };
-      if (canServeFromCache(context, clusterId, allowStale))
+      if (services.isCurrent(clusterId))
         return toPage(state.services(clusterId), state.readAt(clusterId).services);
-      return services.all(clusterId).then((all) =>
+      const readLive = async () =>
         toPage(
-          sortedBy(all, byName).map((service) => ({ ...service, clusterId })),
+          sortedBy(await services.all(clusterId), byName).map((service) => ({ ...service, clusterId })),
           clock.now(),
-        ),
+        );
+      if (!allowStale) return readLive();
+      return readAllowingStale(context, clusterId, readLive, (known) =>
+        toPage(listStaleServices(known, clusterId), known.readAt(clusterId).services, true),
       );
     },
   }),
@@ -113,16 +118,28 @@ builder.queryFields((t) => ({
     args: {
       id: t.arg.id({ required: true }),
       cluster: t.arg.id({ required: true }),
-      allowStale: t.arg.boolean({ description: allowStale }),
+      allowStale: t.arg.boolean({ description: allowStaleDescription }),
     },
     resolve: async (_, { id, cluster, allowStale }, context) => {
       const clusterId = findVisibleClusterId(context, String(cluster));
       if (clusterId === null) return null;
-      const useCache = canServeFromCache(context, clusterId, allowStale);
-      const cached = useCache ? context.state.service(clusterId, String(id)) : null;
+      const { services, state } = context;
+      const readLive = async (): Promise<ServiceView | null> => {
+        const found = await services.one(clusterId, String(id));
+        return found && { ...found.service, clusterId };
+      };
       // A service that is not in the cache may have been created a moment ago.
-      const found = cached ?? (await context.services.one(clusterId, String(id)))?.service;
-      return found && canSeeService(context, found) ? { ...found, clusterId } : null;
+      const find = (): ServiceView | Promise<ServiceView | null> | null => {
+        if (services.isCurrent(clusterId)) return state.service(clusterId, String(id)) ?? readLive();
+        if (!allowStale) return readLive();
+        return readAllowingStale<ServiceView | null>(context, clusterId, readLive, (staleState) => {
+          const cached = staleState.service(clusterId, String(id));
+          // The error must not tell a key for stacks which other services exist.
+          return cached && canSeeService(context, cached) ? { ...cached, staleState } : readLive();
+        });
+      };
+      const found = await find();
+      return found && canSeeService(context, found) ? found : null;
     },
   }),
 }));

@@ -6,11 +6,16 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import { LabelRef } from '../../nodes/schema/node.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
 import type { Task } from '../../nodes/tasks.ts';
-import type { CachedService } from '../state.ts';
+import { toInspectOutput } from '../read.ts';
+import type { CachedService, SwarmState } from '../state.ts';
 import { getEnvName, type Service } from '../swarm-service.ts';
 import { ServiceModeEnum } from './enums.ts';
 
-export type ServiceView = CachedService;
+/** `staleState` is the state that a service was taken from because the caller accepts stale data. */
+export type ServiceView = CachedService & { staleState?: SwarmState };
+
+export const listStaleServices = (staleState: SwarmState, clusterId: string): ServiceView[] =>
+  staleState.services(clusterId).map((service) => ({ ...service, staleState }));
 
 const nullable = { nullable: true } as const;
 type ServiceField<Name extends keyof Service> = NonNullable<Service[Name]>;
@@ -212,12 +217,12 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
     runningTasks: t.int({
       nullable: true,
       description: 'Without tasks on nodes that are down, which Docker counts as running.',
-      resolve: ({ clusterId, id, runningTasks }, _, { clusters, state }) => {
+      resolve: ({ clusterId, id, runningTasks, staleState }, _, { clusters, state }) => {
         const down = getDownNodeIds(clusters.find(clusterId));
         if (!runningTasks || down.size === 0) return runningTasks;
         const isLost = ({ state: taskState, nodeId }: Task) =>
           taskState === 'RUNNING' && nodeId !== null && down.has(nodeId);
-        return Math.max(0, runningTasks - state.tasks(clusterId, id).filter(isLost).length);
+        return Math.max(0, runningTasks - (staleState ?? state).tasks(clusterId, id).filter(isLost).length);
       },
     }),
     completedTasks: t.exposeInt('completedTasks', {
@@ -237,10 +242,17 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
       type: 'JSON',
       nullable: true,
       description:
-        'The service as `docker service inspect` prints it, read live. Without the permission service:write, environment variables and options of drivers have no values. Null if it is gone.',
+        'The service as `docker service inspect` prints it, read live unless it is stale. Without the permission service:write, environment variables and options of drivers have no values. Null if it is gone.',
       extensions: { cost: 500 },
-      resolve: ({ clusterId, id }, _, { services, principals, requester }) =>
-        services.docker(clusterId, id, principals.authorize(requester.actor, 'service:write', clusterId)),
+      resolve: ({ clusterId, id, staleState }, _, { services, lastKnown, principals, requester }) => {
+        const withValues = principals.authorize(requester.actor, 'service:write', clusterId);
+        const readLive = () => services.docker(clusterId, id, withValues);
+        if (!staleState) return readLive();
+        return lastKnown.readWithFallback(clusterId, readLive, async () => {
+          const [raw] = await lastKnown.readEngineServices(clusterId, [id]);
+          return raw ? toInspectOutput(raw, withValues) : readLive();
+        });
+      },
     }),
     version: t.exposeInt('version', { description: 'Docker’s Version.Index.' }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
@@ -251,19 +263,21 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
       description:
         'Tasks that Docker still lists, newest first. Null, with an error, if they are not known yet and cannot be read.',
       extensions: { cost: 500 },
-      resolve: ({ clusterId, id }, _, { services, state }) => {
-        if (state.knowsTasks(clusterId, id)) return sortNewestFirst(state.tasks(clusterId, id));
+      resolve: ({ clusterId, id, staleState }, _, { services, state }) => {
+        const known = staleState ?? state;
+        if (known.knowsTasks(clusterId, id)) return sortNewestFirst(known.tasks(clusterId, id));
         return services.one(clusterId, id).then((found) => sortNewestFirst(found?.tasks ?? []));
       },
     }),
     stale: t.boolean({
       description: 'The last read of the services failed, so this may be out of date.',
-      resolve: ({ clusterId }, _, { services }) => !services.isCurrent(clusterId),
+      resolve: ({ clusterId, staleState }, _, { services }) =>
+        staleState !== undefined || !services.isCurrent(clusterId),
     }),
   }),
 });
 
-type ServicePageMeta = { clusterId: string; observedAt: Date | null };
+type ServicePageMeta = { clusterId: string; observedAt: Date | null; isStale: boolean };
 export const ServiceConnection = builder.connectionObject(
   {
     type: ServiceRef,
@@ -280,8 +294,10 @@ export const ServiceConnection = builder.connectionObject(
       }),
       stale: t.boolean({
         description: 'The last read of the services failed, so the list may be out of date.',
-        resolve: (page, _, { services }) =>
-          !services.isCurrent((page as unknown as ServicePageMeta).clusterId),
+        resolve: (page, _, { services }) => {
+          const { clusterId, isStale } = page as unknown as ServicePageMeta;
+          return isStale || !services.isCurrent(clusterId);
+        },
       }),
     }),
   },

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { detectClusterProblems } from '../../../../server/features/problems/detect-clusters.ts';
 import { detectContainerProblems } from '../../../../server/features/problems/detect-containers.ts';
+import { createDiskDetector } from '../../../../server/features/problems/detect-disks.ts';
 import { detectHostProblems, detectNodeProblems } from '../../../../server/features/problems/detect-hosts.ts';
 import { detectServiceProblems } from '../../../../server/features/problems/detect-services.ts';
 import type { Finding } from '../../../../server/features/problems/problem.ts';
@@ -11,6 +12,7 @@ import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cl
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { Service } from '../../../../server/swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../../server/swarm/services/task-explainer.ts';
+import { createClock } from '../../../../shared/clock.ts';
 
 const now = new Date('2026-12-19T03:12:00Z');
 const ago = (seconds: number): string => new Date(now.getTime() - seconds * 1_000).toISOString();
@@ -315,10 +317,19 @@ it('hosts: agents, engines, certificates, clocks, disks', () => {
   expect(facts(host({ report: { swarm: expired } }))).toEqual([
     ['SWARM_ERROR', 'ERROR', 'the certificate of w has expired'],
   ]);
-  expect(facts(host({}), usage({ diskUsedBytes: 84, diskTotalBytes: 100 }))).toEqual([]);
-  expect(facts(host({}), usage({ diskUsedBytes: 96, diskTotalBytes: 100 }))).toEqual([
-    ['DISK_FULL', 'ERROR', 'the disk of w is nearly full'],
-  ]);
+  const detectDisk = (diskUsedBytes: number) =>
+    createDiskDetector({
+      diagnoseDisk: () => new Promise(() => undefined),
+      usage: {
+        getHostUsage: () => ({ diskUsedBytes, diskTotalBytes: 100 }) as never,
+        getHostTasks: () => new Map(),
+      },
+      wake: () => undefined,
+      clock: createClock(),
+      log: {} as never,
+    }).detect(host({}));
+  expect(detectDisk(84)).toEqual([]);
+  expect(shown(detectDisk(96))).toEqual([['DISK_FULL', 'ERROR', 'the disk of w is nearly full']]);
   expect(facts(host({}), usage({ memoryUsedBytes: 90, memoryTotalBytes: 100 }))).toEqual([
     ['MEMORY_FULL', 'WARNING', 'the memory of w is nearly full'],
   ]);

@@ -1,0 +1,31 @@
+// Formats the ways out for a cluster that has lost all managers.
+import type { ClusterAdviceQuery } from './generated/documents.ts';
+import { formatTimeAgo } from './print.ts';
+import { toSingleLine } from './printable.ts';
+
+type RecoveryPlan = NonNullable<NonNullable<ClusterAdviceQuery['cluster']>['recoveryPlan']>;
+
+const formatSteps = (heading: string, steps: RecoveryPlan['restoreSteps']): string[] =>
+  steps.length === 0
+    ? []
+    : [
+        '',
+        heading,
+        ...steps.flatMap(({ text, command }, index) => [
+          `  ${index + 1}. ${toSingleLine(text)}${command === null ? '.' : ':'}`,
+          ...(command === null ? [] : [`       ${command}`]),
+        ]),
+      ];
+
+export const formatRecoveryPlan = (plan: RecoveryPlan): string => {
+  const { observedAt, exportSteps, restoreSteps, rebuildSteps, losses } = plan;
+  return [
+    ...(observedAt === null
+      ? ['', 'Skep does not know the services of this cluster, so it cannot export them.']
+      : formatSteps(`First save what is known (last read: ${formatTimeAgo(observedAt)}):`, exportSteps)),
+    ...formatSteps('If you have a copy of /var/lib/docker/swarm, restore it:', restoreSteps),
+    ...formatSteps(`${restoreSteps.length > 0 ? 'Otherwise' : 'You can'} move to a new swarm:`, rebuildSteps),
+    ...(losses.length > 0 ? ['', 'What cannot be restored in a new swarm:'] : []),
+    ...losses.map(({ text, names }) => `  ${text}: ${toSingleLine(names.join(', '))}`),
+  ].join('\n');
+};

@@ -1,0 +1,140 @@
+// Detects disks that are nearly full. Only such a disk is measured, to name what fills it.
+import { sh } from '../../../shared/shell-quote.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
+import { nextStep } from '../../operations/next-step.ts';
+import { Failure } from '../../platform/failure.ts';
+import type { Platform } from '../../platform/platform.ts';
+import { type DiskDiagnosis, type DiskSpace, minFreeBytes } from '../usage/diagnose-disk.ts';
+import type { Usage } from '../usage/usage.ts';
+import type { Finding } from './problem.ts';
+
+export type DiagnoseDisk = (host: Host, space: DiskSpace) => Promise<DiskDiagnosis>;
+
+const nearlyFullRatio = 0.85;
+const fullRatio = 0.95;
+const warningGraceMs = 60_000;
+/** A shorter grace period for a disk that will soon reject writes. */
+const errorGraceMs = 10_000;
+/** A problem waits this long for its cause, because its notification is sent only once. */
+const diagnosisGraceMs = 60_000;
+/** A disk is measured again when its use has changed by this fraction, or after `maxAgeMs`. */
+const changeRatio = 0.02;
+const maxAgeMs = 3_600_000;
+const retryMs = 300_000;
+/** The pause after a measurement, as a multiple of its duration. */
+const restFactor = 10;
+
+type HostTasks = ReturnType<Usage['getHostTasks']>;
+type Measurement = {
+  diagnosis: DiskDiagnosis | null;
+  space: DiskSpace;
+  /** The tasks that ran when it started. */
+  tasks: HostTasks;
+  isRunning: boolean;
+  restUntilMs: number;
+  expiresAtMs: number;
+};
+
+const getRatio = (used: number | null, total: number | null): number => (used && total ? used / total : 0);
+
+const toFinding = (
+  host: Host,
+  resource: string,
+  ratio: number,
+  diagnosis: Pick<Finding, 'cause' | 'next'>,
+): Finding => ({
+  kind: 'DISK_FULL',
+  severity: ratio >= fullRatio ? 'ERROR' : 'WARNING',
+  clusterId: getHostClusterId(host),
+  subject: { kind: 'HOST', id: host.id, name: host.name },
+  what: `the ${resource} of ${host.name} is nearly full`,
+  since: null,
+  ...diagnosis,
+  graceMs: ratio >= fullRatio ? errorGraceMs : warningGraceMs,
+});
+
+/** The threshold is reported instead of the exact value, so that the problem does not change with every reading. */
+const formatLevel = (ratio: number): string =>
+  `more than ${Math.floor(100 * (ratio >= fullRatio ? fullRatio : nearlyFullRatio))} % of it is in use`;
+
+/** @param wake is called when a measurement has ended. */
+export const createDiskDetector = ({
+  diagnoseDisk,
+  usage: usageByHost,
+  wake,
+  clock,
+  log,
+}: Pick<Platform, 'clock' | 'log'> & {
+  diagnoseDisk: DiagnoseDisk;
+  usage: Pick<Usage, 'getHostUsage' | 'getHostTasks'>;
+  wake: () => void;
+}) => {
+  const measurements = new Map<string, Measurement>();
+
+  const isOutdated = (last: Measurement, { usedBytes, freeBytes }: DiskSpace, tasks: HostTasks): boolean =>
+    // The log of a task that has ended is removed in another way.
+    [...last.tasks].some(
+      ([id, { serviceName }]) => last.diagnosis?.services?.includes(serviceName) && !tasks.has(id),
+    ) ||
+    clock.monotonicMs() >= last.expiresAtMs ||
+    Math.abs(usedBytes - last.space.usedBytes) > changeRatio * (usedBytes + freeBytes) ||
+    freeBytes < minFreeBytes !== last.space.freeBytes < minFreeBytes;
+
+  const measure = async (host: Host, measurement: Measurement): Promise<void> => {
+    const startMs = clock.monotonicMs();
+    measurement.diagnosis = await diagnoseDisk(host, measurement.space).catch((error: unknown) => {
+      if (!(error instanceof Failure)) log.error({ err: error, host: host.id }, 'a disk was not measured');
+      return null;
+    });
+    const endMs = clock.monotonicMs();
+    measurement.isRunning = false;
+    measurement.restUntilMs = endMs + restFactor * (endMs - startMs);
+    measurement.expiresAtMs = endMs + (measurement.diagnosis ? maxAgeMs : retryMs);
+    wake();
+  };
+
+  const getMeasurement = (host: Host, space: DiskSpace): Measurement => {
+    const last = measurements.get(host.id);
+    const tasks = usageByHost.getHostTasks(host.id);
+    if (last && (last.isRunning || clock.monotonicMs() < last.restUntilMs || !isOutdated(last, space, tasks)))
+      return last;
+    const next = {
+      diagnosis: last?.diagnosis ?? null,
+      space,
+      tasks,
+      isRunning: true,
+      restUntilMs: 0,
+      expiresAtMs: 0,
+    };
+    measurements.set(host.id, next);
+    void measure(host, next);
+    return next;
+  };
+
+  return {
+    detect: (host: Host): Finding[] => {
+      const usage = usageByHost.getHostUsage(host.id);
+      if (!usage || host.status !== 'CONNECTED' || !host.report?.swarm) return [];
+      const { name } = host;
+      const [usedBytes, totalBytes] = [usage.diskUsedBytes ?? 0, usage.diskTotalBytes ?? 0];
+      const ratio = getRatio(usedBytes, totalBytes);
+      if (ratio < nearlyFullRatio) {
+        // A disk that hovers around the threshold must not be measured at each crossing.
+        if (ratio < nearlyFullRatio - changeRatio) measurements.delete(host.id);
+        const inodeRatio = getRatio(usage.inodesUsed, usage.inodesTotal);
+        if (inodeRatio < nearlyFullRatio) return [];
+        const next = nextStep(`Free space on ${name}`, sh`skep host prune ${name}`);
+        return [toFinding(host, 'inode table', inodeRatio, { cause: formatLevel(inodeRatio), next })];
+      }
+      const excessBytes = usedBytes - nearlyFullRatio * totalBytes;
+      const space = { usedBytes, freeBytes: totalBytes - usedBytes, excessBytes };
+      const { diagnosis, isRunning } = getMeasurement(host, space);
+      const finding = toFinding(host, 'disk', ratio, {
+        cause: diagnosis ? `${diagnosis.cause}; ${formatLevel(ratio)}` : formatLevel(ratio),
+        next: diagnosis?.next ?? nextStep('See what uses it', sh`skep host df ${name}`),
+      });
+      return [isRunning && !diagnosis ? { ...finding, graceMs: diagnosisGraceMs } : finding];
+    },
+    forget: (hostId: string): void => void measurements.delete(hostId),
+  };
+};

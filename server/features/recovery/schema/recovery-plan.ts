@@ -1,0 +1,52 @@
+// Adds `Cluster.recoveryPlan`.
+import { builder } from '../../../graphql/builder.ts';
+import { NextStepRef } from '../../../operations/schema/next-step.ts';
+import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
+import { type Loss, lossKinds } from '../losses.ts';
+import { planRecovery, type RecoveryPlan } from '../recovery-plan.ts';
+
+const LossKindEnum = builder.enumType('RecoveryLossKind', {
+  description: 'A kind of thing that exported stacks do not bring back.',
+  values: Object.keys(lossKinds) as Loss['kind'][],
+});
+const LossRef = builder.objectRef<Loss>('RecoveryLoss').implement({
+  description: 'Things of one kind that a new swarm does not get from the exported stacks.',
+  fields: (t) => ({
+    kind: t.expose('kind', { type: LossKindEnum }),
+    text: t.string({ description: 'For people.', resolve: ({ kind }) => lossKinds[kind] }),
+    names: t.exposeStringList('names'),
+  }),
+});
+const RecoveryPlanRef = builder.objectRef<RecoveryPlan>('RecoveryPlan').implement({
+  description:
+    'The two ways out if no manager comes back. The steps are for people; their wording can change.',
+  fields: (t) => ({
+    observedAt: t.expose('observedAt', {
+      type: 'DateTime',
+      nullable: true,
+      description: 'When the services were last read. Null: they are not known.',
+    }),
+    exportSteps: t.expose('exportSteps', { type: [NextStepRef], description: 'Come first in both ways.' }),
+    restoreSteps: t.expose('restoreSteps', {
+      type: [NextStepRef],
+      description: 'Restore a copy of the swarm’s state. Empty if that cannot help.',
+    }),
+    rebuildSteps: t.expose('rebuildSteps', { type: [NextStepRef], description: 'Move to a new swarm.' }),
+    losses: t.expose('losses', { type: [LossRef] }),
+  }),
+});
+
+builder.objectField(ClusterRef, 'recoveryPlan', (t) =>
+  t.field({
+    type: RecoveryPlanRef,
+    nullable: true,
+    description: 'Null unless no manager is up, or the only one has lost its address.',
+    extensions: { cost: 500 },
+    resolve: (cluster, _, context) =>
+      planRecovery(
+        context,
+        cluster,
+        context.principals.authorize(context.requester.actor, 'config:reveal', cluster.id),
+      ),
+  }),
+);

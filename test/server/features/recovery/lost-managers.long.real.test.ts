@@ -1,0 +1,184 @@
+// Destroys the only manager twice: the first time the swarm is restored from a copy, the second time its stack
+// moves to a new swarm. Then a node stays down until its certificate is at risk.
+import { copyFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { LabHost } from '../../../../lab/host.ts';
+import { at } from '../../../support/at.ts';
+import { readShellBlocks } from '../../../support/doc-commands.ts';
+import { docker, listNodes } from '../../../support/docker.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
+import {
+  configContent,
+  deployShop,
+  envValue,
+  pasteOrFail,
+  readAdvice,
+  secretValue,
+  useOperatorKey,
+} from '../../../support/lost-managers.ts';
+import { createManualShell, type ManualShell } from '../../../support/manual-shell.ts';
+import { createService } from '../../../support/services.ts';
+import { type Member, type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+import { listProblems, waitForProblem, waitForProblemToEnd } from '../../../support/wait-for-problem.ts';
+
+const [backUp = '', restore = ''] = readShellBlocks('docs/operating.md', '## All managers are lost');
+
+/** Lab hosts have no systemd, so the lab stops and starts their engines. */
+const runAsRoot = async (host: LabHost, lines: string): Promise<void> => {
+  for (const line of lines.trim().split('\n'))
+    if (line === 'systemctl stop docker.socket docker') await host.stop();
+    else if (line === 'systemctl start docker') await host.start();
+    else await host.exec?.(['bash', '-ec', `cd /tmp\n${line}`]);
+};
+
+describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLabel}`, () => {
+  const env: NodeJS.ProcessEnv = {};
+  let system: System;
+  let shell: ManualShell;
+  let manager: Member;
+  let workers: LabHost[];
+  const paste = (command: string): Promise<string> => pasteOrFail(shell, command);
+  const listContainers = async (): Promise<string[]> =>
+    (await Promise.all(workers.map((host) => docker(host, 'ps', '-q', '--filter', 'name=shop_web')))).map(
+      (id) => id.trim(),
+    );
+  const waitUntilHealthy = (): Promise<unknown> =>
+    until(
+      async () => {
+        expect(
+          (await listProblems(system)).filter(
+            ({ severity, kind }) => severity !== 'NOTE' && kind !== 'MEMORY_FULL',
+          ),
+        ).toEqual([]);
+        expect(await paste('skep service ls')).toMatch(/^ID.*shop_web +replicated +2\/2/s);
+        return true;
+      },
+      'the cluster is healthy',
+      120_000,
+    );
+  const destroyManager = async (): Promise<void> => {
+    await manager.host.down();
+    rmSync(manager.agent.stateDir, { recursive: true });
+  };
+
+  beforeAll(async () => {
+    system = await startSystem({ engines, env });
+    manager = at(system.members, 0);
+    workers = system.members.slice(1).map(({ host }) => host);
+    await Promise.all(system.members.map(({ host }) => host.importImage?.()));
+    await system.formSwarm();
+    shell = createManualShell(system);
+    await deployShop(shell);
+    await createService(manager.host, {
+      name: 'single',
+      template: { Placement: { Constraints: ['node.role==worker'] } },
+    });
+    await runAsRoot(manager.host, backUp);
+    copyFileSync(`${manager.host.files?.()}/tmp/swarm.tar.gz`, join(system.dir, 'swarm.tar.gz'));
+    await until(() => paste('skep node update --label-add zone=late web-2'), 'the manager is back', 90_000);
+    await waitUntilHealthy();
+    await paste('skep service update --label-add late=yes single');
+  }, 400_000);
+  afterAll(() => system?.stop());
+
+  it('shows the last known state and the logs, also after a restart of the server', async () => {
+    await destroyManager();
+    const { cause } = await waitForProblem(system, 'CLUSTER_UNREACHABLE');
+    expect(cause).toContain('0 of 1 managers are up');
+    for (const isRestarted of [false, true]) {
+      if (isRestarted) {
+        await system.server.stop();
+        await system.server.start();
+      }
+      expect(await paste('skep service ls')).toMatch(/last known state.*shop_web +replicated +2\/2/s);
+      expect(await paste('skep stack ls')).toMatch(/last known state.*shop +1/s);
+      expect(await paste('skep service inspect single')).toMatch(/last known state.*"late": "yes"/s);
+      expect(
+        (await paste('skep service logs shop_web')).match(/hello from web/g)?.length,
+      ).toBeGreaterThanOrEqual(2);
+    }
+  });
+
+  it('restores the swarm from the copy', async () => {
+    const { nextStep } = await waitForProblem(system, 'CLUSTER_UNREACHABLE');
+    const { output, findCommand } = await readAdvice(shell, nextStep.command);
+    expect(output).toContain(`${manager.host.address} for ${manager.host.hostname}`);
+    expect(findCommand('swarm.tar.gz').split(' && ')).toEqual(restore.trim().split('\n'));
+
+    const host = await system.machines.addHost();
+    expect(host.address).toBe(manager.host.address);
+    copyFileSync(join(system.dir, 'swarm.tar.gz'), `${host.files?.()}/tmp/swarm.tar.gz`);
+    await runAsRoot(host, restore);
+    await paste(findCommand('host forget'));
+    manager = await system.enrol(host);
+    await waitForProblemToEnd(system, 'CLUSTER_UNREACHABLE');
+    await waitUntilHealthy();
+    expect((await listNodes(host)).map(({ Status }) => Status.State)).toEqual(['ready', 'ready', 'ready']);
+
+    // What changed after the copy is gone, and Skep does not claim otherwise.
+    expect(await paste('skep service inspect single')).not.toContain('"late"');
+    expect(
+      JSON.stringify(await system.graphql('{ nodes { edges { node { labels { value } } } } }')),
+    ).not.toContain('late');
+    await until(async () => {
+      const { service } = await system.graphql(
+        '{ service(cluster: "test", id: "single") { history(first: 1) { action changes { path new } } } }',
+      );
+      expect(service.history).toEqual([
+        {
+          action: 'serviceChanged',
+          changes: [expect.objectContaining({ path: expect.stringContaining('labels') })],
+        },
+      ]);
+      return true;
+    }, 'the audit log has the change that the restore made');
+  }, 400_000);
+
+  it('moves the stack to a new swarm', async () => {
+    await paste('skep node update --label-add zone=restored web-2');
+    await paste('skep service update --env-add ADDED=later shop_web');
+    await destroyManager();
+    const { nextStep } = await waitForProblem(system, 'CLUSTER_UNREACHABLE');
+    const useKey = await useOperatorKey(system, ['config:reveal']);
+    const { output, findCommand } = await readAdvice(shell, `${useKey} ${nextStep.command}`);
+    expect(output).toMatch(/Values of secrets.*: shop_token$/m);
+    expect(output).toMatch(/Services that no exported stack has: single$/m);
+    expect(output).toContain('zone=restored');
+    await paste(`${useKey} ${findCommand('stack export')}`);
+    await paste(findCommand('service inspect'));
+    const containers = await listContainers();
+    const index = containers.findIndex(Boolean);
+    const [container = ''] = at(containers, index).split('\n');
+    const readSecret = findCommand('docker exec').replace('CONTAINER', container).replace('NAME', 'token');
+    shell.save('rescued', (await at(workers, index).exec?.(['sh', '-c', readSecret])) ?? '');
+
+    for (const text of ['cluster dissolve', 'swarm init', 'swarm join']) await paste(findCommand(text));
+    await paste(findCommand('secret create').replace('NAME FILE', 'shop_token rescued'));
+    await paste(findCommand('stack deploy'));
+    const [moved = ''] = at(await listContainers(), 1).split('\n');
+    const script = 'echo "$PASSWORD $ADDED"; cat /settings /run/secrets/token';
+    expect(await docker(at(workers, 1), 'exec', moved, 'sh', '-c', script)).toBe(
+      `${envValue} later\n${configContent}${secretValue}`,
+    );
+    await waitForProblemToEnd(system, 'CLUSTER_UNREACHABLE');
+  }, 400_000);
+
+  it('warns before the certificate of a node that stays down expires', async () => {
+    await paste('skep stack rm shop && skep swarm update --cert-expiry 1h');
+    const down = at(workers, 1);
+    await down.powerOff();
+    await waitForProblem(system, 'NODE_DOWN');
+    expect((await listProblems(system)).map(({ kind }) => kind)).not.toContain('NODE_CERTIFICATE_EXPIRES');
+    await system.server.stop();
+    // This clock is seven minutes ahead.
+    env.SKEP_CLOCK_SPEED = `2@${Date.now() - 7 * 60_000}`;
+    await system.server.start();
+    const { what, nextStep } = await waitForProblem(system, 'NODE_CERTIFICATE_EXPIRES');
+    expect(what).toBe(`the certificate of ${down.hostname} expires while it is down`);
+    await paste(nextStep.command);
+    await waitForProblemToEnd(system, 'NODE_CERTIFICATE_EXPIRES');
+    expect(await listNodes(at(workers, 0))).toHaveLength(1);
+  }, 400_000);
+});

@@ -1,0 +1,43 @@
+// Waits for a problem to start or end.
+import type { GraphQLRequester } from '../../lab/client.ts';
+import { until } from './until.ts';
+
+export type ListedProblem = {
+  kind: string;
+  severity: string;
+  what: string;
+  cause: string;
+  nextStep: { text: string; command: string };
+};
+type Server = { graphql: (query: string) => ReturnType<GraphQLRequester> };
+
+export const listProblems = async ({ graphql }: Server): Promise<ListedProblem[]> =>
+  (await graphql('{ problems { kind severity what cause nextStep { text command } } }')).problems;
+
+/** @param matches by default, the first version of the problem is returned, as a notification would have it. */
+export const waitForProblem = (
+  server: Server,
+  kind: string,
+  matches: (problem: ListedProblem) => boolean = () => true,
+): Promise<ListedProblem> =>
+  until(
+    async () => {
+      const problems = await listProblems(server);
+      const found = problems.find((problem) => problem.kind === kind && matches(problem));
+      if (!found) throw new Error(JSON.stringify(problems));
+      return found;
+    },
+    `there is a problem ${kind}`,
+    120_000,
+  );
+
+export const waitForProblemToEnd = (server: Server, kind: string): Promise<unknown> =>
+  until(
+    async () => {
+      const found = (await listProblems(server)).find((problem) => problem.kind === kind);
+      if (found) throw new Error(JSON.stringify(found));
+      return true;
+    },
+    `the problem ${kind} has ended`,
+    90_000,
+  );
