@@ -146,6 +146,7 @@ export const wireApi = ({
       clusters,
       services,
       state,
+      lastKnown: swarm.lastKnown,
       recordAccess,
       clock,
     }),

@@ -1,5 +1,4 @@
 // Waits for a problem to start or end.
-import type { GraphQLRequester } from '../../lab/client.ts';
 import { until } from './until.ts';
 
 export type ListedProblem = {
@@ -9,7 +8,7 @@ export type ListedProblem = {
   cause: string;
   nextStep: { text: string; command: string };
 };
-type Server = { graphql: (query: string) => ReturnType<GraphQLRequester> };
+type Server = { graphql: (query: string) => Promise<Record<string, any>> };
 
 export const listProblems = async ({ graphql }: Server): Promise<ListedProblem[]> =>
   (await graphql('{ problems { kind severity what cause nextStep { text command } } }')).problems;

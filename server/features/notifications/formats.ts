@@ -117,14 +117,12 @@ const toJson = (notification: Notification, at: Date, consoleUrl: string) => {
         nextStep: toStep(found.problem.next),
         alternativeStep: found.problem.alternative ? toStep(found.problem.alternative) : null,
         symptomCount: found.symptoms.length,
-        symptoms: found.symptoms
-          .slice(0, maxJsonSymptoms)
-          .map(({ subject, severity, what, summary }) => ({
-            subject,
-            severity,
-            what,
-            summary: summary ?? null,
-          })),
+        symptoms: found.symptoms.slice(0, maxJsonSymptoms).map(({ subject, severity, what, summary }) => ({
+          subject,
+          severity,
+          what,
+          summary: summary ?? null,
+        })),
       },
       url: getConsoleLink(notification, consoleUrl),
     },

@@ -60,7 +60,7 @@ export const createLastKnown = async (deps: SaveDeps) => {
     },
     /** Returns services as the engine last did. It checks no permission. */
     readEngineServices: async (clusterId: string, ids: readonly string[]): Promise<AnnotatedService[]> => {
-      const unsaved = ids.flatMap((id) => findUnsaved(clusterId, id) ?? []);
+      const unsaved = ids.map((id) => findUnsaved(clusterId, id)).filter((service) => !!service);
       const keys = ids.filter((id) => !findUnsaved(clusterId, id)).map(toServiceKey);
       const stored = await readContents<AnnotatedService>(deps, clusterId, keys);
       return [...unsaved, ...stored.map(({ content }) => content)];
