@@ -55,10 +55,17 @@ const unsupported = new Error('not supported by compiled queries');
 const bailOut = (): never => {
   throw unsupported;
 };
-/** Engine reads are left to graphql's standard executor. If they also started here, each would run twice. */
-const toInMemoryContext = ({ services, ...context }: Context): Context => ({
+/** The standard executor runs the resolver again, so a rejection of this promise must not go unhandled. */
+const requireSync = (value: unknown): unknown => {
+  if (!(value instanceof Promise)) return value;
+  value.catch(() => undefined);
+  return bailOut();
+};
+/** Engine and database reads are left to the standard executor. If they also started here, each would run twice. */
+const toInMemoryContext = ({ services, lastKnown, ...context }: Context): Context => ({
   ...context,
   services: { ...services, all: bailOut, one: bailOut },
+  lastKnown: { ...lastKnown, readWithFallback: bailOut },
 });
 
 /** Matches the format of `Date.toISOString`. */
@@ -173,7 +180,8 @@ const compile = (
       };
     // Only permission checks need `info`, and only root fields have them.
     if (!isRoot && args.length === 0)
-      return (source, execution) => write(resolve(source, noArguments, execution.context, noInfo), execution);
+      return (source, execution) =>
+        write(requireSync(resolve(source, noArguments, execution.context, noInfo)), execution);
     const path = { prev: undefined, key, typename: parentType.name };
     const staticInfo = {
       fieldName: name,
@@ -188,7 +196,7 @@ const compile = (
     return (source, execution) => {
       const info = { ...staticInfo, rootValue: undefined, variableValues: execution.variables };
       const argumentValues = getArgumentValues(field, node, execution.variables);
-      return write(resolve(source, argumentValues, execution.context, info), execution);
+      return write(requireSync(resolve(source, argumentValues, execution.context, info)), execution);
     };
   };
 
