@@ -30,9 +30,8 @@ type Measurement = {
   space: DiskSpace;
   /** The tasks that ran when it started. */
   tasks: HostTasks;
-  isRunning: boolean;
-  restUntilMs: number;
-  expiresAtMs: number;
+  /** Null while it runs. */
+  end: { atMs: number; durationMs: number } | null;
 };
 
 const getRatio = (used: number | null, total: number | null): number => (used && total ? used / total : 0);
@@ -71,14 +70,25 @@ export const createDiskDetector = ({
 }) => {
   const measurements = new Map<string, Measurement>();
 
-  const isOutdated = (last: Measurement, { usedBytes, freeBytes }: DiskSpace, tasks: HostTasks): boolean =>
-    // The log of a task that has ended is removed in another way.
-    [...last.tasks].some(
-      ([id, { serviceName }]) => last.diagnosis?.services?.includes(serviceName) && !tasks.has(id),
-    ) ||
-    clock.monotonicMs() >= last.expiresAtMs ||
-    Math.abs(usedBytes - last.space.usedBytes) > changeRatio * (usedBytes + freeBytes) ||
-    freeBytes < minFreeBytes !== last.space.freeBytes < minFreeBytes;
+  const isDue = (last: Measurement, { usedBytes, freeBytes }: DiskSpace, tasks: HostTasks): boolean => {
+    if (last.end === null) return false;
+    const ageMs = clock.monotonicMs() - last.end.atMs;
+    const listTaskIds = (all: HostTasks): string =>
+      [...all]
+        .flatMap(([id, { serviceName }]) => (last.diagnosis?.services?.includes(serviceName) ? id : []))
+        .sort()
+        .join();
+    // These change the next step, for which a user may be waiting.
+    const isStepOutdated =
+      listTaskIds(last.tasks) !== listTaskIds(tasks) ||
+      freeBytes < minFreeBytes !== last.space.freeBytes < minFreeBytes;
+    if (isStepOutdated) return ageMs >= last.end.durationMs;
+    return (
+      ageMs >= restFactor * last.end.durationMs &&
+      (ageMs >= (last.diagnosis ? maxAgeMs : retryMs) ||
+        Math.abs(usedBytes - last.space.usedBytes) > changeRatio * (usedBytes + freeBytes))
+    );
+  };
 
   const measure = async (host: Host, measurement: Measurement): Promise<void> => {
     const startMs = clock.monotonicMs();
@@ -86,26 +96,16 @@ export const createDiskDetector = ({
       if (!(error instanceof Failure)) log.error({ err: error, host: host.id }, 'a disk was not measured');
       return null;
     });
-    const endMs = clock.monotonicMs();
-    measurement.isRunning = false;
-    measurement.restUntilMs = endMs + restFactor * (endMs - startMs);
-    measurement.expiresAtMs = endMs + (measurement.diagnosis ? maxAgeMs : retryMs);
+    const atMs = clock.monotonicMs();
+    measurement.end = { atMs, durationMs: atMs - startMs };
     wake();
   };
 
   const getMeasurement = (host: Host, space: DiskSpace): Measurement => {
     const last = measurements.get(host.id);
     const tasks = usageByHost.getHostTasks(host.id);
-    if (last && (last.isRunning || clock.monotonicMs() < last.restUntilMs || !isOutdated(last, space, tasks)))
-      return last;
-    const next = {
-      diagnosis: last?.diagnosis ?? null,
-      space,
-      tasks,
-      isRunning: true,
-      restUntilMs: 0,
-      expiresAtMs: 0,
-    };
+    if (last && !isDue(last, space, tasks)) return last;
+    const next = { diagnosis: last?.diagnosis ?? null, space, tasks, end: null };
     measurements.set(host.id, next);
     void measure(host, next);
     return next;
@@ -128,12 +128,12 @@ export const createDiskDetector = ({
       }
       const excessBytes = usedBytes - nearlyFullRatio * totalBytes;
       const space = { usedBytes, freeBytes: totalBytes - usedBytes, excessBytes };
-      const { diagnosis, isRunning } = getMeasurement(host, space);
+      const { diagnosis, end } = getMeasurement(host, space);
       const finding = toFinding(host, 'disk', ratio, {
         cause: diagnosis ? `${diagnosis.cause}; ${formatLevel(ratio)}` : formatLevel(ratio),
         next: diagnosis?.next ?? nextStep('See what uses it', sh`skep host df ${name}`),
       });
-      return [isRunning && !diagnosis ? { ...finding, graceMs: diagnosisGraceMs } : finding];
+      return [!end && !diagnosis ? { ...finding, graceMs: diagnosisGraceMs } : finding];
     },
     forget: (hostId: string): void => void measurements.delete(hostId),
   };

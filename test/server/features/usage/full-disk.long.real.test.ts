@@ -19,6 +19,7 @@ const printLines = (count: number, length: number): string =>
 
 describe.skipIf(engines.kind !== 'real' || getSystemdSkipReason() !== null)(
   `a disk, on ${enginesLabel}`,
+  { timeout: 400_000 },
   () => {
     let system: System;
     let shell: ManualShell;

@@ -54,8 +54,8 @@ describe('the logs on a disk, on simulated engines', () => {
     const { disk } = at(system.machines.world?.engines() ?? [], 0);
     disk.cacheBytes = 1_000;
     expect((await perform('pruneHosts', { hosts, logs: ['nosy'] })).failure.code).toBe('NOT_FOUND');
-    expect((await perform('pruneHosts', { hosts, logs: ['noisy'], allImages: true })).failure.code).toBe(
-      'BAD_USER_INPUT',
+    await expect(perform('pruneHosts', { hosts, logs: ['noisy'], allImages: true })).rejects.toThrow(
+      /BAD_USER_INPUT/,
     );
     for (let run = 0; run < 2; run += 1)
       expect((await perform('pruneHosts', { hosts, logs: ['noisy'] })).state).toBe('SUCCEEDED');
