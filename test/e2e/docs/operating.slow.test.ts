@@ -33,12 +33,12 @@ beforeEach(async () => {
   writeFileSync(join(dir, 'backup-passphrase'), 'for a test\n', { mode: 0o600 });
 });
 afterEach(async () => {
-  await type('systemctl stop skep-server; gpgconf --kill gpg-agent');
+  await run('systemctl stop skep-server; gpgconf --kill gpg-agent');
   rmSync(dir, { recursive: true, force: true });
 });
 
 /** A machine with a service manager of a few lines, and the folders of the page in a folder of the test. */
-const type = (text: string): Promise<{ code: number | null; told: string }> => {
+const run = (text: string): Promise<{ code: number | null; output: string }> => {
   const here = text
     .replaceAll('/var/lib/skep', data())
     .replaceAll('/root/backup-passphrase', join(dir, 'backup-passphrase'))
@@ -79,21 +79,21 @@ const type = (text: string): Promise<{ code: number | null; told: string }> => {
       env: { ...process.env, ...getReleaseClockEnv(newestRelease) },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    let told = '';
+    let output = '';
     for (const stream of [shell.stdout, shell.stderr])
       stream.setEncoding('utf8').on('data', (part: string) => {
-        told += part;
+        output += part;
       });
     shell.once('error', reject);
-    shell.once('exit', (code) => resolve({ code, told }));
+    shell.once('exit', (code) => resolve({ code, output }));
   });
 };
-const types = async (...texts: string[]): Promise<string> => {
+const runAll = async (...texts: string[]): Promise<string> => {
   let all = '';
   for (const text of texts) {
-    const { code, told } = await type(text);
-    expect(code, `${text}\n${told}`).toBe(0);
-    all += told;
+    const { code, output } = await run(text);
+    expect(code, `${text}\n${output}`).toBe(0);
+    all += output;
   }
   return all;
 };
@@ -110,56 +110,60 @@ it('upgrade and rollback', async () => {
   const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const old = program;
   program = createLaterRelease(dir, 'CREATE TABLE later (id TEXT);');
-  expect(await types(...snippets('## Upgrade'))).toContain(version);
+  expect(await runAll(...snippets('## Upgrade'))).toContain(version);
   expect(await restores()).toBe(0);
   await isWhole();
   await graphql('mutation { createEnrolment(input: { name: "lost" }) { secret } }');
   program = old;
-  await types(...snippets('### Going back'));
+  await runAll(...snippets('### Going back'));
   expect(await restores()).toBe(1);
   await isWhole();
 });
 
 it('explains what to do about a lost key or a corrupt database', async () => {
   unpackRelease(newestRelease, data());
-  await types('rm /var/lib/skep/server-key.pem', 'systemctl start skep-server', 'systemctl stop skep-server');
+  await runAll(
+    'rm /var/lib/skep/server-key.pem',
+    'systemctl start skep-server',
+    'systemctl stop skep-server',
+  );
   expect(readFileSync(join(dir, 'log'), 'utf8')).toContain('put the old file back from a backup');
-  await types('systemctl start skep-server', 'systemctl stop skep-server');
+  await runAll('systemctl start skep-server', 'systemctl stop skep-server');
   expect(readFileSync(join(dir, 'log'), 'utf8')).not.toContain('put the old file back');
   const elsewhere = `SKEP_DATABASE=postgres://skep@127.0.0.1:${await reservePort()}/skep`;
   // The server waits for that database forever, so it is stopped once it has logged the notice.
-  const { told } = await type(`
+  const { output } = await run(`
     SKEP_DATA_DIR=/var/lib/skep ${elsewhere} '${process.execPath}' '${program}' > waiting.log 2>&1 &
     until grep -qs 'is not used' waiting.log; do kill -0 $!; sleep 0.1; done
     kill $!; wait $! || true
     cat waiting.log`);
-  expect(told).toContain('skep.db is not used, because SKEP_DATABASE is set');
-  await types('dd if=/dev/zero of=/var/lib/skep/skep.db bs=4096 seek=3 count=40 conv=notrunc');
-  expect(await type('skep-server backup --data /var/lib/skep --to /backup/')).toMatchObject({
+  expect(output).toContain('skep.db is not used, because SKEP_DATABASE is set');
+  await runAll('dd if=/dev/zero of=/var/lib/skep/skep.db bs=4096 seek=3 count=40 conv=notrunc');
+  expect(await run('skep-server backup --data /var/lib/skep --to /backup/')).toMatchObject({
     code: 2,
-    told: expect.stringContaining('The database file is damaged. Stop the server and restore a backup'),
+    output: expect.stringContaining('The database file is damaged. Stop the server and restore a backup'),
   });
 });
 
 it('backup, restore and moving', async () => {
   unpackRelease(newestRelease, data());
-  await types('systemctl start skep-server');
-  const told = await types(...snippets('## Backup'));
-  expect(told).toContain('is a valid backup');
+  await runAll('systemctl start skep-server');
+  const output = await runAll(...snippets('## Backup'));
+  expect(output).toContain('is a valid backup');
   expect(readdirSync(join(dir, 'backup')).sort()).toEqual([
     expect.stringMatching(/^skep-\d{8}T\d{6}Z\.tar\.gz$/),
     'skep.tar.gz.gpg',
   ]);
-  expect(await type('skep-server backup --verify /backup/skep.tar.gz.gpg')).toMatchObject({
+  expect(await run('skep-server backup --verify /backup/skep.tar.gz.gpg')).toMatchObject({
     code: 1,
-    told: expect.stringContaining('If it is encrypted, decrypt it first: gpg --output'),
+    output: expect.stringContaining('If it is encrypted, decrypt it first: gpg --output'),
   });
-  expect(await type('skep-server backup --verify /backup')).toMatchObject({
+  expect(await run('skep-server backup --verify /backup')).toMatchObject({
     code: 2,
-    told: expect.stringContaining('is a folder; name the file in it'),
+    output: expect.stringContaining('is a folder; name the file in it'),
   });
 
-  await types(...snippets('## Restore'), 'skep-server backup --verify /backup/opened.tar.gz');
+  await runAll(...snippets('## Restore'), 'skep-server backup --verify /backup/opened.tar.gz');
   expect(await restores()).toBe(1);
   await isWhole();
   expect(readdirSync(data())).toEqual(
@@ -167,18 +171,18 @@ it('backup, restore and moving', async () => {
   );
 
   // With a real engine: test/e2e/packages/containers.real.test.ts.
-  const [taken = '', given = ''] = snippets('### In containers');
-  await types(taken);
+  const [backUp = '', restore = ''] = snippets('### In containers');
+  await runAll(backUp);
   expect(statSync(join(dir, 'backup/skep.tar.gz')).mode & 0o777).toBe(0o600);
-  await types(given);
+  await runAll(restore);
   expect(await restores()).toBe(2);
   await isWhole();
 
   const [leave = '', arrive = ''] = snippets('## Move to another machine');
-  await types(leave);
+  await runAll(leave);
   const generation = generationNow();
   rmSync(data(), { recursive: true });
-  await types(arrive);
+  await runAll(arrive);
   expect(await restores()).toBe(2);
   await isWhole();
   expect(generationNow()).toBe(generation);
