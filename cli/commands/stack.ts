@@ -261,11 +261,10 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
     addTaskFlags,
     async (session, [name = ''], options) => {
       const { id: cluster, name: clusterName } = await resolveCluster(session);
-      const found = (await session.request(StackTasksDocument, { cluster })).stacks?.find(
-        (candidate) => candidate.name === name,
-      );
+      const { stacks } = await session.request(StackTasksDocument, { cluster });
+      if (stacks?.some(({ isStale }) => isStale)) warnStale(session, clusterName);
+      const found = stacks?.find((candidate) => candidate.name === name);
       if (!found) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
-      if (found.isStale) warnStale(session, clusterName);
       const tasks = found.services.flatMap((service) => service.tasks ?? []);
       await printTasks(session, tasks, [cluster], options);
       return 'succeeded';

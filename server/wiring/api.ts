@@ -146,7 +146,6 @@ export const wireApi = ({
       clusters,
       services,
       state,
-      lastKnown: swarm.lastKnown,
       recordAccess,
       clock,
     }),

@@ -65,6 +65,7 @@ export const attachManager = async (
   server: SecureApp,
   nodeId: string,
   engineId: string,
+  allow = ['ReadCluster', 'UpdateNode'],
 ): Promise<FakeAgent> => {
   const url = `wss://127.0.0.1:${server.app.port}/agent`;
   const key = await enrolFakeAgent(url, createAgentKey(), await server.createEnrolment(), {
@@ -77,7 +78,7 @@ export const attachManager = async (
     agentVersion: '1',
     hostname: engineId,
     bootId: 'boot-1',
-    allow: ['ReadCluster', 'UpdateNode'],
+    allow,
     addresses: [],
     engine: {
       id: engineId,

@@ -43,7 +43,11 @@ export const deployShop = async (shell: ManualShell): Promise<void> => {
 
 /** Returns a shell statement that switches to a new operator key. */
 export const useOperatorKey = async ({ server }: System, permissions: string[]): Promise<string> => {
-  const input = { name: `operator-${permissions.length}`, role: 'OPERATOR', permissions };
+  const input = {
+    name: ['operator', ...permissions].join('-').replaceAll(':', '-'),
+    role: 'OPERATOR',
+    permissions,
+  };
   const { payload } = await createPerform(server.url, server.adminKey)('createApiKey', input);
   return `export SKEP_KEY=${payload.key};`;
 };

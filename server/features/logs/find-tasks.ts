@@ -39,7 +39,8 @@ export type TaskFinderDeps = {
   clusters: Clusters;
   services: ReadServices;
   state: SwarmState;
-  lastKnown: Pick<LastKnown, 'getState'>;
+  /** Without it, the stored state is not used. */
+  lastKnown?: Pick<LastKnown, 'getState'>;
   clock: Clock;
 };
 
@@ -164,7 +165,7 @@ export const createTaskFinder = (deps: TaskFinderDeps): TaskFinder => {
         const isFinal =
           error.code !== 'CLUSTER_UNREACHABLE' || waitedMs >= clock.workTimeoutMs(initialReadTimeoutMs);
         const isUnreadable = error.code !== 'NOT_ALLOWED' && (isFinal || clusters.find(clusterId)?.readError);
-        const known = isUnreadable ? await lastKnown.getState(clusterId) : null;
+        const known = isUnreadable ? await lastKnown?.getState(clusterId) : null;
         if (known?.readAt(clusterId).tasks) return known;
         if (isFinal) throw error;
         await clock.delay(100);

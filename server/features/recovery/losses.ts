@@ -20,12 +20,13 @@ export type Loss = { kind: keyof typeof lossKinds; names: string[] };
 export type LossDeps = LastKnownDeps & { dataTracker: Pick<DataTracker, 'list'> };
 
 /** Without environment values, a stack file would be wrong. */
-export const listExportableStacks = (
+export const listExportableStacks = async (
   { lastKnown }: LastKnownDeps,
+  clusterId: string,
   services: readonly CachedService[],
   hasManager: boolean,
-): string[] =>
-  hasManager || lastKnown.withValues
+): Promise<string[]> =>
+  hasManager || (await lastKnown.hasValues(clusterId))
     ? [...new Set(services.flatMap((service) => getStackName(service) ?? []))].sort()
     : [];
 
@@ -36,7 +37,7 @@ export const listLosses = async (
   { hasManager, withConfigs }: { hasManager: boolean; withConfigs: boolean },
 ): Promise<Loss[]> => {
   const { lastKnown, versions, dataTracker } = deps;
-  const stacks = new Set(listExportableStacks(deps, services, hasManager));
+  const stacks = new Set(await listExportableStacks(deps, clusterId, services, hasManager));
   const isExported = (stack: string | null): boolean => stack !== null && stacks.has(stack);
   const storedConfigs = new Set<string | null>();
   for (const stack of stacks)

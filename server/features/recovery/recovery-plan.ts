@@ -170,7 +170,7 @@ export const planRecovery = async (
   if (cluster.dissolvedAt || !(isLost || isCutOff(cluster, managers))) return null;
   const known = await deps.lastKnown.getState(cluster.id);
   const services = known?.services(cluster.id) ?? [];
-  const stacks = listExportableStacks(deps, services, !isLost);
+  const stacks = await listExportableStacks(deps, cluster.id, services, !isLost);
   const losses = await listLosses(deps, cluster, services, { hasManager: !isLost, withConfigs });
   return {
     observedAt: known?.readAt(cluster.id).services ?? null,

@@ -32,12 +32,13 @@ export const createOpenShell = ({
   hosts,
   recordAccess,
   ...deps
-}: TaskFinderDeps &
+}: Omit<TaskFinderDeps, 'lastKnown'> &
   Pick<ClusterDeps, 'scopeOf' | 'hosts'> & {
     principals: Principals;
     channels: Channels;
     recordAccess: RecordAccess;
   }): OpenShell => {
+  // The stored state may still have a service in a stack that it has left, so it must not authorize a shell.
   const taskFinder = createTaskFinder(deps);
   return async (requester, { cluster, task: ref, reason, ...request }) => {
     const { id: clusterId } = findCluster(deps.clusters, cluster, scopeOf, requester);

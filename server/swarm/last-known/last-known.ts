@@ -3,7 +3,7 @@
 import type { AnnotatedService } from '../../../protocol/results/services.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { SwarmState } from '../services/state.ts';
-import { loadState, readContents, toServiceKey } from './rows.ts';
+import { loadState, parseKey, readContents, readMarks, toServiceKey, valuesSuffix } from './rows.ts';
 import { createSaver, type SaveDeps } from './save.ts';
 
 export type LastKnown = Awaited<ReturnType<typeof createLastKnown>>;
@@ -34,8 +34,13 @@ export const createLastKnown = async (deps: SaveDeps) => {
   return {
     noteService,
     stop,
-    /** Whether the values of environment variables and driver options are stored. */
-    withValues,
+    /** Whether the values of environment variables and driver options are known. The setting may have changed. */
+    hasValues: async (clusterId: string): Promise<boolean> =>
+      withValues &&
+      [...(await readMarks(deps, clusterId))].every(([key, mark]) => {
+        const { kind, serviceId } = parseKey(key);
+        return kind !== 'service' || mark.endsWith(valuesSuffix) || findUnsaved(clusterId, serviceId);
+      }),
     /** Returns the state in memory, or after a restart the stored one. Null if the cluster was never read. */
     getState,
     /**

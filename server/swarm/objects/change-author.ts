@@ -51,6 +51,10 @@ export const findChangeAuthor = (
     const isExpected = operationId !== null || isFirstIngress(kind, after, clusterIsNew);
     return { operationId, external: isExpected ? null : [] };
   }
+  const userChanges = changes.filter((change) => isUserChange(kind, change));
+  // Only a restore of the swarm lowers a version. It must not pass as the last operation before the outage.
+  if (after.version < before.version)
+    return { operationId: null, external: userChanges.length > 0 ? userChanges : null };
   const rolledBack = kind === 'SERVICE' && isAutomaticRollback(before, after);
   const operations = new Map<string, string | null>();
   const findFieldOperation = (field: string): string | null => {
@@ -60,7 +64,6 @@ export const findChangeAuthor = (
     operations.set(field, found);
     return found;
   };
-  const userChanges = changes.filter((change) => isUserChange(kind, change));
   const external = userChanges.filter(
     (change) => findFieldOperation(getTopLevelField(change)) === null && !rolledBack,
   );

@@ -22,16 +22,16 @@ export type ObjectsRead = {
   seen: readonly ObjectSnapshot[];
   gone: readonly string[] | null;
   ids: readonly string[] | null;
-  /** It is the first read after no manager was available. They may have been restored from a copy since. */
-  isAfterGap: boolean;
+  /** Lets lower versions win, which a swarm has that was restored from a copy. */
+  acceptsOlder: boolean;
   began: Date;
   ended: Date;
 };
 /**
- * @returns whether anything was published. The first read of a cluster publishes nothing, because all of its
- * objects existed before.
+ * The first read of a cluster publishes nothing, because all of its objects existed before. `hasOlder` means
+ * that an object was ignored for its lower version.
  */
-export type PublishObjects = (read: ObjectsRead) => Promise<boolean>;
+export type PublishObjects = (read: ObjectsRead) => Promise<{ isPublished: boolean; hasOlder: boolean }>;
 
 /**
  * The last observed objects. `at` is when the last full read started, or null if there was none. `readTimes`
@@ -90,17 +90,18 @@ export const createPublishObjects = ({
     const { clusterId, kind, seen, gone, ids, began, ended } = read;
     const previous = await loadObserved(clusterId, kind);
     // Nothing is published before the first full read.
-    if (previous.at === null && ids !== null) return false;
-    const { objects, differences } = await compareObjects(previous.objects, seen, gone, read.isAfterGap);
+    if (previous.at === null && ids !== null) return { isPublished: false, hasOlder: false };
+    const { objects, differences } = await compareObjects(previous.objects, seen, gone, read.acceptsOlder);
+    const hasOlder = seen.some(({ id, version }) => version < (objects.get(id)?.version ?? 0));
     const readTimes = ids === null ? [] : [...previous.readTimes, ...ids.map((id) => [id, began] as const)];
     const next = { at: ids === null ? began : previous.at, readTimes: new Map(readTimes), objects };
     const key = `${clusterId} ${kind}`;
     if (previous.at !== null && differences.length === 0) {
       cache.set(key, next);
-      return false;
+      return { isPublished: false, hasOlder };
     }
     const cluster = clusters.find(clusterId);
-    if (!cluster || cluster.dissolvedAt) return false;
+    if (!cluster || cluster.dissolvedAt) return { isPublished: false, hasOlder };
     const clusterIsNew = began.getTime() - cluster.createdAt.getTime() < newClusterMs;
     await events.transact(
       async (tx, emit) => {
@@ -145,6 +146,6 @@ export const createPublishObjects = ({
       },
       () => cache.set(key, next),
     );
-    return previous.at !== null;
+    return { isPublished: previous.at !== null, hasOlder };
   };
 };

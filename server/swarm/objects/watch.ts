@@ -4,6 +4,7 @@
 import type { Notice } from '../../../protocol/messages.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
+import { findLeader } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import type { KillCache } from '../nodes/out-of-memory.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
@@ -66,9 +67,22 @@ export const createObjectWatcher = ({
 }) => {
   const stopping = new AbortController();
   const watched = new Map<string, ReadHints>();
-  /** The kinds of each cluster that were read since its managers were last unavailable. */
-  const readKinds = new Set<string>();
+  /** The kinds of each cluster that have caught up since its managers were last unavailable. */
+  const currentKinds = new Set<string>();
   const listeners: ((clusterId: string) => void)[] = [];
+
+  /** The managers may come back from a copy, with lower versions. */
+  const noteGap = (clusterId: string): void => {
+    for (const kind of objectKinds) currentKinds.delete(`${clusterId} ${kind}`);
+    changes.forgetTasks(clusterId);
+  };
+
+  /** Any other manager may have lower versions only because it lags. */
+  const isReadThroughLeader = (clusterId: string): boolean => {
+    const cluster = clusters.find(clusterId);
+    const leader = cluster?.readError === null ? findLeader(cluster) : null;
+    return leader !== null && hosts.findByMember(leader.id)?.id === cluster?.watchedThrough;
+  };
 
   /**
    * A Failure means that no manager is available or allowed to respond. It is reported to callers that
@@ -88,23 +102,24 @@ export const createObjectWatcher = ({
   ): Promise<boolean> => {
     const began = clock.now();
     const key = `${clusterId} ${kind}`;
+    const isAfterGap = !currentKinds.has(key);
+    const acceptsOlder = isAfterGap && isReadThroughLeader(clusterId);
     try {
       const { acknowledge, ...result } = await read(kind, clusterId, ids);
       // No event named these services, so none reported their tasks either.
       if (kind === 'SERVICE' && ids === null) for (const { id } of result.seen) taskServices.add(id);
-      const isAfterGap = !readKinds.has(key);
-      const ended = clock.now();
-      const isPublished = await publish({ clusterId, kind, ...result, ids, isAfterGap, began, ended });
-      acknowledge();
-      if (ids === null) readKinds.add(key);
+      const objectsRead = { clusterId, kind, ...result, ids, acceptsOlder, began, ended: clock.now() };
+      const { isPublished, hasOlder } = await publish(objectsRead);
+      // Otherwise the objects are read again, until the leader confirms or corrects their versions.
+      if (!(isAfterGap && hasOlder)) {
+        acknowledge();
+        if (ids === null) currentKinds.add(key);
+      }
       if (isPublished) for (const listener of listeners) listener(clusterId);
       return isPublished;
     } catch (error) {
       if (kind === 'SERVICE') state.failed(clusterId);
-      if (error instanceof Failure && error.code === 'CLUSTER_UNREACHABLE') {
-        for (const each of objectKinds) readKinds.delete(`${clusterId} ${each}`);
-        changes.forgetTasks(clusterId);
-      }
+      if (error instanceof Failure && error.code === 'CLUSTER_UNREACHABLE') noteGap(clusterId);
       logUnexpectedError(clusterId, kind, error);
       return false;
     }
@@ -187,7 +202,7 @@ export const createObjectWatcher = ({
       if (wasWoken) await clock.delay(debounceMs);
     }
     watched.delete(clusterId);
-    for (const kind of objectKinds) readKinds.delete(`${clusterId} ${kind}`);
+    noteGap(clusterId);
   };
 
   const startWatching = (clusterId: string): ReadHints => {
@@ -202,7 +217,10 @@ export const createObjectWatcher = ({
   };
 
   for (const { id } of clusters.list()) startWatching(id);
-  clusters.onChange(({ id, nodes }) => startWatching(id).onNodes(nodes));
+  clusters.onChange(({ id, nodes, readError }) => {
+    if (readError !== null) noteGap(id);
+    startWatching(id).onNodes(nodes);
+  });
   const handleNotice = (host: Host, notice: Notice): void => {
     const clusterId = host.report?.swarm?.clusterId ?? host.membership?.clusterId;
     if (clusterId) watched.get(clusterId)?.onNotice(host, notice);

@@ -22,7 +22,7 @@ import {
 
 export type LastKnownDeps = { clusters: Clusters; lastKnown: LastKnown; versions: VersionStore };
 
-/** @throws Failure CLUSTER_UNREACHABLE if the server stores no environment values. */
+/** @throws Failure CLUSTER_UNREACHABLE if the server stored no environment values. */
 export const readLastKnownServices = async (
   { lastKnown }: LastKnownDeps,
   clusterId: string,
@@ -30,10 +30,10 @@ export const readLastKnownServices = async (
   stack: string,
 ): Promise<DeployedService[]> => {
   const members = known.services(clusterId).filter((service) => getStackName(service) === stack);
-  if (members.length > 0 && !lastKnown.withValues)
+  if (members.length > 0 && !(await lastKnown.hasValues(clusterId)))
     throw new Failure(
       'CLUSTER_UNREACHABLE',
-      'no manager can be read, and this server stores no environment values (SKEP_MAX_VERSIONS=0)',
+      'no manager can be read, and this server stored no environment values (SKEP_MAX_VERSIONS=0)',
       'use your own stack file; skep service inspect shows the rest',
     );
   const ids = members.map(({ id }) => id);

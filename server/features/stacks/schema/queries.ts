@@ -38,13 +38,17 @@ builder.queryFields((t) => ({
         ({ id }) => id === String(cluster),
       );
       if (!found) return null;
-      const readLive = async (): Promise<ServiceView[]> =>
-        (await services.all(found.id)).map((service) => ({ ...service, clusterId: found.id }));
-      const allServices = await (allowStale
-        ? lastKnown.readWithFallback(found.id, readLive, (known) => listStaleServices(known, found.id))
-        : readLive());
       const stackScope = principals.getStackScope(requester.actor);
-      return groupByStack(allServices.filter((service) => isInStacks(stackScope, service)));
+      const toStacks = (all: readonly ServiceView[]) =>
+        groupByStack(all.filter((service) => isInStacks(stackScope, service)));
+      const readLive = async () =>
+        toStacks((await services.all(found.id)).map((service) => ({ ...service, clusterId: found.id })));
+      if (!allowStale) return readLive();
+      return lastKnown.readWithFallback(found.id, readLive, (known) => {
+        const stacks = toStacks(listStaleServices(known, found.id));
+        // An empty list cannot say that it is stale.
+        return stacks.length > 0 ? stacks : readLive();
+      });
     },
   }),
   planStack: t.field({

@@ -42,13 +42,15 @@ export const isUserChange = ({ path }: Change): boolean =>
  * Keeps the higher version, so that a read through a lagging manager reverts nothing. Raft membership is not
  * versioned and is taken from the latest read.
  * @param isOld whether the node was read again after this read started.
+ * @param acceptsOlder lets a lower version win, unless `isOld`.
  */
 const mergeObservation = (
   before: ObservedNode | undefined,
   observed: NodeObservation,
   isOld = false,
+  acceptsOlder = false,
 ): ObservedNode => {
-  if (before && before.version > observed.version)
+  if (before && before.version > observed.version && (isOld || !acceptsOlder))
     return isOld
       ? before
       : { ...before, managerStatus: observed.managerStatus, observedRole: observed.observedRole };
@@ -80,6 +82,7 @@ export const compareNodes = (
   before: Cluster['nodes'],
   observed: readonly NodeObservation[],
   isOld: (nodeId: string) => boolean,
+  acceptsOlder = false,
 ) => {
   const nodes = new Map<string, ObservedNode>();
   const differences: NodeDifference[] = [];
@@ -89,7 +92,7 @@ export const compareNodes = (
       nodes.set(node.id, old);
       continue;
     }
-    const after = mergeObservation(old, node, isOld(node.id));
+    const after = mergeObservation(old, node, isOld(node.id), acceptsOlder);
     const found = diffNode(old, after);
     nodes.set(node.id, after);
     differences.push(...found);
@@ -98,21 +101,6 @@ export const compareNodes = (
   for (const old of before.values())
     if (!nodes.has(old.id)) differences.push({ kind: 'REMOVED', before: old, after: old, changes: [] });
   return { nodes, differences };
-};
-
-/**
- * Returns the nodes with the version 0 for those that were observed with a lower one, so that the observation
- * wins. The same map is returned if there are none.
- */
-export const resetNewerVersions = (
-  nodes: Cluster['nodes'],
-  observed: readonly NodeObservation[],
-): Cluster['nodes'] => {
-  const reset = observed.flatMap(({ id, version }) => {
-    const node = nodes.get(id);
-    return node && node.version > version ? [[id, { ...node, version: 0 }] as const] : [];
-  });
-  return reset.length === 0 ? nodes : new Map([...nodes, ...reset]);
 };
 
 /** Whether an individually read node is already cached, with a lower version. */

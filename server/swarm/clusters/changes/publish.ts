@@ -17,7 +17,6 @@ import {
   isOrderedByVersion,
   isUserChange,
   type NodeDifference,
-  resetNewerVersions,
 } from './compare.ts';
 import { type AttributedChange, recordNodeChanges } from './node-changes.ts';
 import { updateSecretTimes } from './secret-times.ts';
@@ -113,12 +112,14 @@ export const createClusterPublisher = ({
       return clock.monotonicMs() - since > hostnameGraceMs;
     });
 
-  /** Managers that were restored from a copy have lower versions, so the leader's first read after a gap wins. */
-  const getBaseline = (cluster: Cluster, { nodes }: Observation, hostId: string): Cluster['nodes'] =>
+  /**
+   * A swarm that was restored from a copy has lower versions. So has a lagging manager, which is why only the
+   * leader's first read after a gap counts.
+   */
+  const isRestored = (cluster: Cluster, { nodes }: Observation, hostId: string): boolean =>
     (cluster.readError !== null || cluster.watchedThrough === null) &&
-    nodes.some(({ id, managerStatus }) => managerStatus?.leader && findHostId(id) === hostId)
-      ? resetNewerVersions(cluster.nodes, nodes)
-      : cluster.nodes;
+    nodes.some(({ id, managerStatus }) => managerStatus?.leader && findHostId(id) === hostId) &&
+    nodes.some(({ id, version }) => version < (cluster.nodes.get(id)?.version ?? 0));
 
   const publishList: ClusterPublisher['list'] = async ({
     clusterId,
@@ -137,7 +138,7 @@ export const createClusterPublisher = ({
       'trustRoot' in cached.swarm &&
       cached.readError === null &&
       differences.length === 0 &&
-      getBaseline(cached, observation, hostId) === cached.nodes &&
+      !isRestored(cached, observation, hostId) &&
       compareSwarm(cached.swarm, observation).length === 0 &&
       cached.swarm.version === observation.swarm.version &&
       ![...cached.nodes.values()].some((node) => node.unexplained || isNewlyMatched(node));
@@ -231,12 +232,8 @@ export const createClusterPublisher = ({
     if (before.dissolvedAt || (before.observedAt && began < before.observedAt)) return null;
     const isFirstRead = before.swarm === null;
     const isOld = (nodeId: string): boolean => began <= (nodeReadTimes.get(nodeId) ?? epoch);
-    const current = { ...observation, nodes: observation.nodes.filter(({ id }) => !isOld(id)) };
-    const { nodes, differences } = compareNodes(
-      getBaseline(before, current, hostId),
-      observation.nodes,
-      isOld,
-    );
+    const acceptsOlder = isRestored(before, observation, hostId);
+    const { nodes, differences } = compareNodes(before.nodes, observation.nodes, isOld, acceptsOlder);
     const attribution = await loadAttribution(tx, before.id, before.observedAt, snapshot);
     const interval = { observedBetween: { from: before.observedAt, to: ended } };
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
+import { queryDatabase } from '../../../support/database.ts';
 import { readShellBlocks } from '../../../support/doc-commands.ts';
 import { docker, listNodes } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
@@ -80,6 +81,8 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
     await until(() => paste('skep node update --label-add zone=late web-2'), 'the manager is back', 90_000);
     await waitUntilHealthy();
     await paste('skep service update --label-add late=yes single');
+    const sql = `SELECT 1 FROM "Event" WHERE "topic" = 'SERVICE' AND "afterJson" LIKE '%"late"%'`;
+    await until(async () => (await queryDatabase(system.dir, sql)).length > 0, 'the change is published');
   }, 400_000);
   afterAll(() => system?.stop());
 
@@ -99,6 +102,9 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
         (await paste('skep service logs shop_web')).match(/hello from web/g)?.length,
       ).toBeGreaterThanOrEqual(2);
     }
+    // The stored state authorizes no shell.
+    const useKey = await useOperatorKey(system, ['task:exec']);
+    expect((await shell.paste(`${useKey} skep exec shop_web.1 true`)).output).toMatch(/no manager/i);
   });
 
   it('restores the swarm from the copy', async () => {

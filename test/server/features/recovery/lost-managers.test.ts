@@ -75,10 +75,10 @@ describe('all managers are lost, on simulated engines', () => {
     expect(service).toMatchObject({ stale: true, env: [{ name: 'PASSWORD', value: null }] });
     expect(service.tasks).toEqual([{ state: 'RUNNING' }, { state: 'RUNNING' }]);
     expect(service.docker.Spec.TaskTemplate.ContainerSpec.Env).toEqual(['PASSWORD']);
-    await expect(viewer(readLogs('service: "shop_web"'))).rejects.toThrow(/log:read/);
+    await expect(viewer(readLogs('service: "shop_web"'))).rejects.toThrow(/FORBIDDEN/);
     await expect(
       viewer('{ exportStack(cluster: "test", stack: "shop", allowStale: true) { content } }'),
-    ).rejects.toThrow(/service:write/);
+    ).rejects.toThrow(/FORBIDDEN/);
   });
 
   it('limits a key for a stack to that stack', async () => {
@@ -90,6 +90,12 @@ describe('all managers are lost, on simulated engines', () => {
     expect((await limited(readLogs('stack: "shop"'))).logs.lines).toHaveLength(2);
     await expect(limited(readLogs('service: "single"'))).rejects.toThrow(/there is no service single/);
     await expect(limited(inspect('single'))).rejects.toThrow(/no manager/);
+    const other = await createKey({ name: 'other', role: 'OPERATOR', stacks: ['blog'] });
+    await expect(other('{ stacks(cluster: "test", allowStale: true) { name } }')).rejects.toThrow(
+      /no manager/,
+    );
+    const exportShop = '{ exportStack(cluster: "test", stack: "shop", allowStale: true) { content } }';
+    expect(await other(exportShop)).toEqual({ exportStack: null });
   });
 
   it('advises both ways out, and exports the stack', async () => {
@@ -132,9 +138,12 @@ describe('all managers are lost, on simulated engines', () => {
     await restartServer();
     const { service } = await system.graphql(inspect('shop_web'));
     expect(service.env).toEqual([{ name: 'PASSWORD', value: null }]);
-    await expect(
-      system.graphql('{ exportStack(cluster: "test", stack: "shop", allowStale: true) { content } }'),
-    ).rejects.toThrow(/SKEP_MAX_VERSIONS=0/);
+    const exportShop = '{ exportStack(cluster: "test", stack: "shop", allowStale: true) { content } }';
+    await expect(system.graphql(exportShop)).rejects.toThrow(/SKEP_MAX_VERSIONS=0/);
+    // Changing the setting does not bring the values back.
+    env.SKEP_MAX_VERSIONS = '20';
+    await restartServer();
+    await expect(system.graphql(exportShop)).rejects.toThrow(/SKEP_MAX_VERSIONS=0/);
 
     await agent.start();
     await removeServices(host);

@@ -31,6 +31,8 @@ it.each([
   [1, 20_000],
 ])('with %i services of %i tasks', async (serviceCount, taskCount) => {
   const { db } = await createTemporaryDatabase();
+  // A client's first query starts its query compiler, which a running server has behind it.
+  await db.read.lastKnownObject.count();
   const seal = createSeal(randomBytes(32));
   let [writtenRows, saves] = [0, 0];
   const encrypt: typeof seal.encrypt = (text, context) => {
