@@ -19,8 +19,11 @@ export const listClosedLinks = ({ links }: ReadinessFieldsFragment): string[] =>
 
 const gossipPort = 7_946;
 
-const isInconclusive = ({ findings }: ReadinessFieldsFragment): boolean =>
-  findings.some(({ code }) => code === 'DATA_PATH_INCONCLUSIVE');
+const hasFinding = ({ findings }: ReadinessFieldsFragment, code: string): boolean =>
+  findings.some((finding) => finding.code === code);
+
+const isInconclusive = (readiness: ReadinessFieldsFragment): boolean =>
+  hasFinding(readiness, 'DATA_PATH_INCONCLUSIVE');
 
 /**
  * Returns one line for each link that should have been tested and was not. That excludes most UDP links to swarm
@@ -94,9 +97,18 @@ const formatFindings = ({ hosts, findings }: ReadinessFieldsFragment): string =>
     .join('\n');
 };
 
+const formatVerdict = (readiness: ReadinessFieldsFragment): string => {
+  if (readiness.findings.some(({ severity }) => severity === 'BLOCKS'))
+    return 'Not ready for a swarm: fix the problems marked BLOCKS.';
+  if (isInconclusive(readiness))
+    return 'Inconclusive: overlay networks may lose traffic. Run the manual test.';
+  return hasFinding(readiness, 'DATA_PATH_NOT_TESTED')
+    ? 'No blocking problems found, but the data path was not tested: overlay networks may lose traffic. Run the manual test.'
+    : 'No blocking problems found.';
+};
+
 export const formatPreflight = (readiness: ReadinessFieldsFragment): string => {
   const { hosts, links, findings } = readiness;
-  const isBlocked = findings.some(({ severity }) => severity === 'BLOCKS');
   const sections = [
     formatTable(
       ['HOST', 'ADDRESS', 'DATA PATH', 'ENGINE', 'CLOCK', 'MTU'],
@@ -116,11 +128,7 @@ export const formatPreflight = (readiness: ReadinessFieldsFragment): string => {
   const untested = listUntestedLinks(readiness).length;
   sections.push(
     [
-      isBlocked
-        ? 'Not ready for a swarm: fix the problems marked BLOCKS.'
-        : isInconclusive(readiness)
-          ? 'Inconclusive: overlay networks may lose traffic. Run the manual test.'
-          : 'No blocking problems found.',
+      formatVerdict(readiness),
       ...(closed === 0 ? [] : [`Closed connections: ${closed}.`]),
       ...(untested === 0 ? [] : [`Connections that could not be tested: ${untested}.`]),
     ].join(' '),

@@ -1,6 +1,6 @@
 // The preflight output for users, in which closed ports stand out.
 import { expect, it } from 'vitest';
-import { formatPreflight, listClosedLinks } from '../../cli/format-preflight.ts';
+import { formatPreflight, listClosedLinks, listUntestedLinks } from '../../cli/format-preflight.ts';
 import type { ReadinessFieldsFragment } from '../../cli/generated/documents.ts';
 
 const end = (name: string) => ({ id: `host_${name}`, name });
@@ -86,4 +86,17 @@ it.each([
   expect(formatPreflight({ ...readiness, findings })).toContain(
     '\n\nWARNS KERNEL_LACKS: the kernel of host a has no IPVS\n  The same on b\n  load the module\n\n',
   );
+});
+
+it.each([
+  ['DATA_PATH_INCONCLUSIVE', ['a b 4789/udp'], 'Inconclusive: overlay networks may lose traffic.'],
+  ['DATA_PATH_NOT_TESTED', [], 'No blocking problems found, but the data path was not tested'],
+])('%s does not read as passed', (code, untested, verdict) => {
+  const result: ReadinessFieldsFragment = {
+    ...readiness,
+    findings: [{ severity: 'WARNS', code, message: '', hostId: null, groupKey: null, remedy: null }],
+    links: [link('a', 'b', 7_946, 'UDP', 'UNTESTABLE'), link('a', 'b', 4_789, 'UDP', 'UNTESTABLE')],
+  };
+  expect(listUntestedLinks(result)).toEqual(untested);
+  expect(formatPreflight(result)).toContain(verdict);
 });

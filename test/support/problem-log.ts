@@ -37,6 +37,13 @@ export const createProblemLog = (system: System, skep: CliRunner) => {
   return {
     list,
     find,
+    /** Returns the names of the subjects that are listed under the problems of this kind. */
+    listSymptoms: async (kind: string): Promise<string[]> => {
+      const { problems } = await system.graphql('{ problems { kind symptoms { subject { name } } } }');
+      return problems
+        .flatMap((problem: any) => (problem.kind === kind ? problem.symptoms : []))
+        .map(({ subject }: any) => subject.name);
+    },
     waitFor: (kind: string, timeoutMs = 60_000): Promise<ListedProblem> =>
       until(() => find(kind), `${kind} is listed`, timeoutMs),
     waitForNone: (timeoutMs = 60_000): Promise<unknown> =>

@@ -122,7 +122,7 @@ export const createAgentEndpoint = ({
         .end()
         .catch((error: unknown) => log.warn({ err: error }, 'could not handle an agent’s disconnect'));
     };
-    // A network failure closes thousands of sockets at once. At shutdown, nobody else needs the time.
+    // A network failure closes thousands of sockets at once. At shutdown, there are no requests to yield to.
     socket.once('error', onError).once('close', () => (isClosing ? endSession() : taskQueue.add(endSession)));
   };
 

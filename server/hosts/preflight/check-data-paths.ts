@@ -13,8 +13,8 @@ import { defaultOverlayMtu } from './overlay-mtu.ts';
 
 export type DataPathDeps = Pick<HostDeps, 'commands' | 'clock'> & { dataPathFaults: DataPathFaults };
 
-/** `mtu` is that of the interface with the address. */
-export type DataPathMember = { host: Host; address: string; mtu: number | null };
+/** `mtu` is that of the interface with the address. `isGuessed` means that the swarm may use another address. */
+export type DataPathMember = { host: Host; address: string; isGuessed: boolean; mtu: number | null };
 
 /** One direction between two members. */
 export type DataPathLink = {
@@ -31,31 +31,44 @@ export type DataPathLink = {
 export type CheckedDataPath = DataPathLink & { result: DataPathResult };
 
 const timeoutMs = 120_000;
-const maxConcurrentReceivers = 8;
+const maxConcurrentReceivers = 32;
 
-const canTestDataPath = ({ report }: Host): boolean =>
+export const canTestDataPath = ({ report }: Host): boolean =>
   ['CountDatagrams', 'SendDatagrams'].every((name) => report?.allow.includes(name));
 
-/** Returns the address that a member joined with as `--data-path-addr`, or else the address of its node. */
-export const findDataPathAddress = async (
+const readDataPathAddresses = async (
   { commands }: DataPathDeps,
-  { id, report }: Host,
-): Promise<string | null> => {
-  const nodeAddress = report?.swarm?.nodeAddress ?? null;
-  if (nodeAddress === null || !report?.allow.includes('ReadDataPathAddresses')) return nodeAddress;
-  // Docker's bridges have the same addresses on every host.
-  const others = report.addresses.filter(
-    ({ address, interface: name }) => address !== nodeAddress && !/^(docker|br-|veth)/.test(name),
-  );
-  if (others.length === 0) return nodeAddress;
+  { id }: Host,
+): Promise<readonly string[]> => {
   try {
-    const { addresses } = await commands.read(id, { kind: 'ReadDataPathAddresses' }, 5_000);
-    if (addresses.includes(nodeAddress)) return nodeAddress;
-    return others.find(({ address }) => addresses.includes(address))?.address ?? nodeAddress;
+    return (await commands.read(id, { kind: 'ReadDataPathAddresses' }, 5_000)).addresses;
   } catch (error) {
-    if (error instanceof Failure) return nodeAddress;
+    if (error instanceof Failure) return [];
     throw error;
   }
+};
+
+/**
+ * Returns the address that a member joined with as `--data-path-addr`, or else the address of its node.
+ * `isGuessed` means that the member may use another one.
+ */
+export const findDataPathAddress = async (
+  deps: DataPathDeps,
+  host: Host,
+): Promise<{ address: string | null; isGuessed: boolean }> => {
+  const { report } = host;
+  const nodeAddress = report?.swarm?.nodeAddress ?? null;
+  if (nodeAddress === null || !report) return { address: null, isGuessed: false };
+  // Docker's bridges have the same addresses on every host.
+  const others = report.addresses
+    .filter(({ address, interface: name }) => address !== nodeAddress && !/^(docker|br-|veth)/.test(name))
+    .map(({ address }) => address);
+  const inUse = report.allow.includes('ReadDataPathAddresses') ? await readDataPathAddresses(deps, host) : [];
+  const found = [nodeAddress, ...others].find((address) => inUse.includes(address));
+  return {
+    address: found ?? nodeAddress,
+    isGuessed: found === undefined && others.length + inUse.length > 0,
+  };
 };
 
 /** The sender's kernel would fragment a packet that is larger than its interface allows, which hides the fault. */
@@ -83,9 +96,10 @@ const storeResults = (
   );
   const isOutdated = (fault: DataPathFault): boolean => {
     const result = results.get(toDirectionKey(fault));
-    if (result?.state === 'INCONCLUSIVE') return result.isPortOpen && fault.kind === 'BLOCKED';
+    if (result === undefined || result.state === 'UNSUPPORTED') return false;
+    if (result.state === 'INCONCLUSIVE') return result.isPortOpen && fault.kind === 'BLOCKED';
     // A blocked port says nothing about the packet size.
-    return result?.state === 'BLOCKED' ? fault.kind === 'BLOCKED' : result !== undefined;
+    return result.state !== 'BLOCKED' || fault.kind === 'BLOCKED';
   };
   const foundAt = clock.now().toISOString();
   return dataPathFaults.update(
@@ -100,13 +114,12 @@ export const createCheckDataPaths = (deps: DataPathDeps) => {
 
   const checkLink = async (link: DataPathLink, isOverdue: () => boolean): Promise<DataPathResult> => {
     const { from, to, port } = link;
-    const unable = [from, to].find(({ host }) => !canTestDataPath(host))?.host;
-    if (unable)
-      return {
-        state: 'INCONCLUSIVE',
-        isPortOpen: false,
-        reason: `the agent of ${unable.name} is too old for this test, or SKEP_AGENT_ALLOW lacks probes`,
-      };
+    if (!canTestDataPath(from.host) || !canTestDataPath(to.host)) return { state: 'UNSUPPORTED' };
+    const guessed = [from, to].find(({ isGuessed }) => isGuessed)?.host;
+    if (guessed) {
+      const reason = `the data path address of ${guessed.name} is unknown; name it with --data-path-addr`;
+      return { state: 'INCONCLUSIVE', isPortOpen: false, reason };
+    }
     const toEnd = ({ host, address }: DataPathMember) => ({ hostId: host.id, address });
     const path = { from: toEnd(from), to: toEnd(to), port, packetBytes: getTestedBytes(link) };
     const result = await measureDataPath(deps.commands, path, isOverdue);
@@ -127,9 +140,12 @@ export const createCheckDataPaths = (deps: DataPathDeps) => {
       const limitReceivers = createConcurrencyLimit(maxConcurrentReceivers);
       const results = new Map<DataPathLink, DataPathResult>();
       await Promise.all(
-        [...groupBy(links, ({ to }) => to.host.id).values()].map((incoming) =>
+        [...groupBy(links, ({ to }) => to.host.id).values()].map((incoming, index) =>
           limitReceivers(async () => {
-            for (const link of incoming) results.set(link, await checkLink(link, isOverdue));
+            // Each receiver starts with another sender, so that no host sends to all of them at once.
+            const start = index % incoming.length;
+            for (const link of [...incoming.slice(start), ...incoming.slice(0, start)])
+              results.set(link, await checkLink(link, isOverdue));
           }),
         ),
       );

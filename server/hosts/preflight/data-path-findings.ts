@@ -1,8 +1,8 @@
 // Turns the results of data path tests into the links and findings of a preflight.
 
 import { groupBy } from '../../platform/group-by.ts';
-import { formatDirections } from '../format-names.ts';
-import { type CheckedDataPath, getTestedBytes } from './check-data-paths.ts';
+import { formatDirections, formatNames } from '../format-names.ts';
+import { type CheckedDataPath, canTestDataPath, getTestedBytes } from './check-data-paths.ts';
 import { mtuOption } from './overlay-mtu.ts';
 import type { ProbedLink } from './probe-ports.ts';
 import { blockingFinding, type Finding, warningFinding } from './readiness.ts';
@@ -19,6 +19,8 @@ export const toLinkResult = (
       return { result: 'OPEN', detail: null };
     case 'MTU_LOW':
       return { result: 'OPEN', detail: `packets of ${getTestedBytes(checked)} bytes are lost` };
+    case 'UNSUPPORTED':
+      return { result: 'UNTESTABLE', detail: 'one of the two agents cannot run this test' };
     case 'INCONCLUSIVE':
       return { result: 'UNTESTABLE', detail: result.reason };
     case 'BLOCKED':
@@ -50,6 +52,19 @@ export const listDataPathFindings = (checked: readonly CheckedDataPath[]): Findi
           `raise the MTU of the network between these hosts to ${first.requiredMtu}, or create the overlay networks again with --opt ${mtuOption}=${first.result.mtu}`,
         ),
       ];
+    if (first?.result.state === 'UNSUPPORTED') {
+      const unable = group
+        .flatMap(({ from, to }) => [from.host, to.host])
+        .filter((host) => !canTestDataPath(host));
+      return [
+        warningFinding(
+          null,
+          'DATA_PATH_NOT_TESTED',
+          `${first.port}/udp was not tested from and to ${formatNames(unable.map(({ name }) => name))}: the agent is too old for this test, or SKEP_AGENT_ALLOW lacks probes`,
+          `update the agent, or ${describeManualTest(first)}`,
+        ),
+      ];
+    }
     if (first?.result.state !== 'INCONCLUSIVE') return [];
     return [
       warningFinding(

@@ -17,6 +17,8 @@ export type Inconclusive = { reason: string };
 
 export type DataPathResult =
   | { state: 'OPEN' }
+  /** One of the agents lacks the commands for the test. */
+  | { state: 'UNSUPPORTED' }
   | { state: 'BLOCKED'; isOwnFirewall: boolean }
   /** `mtu` is the largest size that arrived. */
   | { state: 'MTU_LOW'; mtu: number }

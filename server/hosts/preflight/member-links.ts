@@ -7,7 +7,12 @@ import type { ProbeLink } from './probe-ports.ts';
 import type { ReadyHost } from './readiness.ts';
 
 /** `swarmDataPath` is the address that the swarm uses, whichever one the caller chose. */
-export type LinkEnd = { host: Host; isNamed: boolean; swarmDataPath: string | null };
+export type LinkEnd = {
+  host: Host;
+  isNamed: boolean;
+  swarmDataPath: string | null;
+  isDataPathGuessed: boolean;
+};
 
 export type MemberLinkDeps = {
   /** Returns null if the cluster has not been read. */
@@ -53,7 +58,13 @@ export const selectMemberLinks = async <Link extends ProbeLink>(
     const [end, ready] = [ends[index], hosts[index]];
     if (!end || !ready?.dataPathAddress) return null;
     const { dataPathAddress: address, mtu } = ready;
-    return { host: end.host, address, mtu, isInUse: address === end.swarmDataPath };
+    return {
+      host: end.host,
+      address,
+      isGuessed: end.isDataPathGuessed,
+      mtu,
+      isInUse: address === end.swarmDataPath,
+    };
   };
   for (const link of links.filter(({ isData }) => isData)) {
     const [from, to] = [toMember(link.from), toMember(link.to)];

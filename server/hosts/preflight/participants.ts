@@ -108,9 +108,14 @@ export const withSwarmDataPath = async (
   participant: Participant,
 ): Promise<Participant & LinkEnd> => {
   const { host, addresses } = participant;
-  const swarmDataPath = await findDataPathAddress(deps, host);
+  const { address: swarmDataPath, isGuessed } = await findDataPathAddress(deps, host);
   const requested = plan.hosts.find((entry) => entry.host === host.id);
   const isChosen = Boolean(requested?.dataPathAddr ?? requested?.advertiseAddr);
   const dataPath = isChosen ? addresses.dataPath : (swarmDataPath ?? addresses.dataPath);
-  return { ...participant, swarmDataPath, addresses: { ...addresses, dataPath } };
+  return {
+    ...participant,
+    swarmDataPath,
+    isDataPathGuessed: isGuessed && !isChosen,
+    addresses: { ...addresses, dataPath },
+  };
 };

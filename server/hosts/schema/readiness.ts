@@ -36,7 +36,7 @@ const ReadinessFinding = builder.objectRef<Finding>('ReadinessFinding').implemen
     severity: t.expose('severity', { type: FindingSeverityEnum }),
     code: t.exposeString('code', {
       description:
-        'Does not change between versions: PORT_BLOCKED, PORT_TAKEN, NO_ROUTE, ADDRESS_UNUSABLE, ADDRESS_NOT_LOCAL, ADDRESS_AMBIGUOUS, ENGINE_UNSUPPORTED, ENGINE_FAULT, FIREWALL_NFTABLES, CLOCK_DIFFERENCE, MTU_LOW, MTU_DIFFERS, HOSTNAME_TWICE, KERNEL_LACKS, NOT_PROBED, PAIRS_LEFT_OUT, ADDRESS_CHANGED, ADDRESS_FAMILY, NOT_TESTED, SUBNET_OF_HOSTS, PATH_MTU_LOW, DATA_PATH_INCONCLUSIVE. More values may be added.',
+        'Does not change between versions: PORT_BLOCKED, PORT_TAKEN, NO_ROUTE, ADDRESS_UNUSABLE, ADDRESS_NOT_LOCAL, ADDRESS_AMBIGUOUS, ENGINE_UNSUPPORTED, ENGINE_FAULT, FIREWALL_NFTABLES, CLOCK_DIFFERENCE, MTU_LOW, MTU_DIFFERS, HOSTNAME_TWICE, KERNEL_LACKS, NOT_PROBED, PAIRS_LEFT_OUT, ADDRESS_CHANGED, ADDRESS_FAMILY, NOT_TESTED, SUBNET_OF_HOSTS, PATH_MTU_LOW, DATA_PATH_INCONCLUSIVE, DATA_PATH_NOT_TESTED. More values may be added.',
     }),
     message: t.exposeString('message'),
     groupKey: t.exposeString('groupKey', {
@@ -118,7 +118,10 @@ const ReadinessLink = builder.objectRef<ReturnType<typeof toReadinessLink>>('Rea
   }),
 });
 
-/** The finding codes that mean that something could not be tested. */
+/**
+ * The finding codes that mean that something could not be tested. DATA_PATH_NOT_TESTED is left out, so that a swarm
+ * with older agents stays ready when only the server is updated.
+ */
 const untestedCodes: ReadonlySet<string> = new Set(['NOT_TESTED', 'NOT_PROBED', 'DATA_PATH_INCONCLUSIVE']);
 
 export const ReadinessRef = builder.objectRef<Readiness>('Readiness').implement({
@@ -126,7 +129,7 @@ export const ReadinessRef = builder.objectRef<Readiness>('Readiness').implement(
   fields: (t) => ({
     ready: t.boolean({
       description:
-        'No finding blocks, and all required TCP ports and the data paths between members were tested.',
+        'No finding blocks, all required TCP ports were tested, and no data path test was inconclusive. Older agents skip that test: see the finding DATA_PATH_NOT_TESTED.',
       resolve: ({ findings }) =>
         findings.every(({ severity, code }) => severity !== 'BLOCKS' && !untestedCodes.has(code)),
     }),

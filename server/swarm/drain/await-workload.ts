@@ -103,7 +103,12 @@ export const createWorkloadCheck = (
       ([newest]) => newest && newest.state !== 'RUNNING' && (!isGlobal || newest.nodeId === nodeId),
     );
     const causes = read
-      ? summarizeTaskErrors(read.service, slots.flat(), (task) => getAgeMs(task) > defaultStableMs).join(', ')
+      ? summarizeTaskErrors(
+          read.service,
+          slots.flat(),
+          (task) => getAgeMs(task) > defaultStableMs,
+          () => deps.services.describeFullSubnet(clusterId, id),
+        ).join(', ')
       : '';
     const isHopeless = slots.some(
       (tasks) =>

@@ -53,11 +53,15 @@ const endsWithPattern = (text: string): RegExp => new RegExp(`${text}(?:: unknow
 
 const addressesExhaustedPattern = endsWithPattern('ip addresses may be exhausted');
 
-/** Whether the task has long waited for an address, or was rejected because its node got none. */
-export const lacksAddress = ({ state, stateAt, error }: Task, now: Date): boolean =>
-  state === 'NEW'
-    ? now.getTime() - Date.parse(stateAt) >= allocationGraceMs
-    : addressesExhaustedPattern.test(error?.trim() ?? '');
+/** Whether the task was rejected because its node got no address. */
+export const wasRejectedForAddress = ({ error }: Task): boolean =>
+  addressesExhaustedPattern.test(error?.trim() ?? '');
+
+/** Whether the task has long waited for an address, or was rejected for lack of one. */
+export const lacksAddress = (task: Task, now: Date): boolean =>
+  task.state === 'NEW'
+    ? now.getTime() - Date.parse(task.stateAt) >= allocationGraceMs
+    : wasRejectedForAddress(task);
 
 const formatMegabytes = (bytes: number): string => `${Math.round(bytes / 1e5) / 10} MB`;
 export const describeMemoryLimitExceeded = (limitBytes: number): string =>

@@ -97,7 +97,7 @@ const createProgressReporter = (
   let unschedulableSince: Date | null = null;
   /** The highest number of tasks so far, and when it was reached. */
   let peak = { done: 0, at: clock.now() };
-  return ({ read, tasks, isOverdue }, updateState) => {
+  return ({ read, tasks, isOverdue, describeFullSubnet }, updateState) => {
     const { service } = read;
     const { done, desired, isReached } = getRolloutStatus(read);
     progress(done, desired);
@@ -105,7 +105,7 @@ const createProgressReporter = (
     unschedulableSince = hasUnschedulableTask(service, tasks) ? (unschedulableSince ?? clock.now()) : null;
     const waitReason = isReached
       ? undefined
-      : summarizeTaskErrors(service, tasks, isOverdue).join('; ') || undefined;
+      : summarizeTaskErrors(service, tasks, isOverdue, describeFullSubnet).join('; ') || undefined;
     const verb = isJob(service) ? 'have completed' : 'run';
     updateStep(
       `${done} of ${desired} tasks ${verb}${updateState ? `, ${updateState}` : ''}${waitReason ? `: ${waitReason}` : ''}`,
@@ -138,6 +138,7 @@ export const converge = async (
   const { clusterId, serviceId, deadline, previousTaskIds, rollingBack = false, unchanged = false } = options;
   const ages = createTaskAges(run.clock, ({ id }) => unchanged || run.resumed || previousTaskIds.has(id));
   const isOverdue = ({ id }: Task): boolean => ages.getAgeMs(id) >= allocationGraceMs;
+  const describeFullSubnet = (): string | null => services.describeFullSubnet(clusterId, serviceId);
   const reportProgress = createProgressReporter(run, updateStep, progress);
   const timeEnded = createConditionTimer(run);
   const timeEmpty = createConditionTimer(run);
@@ -211,7 +212,7 @@ export const converge = async (
     run.setUnknown(false);
     if (options.detach) return read;
     ages.record(read);
-    last = { read, tasks: getRecentTasks(read), isOverdue };
+    last = { read, tasks: getRecentTasks(read), isOverdue, describeFullSubnet };
     const updateState = unchanged ? null : getUpdateState(read.service);
     if (updateState === 'rollback_started' && !rollingBack)
       rollbackReason = read.service.updateStatus?.message ?? null;

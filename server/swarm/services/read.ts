@@ -14,6 +14,7 @@ import { type ManagerDeps, queryManager } from '../clusters/managers/query-manag
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks, type Task } from '../nodes/tasks.ts';
+import { explainFullSubnet, getAddressUsage } from './full-subnet.ts';
 import type { StoredSpec } from './privileged.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
@@ -142,6 +143,14 @@ export const createReadServices = ({
      * @throws Failure like `all`
      */
     one,
+    /** Names the service's network that has no free address, from the in-memory state. Returns null if none is known. */
+    describeFullSubnet: (clusterId: string, serviceId: string): string | null => {
+      const cluster = deps.clusters.find(clusterId);
+      return (
+        (cluster && explainFullSubnet(getAddressUsage(state, cluster), cluster, serviceId, false)?.text) ??
+        null
+      );
+    },
     /**
      * Whether the in-memory state is current: everything was read, no read has failed since, and a manager is
      * available.

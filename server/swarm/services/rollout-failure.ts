@@ -3,18 +3,23 @@ import { Failure, type FailureCode } from '../../platform/failure.ts';
 import type { Task } from '../nodes/tasks.ts';
 import type { ServiceRead } from './read.ts';
 import { getRolloutStatus, getUpdateState, isComplete, isJob } from './rollout-status.ts';
-import { findFailedTask, summarizeTaskErrors } from './task-errors.ts';
+import { type DescribeFullSubnet, findFailedTask, summarizeTaskErrors } from './task-errors.ts';
 
 /** `tasks` are those of `read` that say something about the change. */
-export type RolloutEvidence = { read: ServiceRead; tasks: readonly Task[]; isOverdue(task: Task): boolean };
+export type RolloutEvidence = {
+  read: ServiceRead;
+  tasks: readonly Task[];
+  isOverdue(task: Task): boolean;
+  describeFullSubnet: DescribeFullSubnet;
+};
 
 const createFailure = (
-  { read: { service }, tasks, isOverdue }: RolloutEvidence,
+  { read: { service }, tasks, isOverdue, describeFullSubnet }: RolloutEvidence,
   code: FailureCode,
   message: string,
   hint = `see its tasks: skep service ps ${service.name}`,
 ): Failure => {
-  const reasons = summarizeTaskErrors(service, tasks, isOverdue);
+  const reasons = summarizeTaskErrors(service, tasks, isOverdue, describeFullSubnet);
   const task = findFailedTask(service, tasks);
   return new Failure(code, reasons.length > 0 ? `${message}: ${reasons.join('; ')}` : message, hint, {
     ...(task && { task }),

@@ -1,21 +1,33 @@
 // Describes why the tasks of a service do not run, for an operation's progress and its failure.
 import type { FailedTask } from '../../platform/failure.ts';
-import { describeMemoryLimitExceeded, explainAllocationWait } from '../nodes/task-cause.ts';
+import {
+  describeMemoryLimitExceeded,
+  explainAllocationWait,
+  wasRejectedForAddress,
+} from '../nodes/task-cause.ts';
 import type { Task } from '../nodes/tasks.ts';
 import { groupTasksBySlot, hasFailed, isComplete, isJob } from './rollout-status.ts';
 import type { Service } from './swarm-service.ts';
 
 const maxReportedErrors = 3;
 
+/** Names the service's network that has no free address, or returns null if none is known. */
+export type DescribeFullSubnet = () => string | null;
+
 /** Whether the program exited with code 0 although it is meant to keep running. */
 const hasExitedEarly = (service: Service, task: Task): boolean =>
   task.state === 'COMPLETE' && !task.error && !isJob(service) && !isComplete(service, task);
 
 /** Returns the engine's error for a failed task, with the cause where the engine's text hides it. */
-const describeTaskError = (service: Service, task: Task): string | null => {
+const describeTaskError = (
+  service: Service,
+  task: Task,
+  describeFullSubnet: DescribeFullSubnet,
+): string | null => {
   if (hasExitedEarly(service, task))
     return 'its program ended with exit code 0, although it should keep running';
   if (!task.error) return null;
+  if (wasRejectedForAddress(task)) return describeFullSubnet() ?? task.error;
   if (/unhealthy container(?::|$)/.test(task.error)) return `its health check failed: ${task.error}`;
   const { memoryLimitBytes } = service.resources;
   return memoryLimitBytes && (task.endedByOomKill || /non-zero exit \(137\)(?:: [^:]*)?$/.test(task.error))
@@ -23,9 +35,17 @@ const describeTaskError = (service: Service, task: Task): string | null => {
     : task.error;
 };
 
-const describeWait = (service: Service, { state }: Task): string | null => {
-  if (state === 'NEW') return explainAllocationWait(service).text;
-  return state === 'STARTING' ? 'waits for its first successful health check' : null;
+const describeWait = (
+  service: Service,
+  { state }: Task,
+  describeFullSubnet: DescribeFullSubnet,
+): string | null => {
+  if (state === 'STARTING') return 'waits for its first successful health check';
+  if (state !== 'NEW') return null;
+  const fullSubnet = describeFullSubnet();
+  return fullSubnet === null
+    ? explainAllocationWait(service).text
+    : `waits for an IP address, but ${fullSubnet}`;
 };
 
 /**
@@ -37,15 +57,22 @@ export const summarizeTaskErrors = (
   service: Service,
   tasks: readonly Task[],
   isOverdue: (task: Task) => boolean,
+  describeFullSubnet: DescribeFullSubnet = () => null,
 ): string[] => {
+  // The lookup counts the addresses of the whole cluster, so all tasks share one.
+  let fullSubnet: string | null | undefined;
+  const describeOnce: DescribeFullSubnet = () => {
+    if (fullSubnet === undefined) fullSubnet = describeFullSubnet();
+    return fullSubnet;
+  };
   const counts = new Map<string, number>();
   for (const slotTasks of groupTasksBySlot(service, tasks).values()) {
     const [newest] = slotTasks;
     if (!newest || (newest.state === 'COMPLETE' && !newest.error && !hasExitedEarly(service, newest)))
       continue;
     const reason =
-      slotTasks.map((task) => describeTaskError(service, task)).find((text) => text) ??
-      (isOverdue(newest) ? describeWait(service, newest) : null);
+      slotTasks.map((task) => describeTaskError(service, task, describeOnce)).find((text) => text) ??
+      (isOverdue(newest) ? describeWait(service, newest, describeOnce) : null);
     if (reason) counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }
   return [...counts]

@@ -47,21 +47,7 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
   }, 300_000);
   afterAll(() => system?.stop());
 
-  it('a healthy swarm shows none of them, not even briefly', async () => {
-    const web = await createService(m1, {
-      name: 'web',
-      replicas: 3,
-      template: attach('back'),
-      updateConfig: { Parallelism: 1, Monitor: 1e9, Order: 'start-first' },
-    });
-    await createService(m1, { name: 'everywhere', mode: { Global: {} }, template: attach('back') });
-    await createService(m1, {
-      name: 'once',
-      command: ['sh', '-c', 'exit'],
-      template: { RestartPolicy: { Condition: 'on-failure' } },
-    });
-    await until(async () => (await countTasks(web, 'running')) === 3, 'web runs', 60_000);
-
+  it('a member is tested at the data path address that it joined with', async () => {
     // The data path of this host has its own address, and its port is closed at the other one.
     const w2 = await system.machines.addHost();
     await w2.importImage?.();
@@ -79,7 +65,27 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
         ).code === 0,
       'the host joins',
     );
-    const joinedAt = Date.now();
+    const out = await until(() => succeed('preflight'), 'the new member is known to all', 60_000);
+    expect(out).toMatch(new RegExp(`^${w2.hostname} +${w2.address} +10.88.0.103 `, 'm'));
+    expect(out).not.toContain('DATA_PATH');
+    expect((await problems.history()).map(({ kind }) => kind)).not.toContain('DATA_PATH_BLOCKED');
+  }, 200_000);
+
+  it('a healthy swarm shows none of them, not even briefly', async () => {
+    const web = await createService(m1, {
+      name: 'web',
+      replicas: 3,
+      template: attach('back'),
+      updateConfig: { Parallelism: 1, Monitor: 1e9, Order: 'start-first' },
+    });
+    await createService(m1, { name: 'everywhere', mode: { Global: {} }, template: attach('back') });
+    await createService(m1, {
+      name: 'once',
+      command: ['sh', '-c', 'exit'],
+      template: { RestartPolicy: { Condition: 'on-failure' } },
+    });
+    await until(async () => (await countTasks(web, 'running')) === 3, 'web runs', 60_000);
+
     await succeed(
       'service create --no-resolve-image --name job --mode replicated-job --replicas 4 --max-concurrent 1 --network back bb:1 sh -c exit',
     );
@@ -97,14 +103,8 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
       'all nodes are back',
       60_000,
     );
-    await until(
-      () => Date.now() - Math.max(joinedAt, restartedAt) > 150_000,
-      'every grace period has passed',
-      160_000,
-    );
-    expect(await succeed('preflight')).toMatch(
-      new RegExp(`^${w2.hostname} +${w2.address} +10.88.0.103 `, 'm'),
-    );
+    await until(() => Date.now() - restartedAt > 150_000, 'every grace period has passed', 160_000);
+    await succeed('preflight');
     const kinds = [
       'GOSSIP_BROKEN',
       'DATA_PATH_BLOCKED',
@@ -133,7 +133,9 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
       'the network tiny would need about 14 IP addresses, and 10.77.0.0/28 has room for 13',
     );
     await succeed(`service scale api=${fitting}`);
-    await succeed(`service scale --detach api=${fitting + 1}`);
+    const failed = await skep(`service scale --deadline 15s api=${fitting + 1}`);
+    expect(failed.code).toBe(1);
+    expect(failed.err).toMatch(/NOT_CONVERGED.*the network tiny has no free IP address/);
     const problem = await until(
       async () =>
         (await problems.list()).find(({ kind, severity }) => kind === 'SUBNET_FULL' && severity === 'ERROR'),
@@ -143,6 +145,7 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
     expect(await countTasks(api, 'running')).toBe(fitting);
     expect(problem.what).toBe('the network tiny has no free IP address');
     expect(problem.cause).toContain('Tasks of api cannot start');
+    expect(await problems.listSymptoms('SUBNET_FULL')).toEqual(['api']);
     expect(await succeed('service ps api')).toContain('the network tiny has no free IP address');
 
     const result = await problems.runStep(problem.nextStep);

@@ -33,14 +33,16 @@ beforeAll(async () => {
 });
 afterAll(() => system?.stop());
 
-it('a data path that an older agent cannot test is inconclusive, with the manual test', async () => {
-  const { code, out } = await skep('preflight');
-  expect(code).toBe(7);
+it('a data path that an older agent cannot test is named, with the manual test, and does not fail the check', async () => {
+  const { out } = await skep('preflight');
   expect(out).toMatch(
-    /^WARNS DATA_PATH_INCONCLUSIVE: the test of 4789\/udp from .* is too old for this test.*\n.*ping -c 3 -s 1422 ADDRESS/m,
+    /^WARNS DATA_PATH_NOT_TESTED: 4789\/udp was not tested from and to \S+: the agent is too old.*\n.*ping -c 3 -s 1422 ADDRESS/m,
   );
-  expect(out).toMatch(/^Inconclusive: /m);
-  expect(out).not.toContain('No blocking problems');
+  expect(out).toMatch(/^No blocking problems found, but the data path was not tested/m);
+  const quiet = await skep('preflight -q');
+  expect(quiet.out).not.toContain('/udp');
+  // The TCP ports of simulated engines cannot be tested.
+  expect(quiet.code).toBe(engines.kind === 'real' ? 0 : 7);
   expect(await problems.list()).toEqual([]);
 });
 
@@ -79,6 +81,10 @@ it('a scale warns of a subnet that it would fill, and the full subnet is named',
         'skep network create --subnet 10.200.0.0/24 --internal tiny-2 && skep service update --network-rm tiny --network-add tiny-2 api && skep service update --network-rm tiny --network-add tiny-2 db',
     },
   });
+  await until(
+    async () => (await problems.listSymptoms('SUBNET_FULL')).includes('api'),
+    'api is listed under it',
+  );
   await removeServices(manager);
   await problems.waitForNone();
 });

@@ -147,7 +147,10 @@ describe('services that cannot run, on SIMULATED engines', () => {
     expect(await perform('createNetwork', { cluster, name: 'tiny', subnets })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    await told(service('addressless', { networks: ['tiny'], replicas: 3 }), 'waits for an IP address');
+    await told(
+      service('addressless', { networks: ['tiny'], replicas: 3 }),
+      'waits for an IP address, but the network tiny has no free IP address',
+    );
   });
 
   it('errors from before the change are not reported as its reason', async () => {
