@@ -35,7 +35,7 @@ const describeDirections = (group: readonly CheckedDataPath[]): string =>
 
 /** A ping between two ingress sandboxes takes the same way as the traffic of tasks. */
 const describeManualTest = (link: CheckedDataPath): string =>
-  `test it by hand. On ${link.to.host.name}, find ADDRESS: docker network inspect ingress --format '{{(index .Containers "ingress-sbox").IPv4Address}}'. On ${link.from.host.name}, as root: nsenter --net=/var/run/docker/netns/ingress_sbox ping -c 3 -s ${getTestedBytes(link) - pingOverheadBytes} ADDRESS. If only a ping without -s is answered, the MTU is too small`;
+  `test it by hand. On ${link.to.host.name}, find ADDRESS: docker network inspect ingress --format '{{index (split (index .Containers "ingress-sbox").IPv4Address "/") 0}}'. On ${link.from.host.name}, as root: nsenter --net=/var/run/docker/netns/ingress_sbox ping -c 3 -s ${getTestedBytes(link) - pingOverheadBytes} ADDRESS. If only a ping without -s is answered, the MTU is too small`;
 
 /** Blocked ports are reported with all other ports, by `checkBlockedPorts`. */
 export const listDataPathFindings = (checked: readonly CheckedDataPath[]): Finding[] => {

@@ -151,7 +151,10 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
     const address = (await runDockerScript(receiver, inspect)).trim();
     // The lab's hosts have ping only in busybox.
     const test = () =>
-      runOnHost(sender, `${ping.replace(' ping ', ' busybox ping ').replace('ADDRESS', address)} || true`);
+      runOnHost(
+        sender,
+        `${ping.replace(' ping ', ' busybox ping ').replace('ADDRESS', address)} 2>&1 || true`,
+      );
     expect(await test()).toContain(' 0% packet loss');
     await drop(receiver, 'INPUT -p udp --dport 4789');
     expect(await test()).toContain('100% packet loss');
