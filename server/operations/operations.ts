@@ -9,6 +9,7 @@ import type { AuditDeps } from '../audit/deps.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { auditUnavailable, Failure, needsPermission, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
+import { createKeyedMutex } from '../platform/keyed-mutex.ts';
 import { noopTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorize } from './action.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
@@ -24,6 +25,8 @@ import { validateOperation } from './validation.ts';
  * once.
  */
 export type OperationResponse = { operation: Operation; secret: unknown };
+
+type Submitted = { operation: Operation; secret: Promise<unknown> | null };
 
 export type Operations = ReturnType<typeof createOperations>;
 
@@ -220,6 +223,26 @@ export const createOperations = ({
     recorded(true);
   };
 
+  /** @param action null if the operation was refused, so that it is only recorded. */
+  const recordAndStart = async (
+    action: AnyAction | null,
+    operation: Operation,
+    { waitMs, secrets }: { waitMs: number; secrets: ReturnType<typeof extractSecrets>['secrets'] },
+  ): Promise<Submitted> => {
+    const recorded = recordIntent(operation);
+    try {
+      const options = { recorded, waitMs, recovered: false, resumed: false, secrets };
+      const secret = action && runner.start(action, operation, options);
+      await recorded;
+      return { operation, secret };
+    } catch (error) {
+      const other = await findByIdempotencyKey(operation);
+      if (!other) throw error;
+      return { operation: other, secret: null };
+    }
+  };
+
+  const runExclusive = createKeyedMutex();
   const perform = async (
     requester: Requester,
     name: string,
@@ -236,38 +259,24 @@ export const createOperations = ({
     const { redactedInput, secrets } = extractSecrets(rawInput, actionInput, action.secrets ?? []);
     const operation = createOperation(requester, action, common, redactedInput, references);
     const waitMs = common.waitSeconds * 1_000;
-    const existing = await findByIdempotencyKey(operation, redactedInput);
-    if (existing) return { operation: await runner.waitUntilSettled(existing, waitMs), secret: null };
-    const resolved = await resolve(action, actionInput, requester, operation);
-    if (resolved && action.isReachable) await waitForAgents(operation);
-    if (common.dryRun) {
+    const submit = async (): Promise<Submitted> => {
+      const existing = await findByIdempotencyKey(operation, redactedInput);
+      if (existing) return { operation: existing, secret: null };
+      const resolved = await resolve(action, actionInput, requester, operation);
+      if (resolved && action.isReachable) await waitForAgents(operation);
+      if (!common.dryRun) return recordAndStart(resolved ? action : null, operation, { waitMs, secrets });
       const refusal = resolved ? await validateOperation(trace, action, operation) : null;
       if (refusal) Object.assign(operation, toRefusedFields(refusal));
       else if (resolved) Object.assign(operation, { state: 'SUCCEEDED', endedAt: clock.now() });
       return { operation, secret: null };
-    }
-    const recorded = recordIntent(operation);
-    let secret: Promise<unknown> | null = null;
-    try {
-      if (!resolved) {
-        await recorded;
-        return { operation, secret: null };
-      }
-      secret = runner.start(action, operation, {
-        recorded,
-        waitMs,
-        recovered: false,
-        resumed: false,
-        secrets,
-      });
-      await recorded;
-    } catch (error) {
-      const other = await findByIdempotencyKey(operation);
-      if (!other) throw error;
-      return { operation: await runner.waitUntilSettled(other, waitMs), secret: null };
-    }
-    const settled = await runner.waitUntilSettled(operation, waitMs);
-    return { operation: settled, secret: isFinal(settled.state) ? await secret : null };
+    };
+    // A repeated request waits for the first one to be recorded. Otherwise it would query registries again, and
+    // could start the operation with its own waitSeconds.
+    const submitted = await (common.idempotencyKey === null
+      ? submit()
+      : runExclusive(JSON.stringify([requester.actor.id, name, common.idempotencyKey]), submit));
+    const settled = await runner.waitUntilSettled(submitted.operation, waitMs);
+    return { operation: settled, secret: isFinal(settled.state) ? await submitted.secret : null };
   };
 
   /**

@@ -5,6 +5,7 @@ import type { ParsedRequest } from '../../../protocol/messages.ts';
 import { systemActor } from '../../audit/actor.ts';
 import type { AuditDeps } from '../../audit/deps.ts';
 import { Failure } from '../../platform/failure.ts';
+import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
 import type { Host, Quarantine } from '../host.ts';
 import type { Hosts } from '../registry.ts';
 import type { AgentConnection, AgentConnections } from './agent-connections.ts';
@@ -60,16 +61,7 @@ export const createIdentityRule = ({
    * Decisions are serialized per host, so that two new connections cannot both find the older one
    * unresponsive.
    */
-  const queues = new Map<string, Promise<unknown>>();
-  const runExclusive = <T>(hostId: string, decide: () => Promise<T>): Promise<T> => {
-    const result = (queues.get(hostId) ?? Promise.resolve()).then(decide, decide);
-    queues.set(hostId, result);
-    const cleanUp = (): void => {
-      if (queues.get(hostId) === result) queues.delete(hostId);
-    };
-    result.then(cleanUp, cleanUp);
-    return result;
-  };
+  const runExclusive = createKeyedMutex();
 
   /** The times at which a live connection was replaced, by host. */
   const replacementTimes = new Map<string, number[]>();

@@ -1,7 +1,7 @@
 // What `skep` says and does when a stack is rolled back twice, was changed by others, or is removed and restored.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { enginesLabel } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import {
   crashingService,
@@ -166,4 +166,23 @@ describe.concurrent(`later changes of a stack, on ${enginesLabel}`, () => {
     await lab.deploy('paths', services('2'), { reuseAttachments: true });
     expect((await lab.inspect('paths_web')).Spec.TaskTemplate.ContainerSpec.Env).toEqual(['A=1', 'V=2']);
   });
+
+  // `skep` repeats its request after a second, to show progress.
+  it.runIf(engines.kind === 'simulated')(
+    'looks up an image once for a request that is repeated meanwhile',
+    async () => {
+      const engine = at(lab.system.machines.world?.engines() ?? [], 0);
+      engine.fault({ match: 'GET /distribution/slow*/json', kind: 'hold', times: 1 });
+      const input = { resolveImage: 'ALWAYS', idempotencyKey: 'slow', detach: true };
+      const deploy = () =>
+        lab.deploy('slow', { web: service('1', { image: 'slow:1', deploy: { replicas: 0 } }) }, input);
+      const first = deploy();
+      await until(() => engine.faultsLeft() === 0, 'the lookup has started');
+      const repeated = deploy();
+      await lab.plan('slow', { web: service('1') });
+      engine.clearFaults();
+      expect((await repeated).id).toBe((await first).id);
+      expect(engine.calls().filter(({ path }) => path.includes('/distribution/slow'))).toHaveLength(1);
+    },
+  );
 });
