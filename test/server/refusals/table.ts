@@ -794,8 +794,14 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // registries/credentials.test.ts; two are warnings.
   saveRegistryCredentials: ['INVALID_ARGUMENT', 'REGISTRY_NOT_CHECKED', 'NOT_FOUND'],
   removeRegistryCredentials: ['NOT_FOUND', 'SERVICES_KEEP_CREDENTIALS'],
-  // services/kernels.test.ts; two are warnings.
-  createNetwork: ['KERNEL_LACKS_ESP', 'KERNEL_ESP_UNKNOWN', 'KERNEL_LACKS_VXLAN', 'SUBNET_OF_HOSTS'],
+  // services/kernels.test.ts; two are warnings. The warning MTU_LOW: e2e/outages/overlay.long.real.test.ts.
+  createNetwork: [
+    'KERNEL_LACKS_ESP',
+    'KERNEL_ESP_UNKNOWN',
+    'KERNEL_LACKS_VXLAN',
+    'SUBNET_OF_HOSTS',
+    'MTU_LOW',
+  ],
   // membership/recover.test.ts
   recoverCluster: ['NO_LEADER', 'MAJORITY_RECOVERABLE', 'AUTOLOCK_ON'],
   // nodes/promotion-stuck.slow.test.ts
@@ -860,7 +866,14 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'NO_SUITABLE_MANAGER',
   ],
   rebalanceCluster: ['EXTRA_REPLICA', 'NOT_REBALANCED', 'REPLACEMENT_FAILED'],
-  scaleService: ['NOT_CONVERGED', 'MIXED_ENGINES', 'NO_SUITABLE_MANAGER'],
+  // The last two are warnings: features/problems/network.test.ts.
+  scaleService: [
+    'NOT_CONVERGED',
+    'MIXED_ENGINES',
+    'NO_SUITABLE_MANAGER',
+    'SUBNET_FULL',
+    'SUBNET_NEARLY_FULL',
+  ],
   // features/problems/local-data.test.ts
   acceptDataMove: ['NOT_FOUND'],
   rollbackService: [
