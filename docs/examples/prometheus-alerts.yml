@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.subject }} does not work; see skep problems'
+          summary: '{{ $labels.subject }} has an error; see skep problems'
 
       - alert: SkepWarning
         expr: max by (cluster, problem, subject, stack) (skep_problem_info{severity="warning"})

@@ -66,7 +66,7 @@ type ControlRequest = { at: string; by: string };
 
 const toControlRequest = ({ clock, operation: { actor } }: Run): ControlRequest => ({
   at: clock.now().toISOString(),
-  by: actor.name ?? actor.id ?? 'somebody',
+  by: actor.name ?? actor.id ?? 'an unknown user',
 });
 
 const controlInputSchema = z.object({ operation: z.string().min(1) });

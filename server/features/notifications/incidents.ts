@@ -22,7 +22,7 @@ export type DueMessage = Pick<ProblemNotification, 'type' | 'problem' | 'symptom
 /** The time that services get to start again after their node is back, or its maintenance is over. */
 const recoveryMs = 120_000;
 
-/** @param isTransient see `Problems.isTransient`. */
+/** @param isTransient whether the problem is expected to end by itself, so that this time does not count. */
 export const updateExposure = (
   before: Exposure | undefined,
   problem: Problem,
@@ -44,9 +44,13 @@ export const updateExposure = (
 const coversCluster = ({ clusters }: Channel, { clusterId }: Problem): boolean =>
   clusters === null || (clusterId !== null && clusters.includes(clusterId));
 
-/** A cluster that cannot be read hides the problems of all its stacks, so each of them is told. */
-const affectsAllStacks = ({ subject, severity }: Problem): boolean =>
-  subject.kind === 'CLUSTER' && severity === 'ERROR';
+/**
+ * A cluster that cannot be read, or whose overlay networks are broken, affects all its stacks. A full subnet
+ * affects only the services that are listed under it.
+ */
+const affectsAllStacks = ({ kind, subject, severity }: Problem): boolean =>
+  kind === 'MANAGER_ADDRESS_CHANGED' ||
+  (subject.kind === 'CLUSTER' && severity === 'ERROR' && kind !== 'SUBNET_FULL');
 
 /** Returns the first message for each channel, or a second one if a warning has become an error. */
 export const listStartMessages = (

@@ -4,10 +4,11 @@ import type { Incident as Row } from '../../../prisma/generated/client.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
-import type { Problem } from '../problems/problem.ts';
+import type { Problem, ProblemKind } from '../problems/problem.ts';
 import type { Problems } from '../problems/watch.ts';
 import type { WebhookSender } from '../webhooks/deliver.ts';
 import type { Deliveries } from '../webhooks/deliveries.ts';
@@ -30,6 +31,9 @@ const intervalMs = 1_000;
 const maxIdleMs = 60_000;
 /** Limits the changed incidents per pass, because each may add a row for a hundred channels. */
 const maxBatchSize = 50;
+/** After the server's start, agents get this long to reconnect before their absence counts. */
+const reconnectMs = 30_000;
+const connectionKinds: ReadonlySet<ProblemKind> = new Set(['AGENT_SILENT', 'CLUSTER_UNREACHABLE']);
 
 const fromRow = ({ id, problemJson, sentJson, clearedAt }: Row): Incident => {
   const problem: Problem = JSON.parse(problemJson);
@@ -78,11 +82,12 @@ export const startNotifier = async ({
   /** When this process first missed the problem of an incident. The time that the server was down does not count. */
   const missingSinceMs = new Map<string, number>();
   const { wake, wait } = createLatchedWakeSignal(clock);
+  const reconnectedAtMs = clock.monotonicMs() + clock.workTimeoutMs(reconnectMs);
   const stopping = new AbortController();
 
   const isSubjectRemoved = ({ kind, subject, clusterId }: Problem): boolean => {
     if (subject.kind === 'SERVER' || kind === 'HOST_REJECTED') return false;
-    if (subject.kind === 'HOST') return !hosts.find(subject.id);
+    if (subject.kind === 'HOST') return (hosts.find(subject.id)?.status ?? 'REVOKED') === 'REVOKED';
     const cluster = clusters.find(clusterId ?? '');
     if (!cluster || cluster.dissolvedAt) return true;
     if (subject.kind === 'NODE') return !cluster.nodes.has(subject.id);
@@ -112,20 +117,13 @@ export const startNotifier = async ({
       return { channel, type: message.type, clusterId, body };
     });
 
-  const planListed = (problem: Problem, channels: readonly Channel[], nowMs: number): Change | null => {
-    const exposure = updateExposure(
-      exposures.get(problem.id),
-      problem,
-      problems.isTransient(problem.id),
-      nowMs,
-    );
-    exposures.set(problem.id, exposure);
-    missingSinceMs.delete(problem.id);
+  const planListed = (problem: Problem, channels: readonly Channel[]): Change | null => {
+    const exposure = exposures.get(problem.id);
     const before = incidents.get(problem.id);
     // A disabled channel has lost its pending messages, so it starts anew when it is enabled.
     const previous = Object.entries(before?.sent ?? {});
-    const sent = Object.fromEntries(previous.filter(([id]) => channels.some((channel) => channel.id === id)));
-    const isDue = exposure.isCounting && exposure.totalMs >= delayMs && problem.silencedUntil === undefined;
+    const sent = Object.fromEntries(previous.filter(([id]) => webhooks.find(id)?.disabled === null));
+    const isDue = exposure?.isCounting && exposure.totalMs >= delayMs && problem.silencedUntil === undefined;
     const due = isDue ? listStartMessages(problem, problems.listSymptoms(problem.id), sent, channels) : [];
     if (due.length === 0 && !before?.clearedAt && Object.keys(sent).length === previous.length) return null;
     for (const { channel } of due) sent[channel.id] = { severity: problem.severity, what: problem.what };
@@ -148,7 +146,7 @@ export const startNotifier = async ({
     return { problemId, incident: null, messages: format(incident, listEndMessages(incident, channels)) };
   };
 
-  const planChanges = (): Change[] => {
+  const planChanges = async (): Promise<Change[]> => {
     const nowMs = clock.monotonicMs();
     const channels = webhooks
       .list()
@@ -156,6 +154,12 @@ export const startNotifier = async ({
       .filter(({ disabled }) => disabled === null);
     const listed = problems.listAll().filter(({ severity }) => severity !== 'NOTE');
     const listedIds = new Set(listed.map(({ id }) => id));
+    for (const problem of listed) {
+      const { id, kind } = problem;
+      const isTransient = problems.isTransient(id) || (nowMs < reconnectedAtMs && connectionKinds.has(kind));
+      exposures.set(id, updateExposure(exposures.get(id), problem, isTransient, nowMs));
+      missingSinceMs.delete(id);
+    }
     for (const [id, exposure] of exposures) {
       if (listedIds.has(id)) continue;
       exposure.isCounting = false;
@@ -163,10 +167,14 @@ export const startNotifier = async ({
       if (exposure.totalMs < 0 || nowMs - exposure.lastSeenMs >= resolveMs) exposures.delete(id);
     }
     const missing = [...incidents.values()].filter(({ problem }) => !listedIds.has(problem.id));
-    return [
-      ...missing.flatMap((incident) => planMissing(incident, channels, nowMs) ?? []),
-      ...listed.flatMap((problem) => planListed(problem, channels, nowMs) ?? []),
-    ].slice(0, maxBatchSize);
+    const changes: Change[] = [];
+    const addPlanned = (plan: () => Change | null): void => {
+      const change = changes.length < maxBatchSize ? plan() : null;
+      if (change) changes.push(change);
+    };
+    await mapInSlices(missing, (incident) => addPlanned(() => planMissing(incident, channels, nowMs)));
+    await mapInSlices(listed, (problem) => addPlanned(() => planListed(problem, channels)));
+    return changes;
   };
 
   const remember = ({ problemId, incident }: Change): void => {
@@ -190,7 +198,7 @@ export const startNotifier = async ({
     });
 
   const runPass = async (): Promise<void> => {
-    const changes = planChanges();
+    const changes = await planChanges();
     if (changes.length === 0) return;
     try {
       await write(changes);

@@ -90,8 +90,12 @@ const detectDrift = (
   declaration: WatchedDeclaration | null,
   base: Pick<Finding, 'clusterId' | 'subject'>,
 ): Finding[] => {
-  const count = declaration?.drift.differences.length ?? 0;
-  const [first] = declaration?.drift.differences ?? [];
+  const differences = declaration?.drift.differences ?? [];
+  const [count, first] = [differences.length, differences[0]];
+  // A maintenance pauses and drains its nodes.
+  const isOnlyAvailability = differences.every(
+    ({ kind, path }) => kind === 'NODE' && path === 'availability',
+  );
   return count === 0
     ? []
     : [
@@ -104,6 +108,7 @@ const detectDrift = (
           cause: `${count === 1 ? 'one difference' : `${count} differences`}, such as in ${first?.kind.toLowerCase()} ${first?.name}`,
           next: nextStep('See the differences, then apply the document again', 'skep fleet show'),
           graceMs: 0,
+          ...(isOnlyAvailability && { unavailableNodeIds: differences.map(({ id }) => id ?? '') }),
         },
       ];
 };

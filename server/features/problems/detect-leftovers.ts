@@ -64,19 +64,6 @@ export const createDrainedNodeDetector = (nodeChanges: NodeChangeHistory) => {
   };
 };
 
-/** A maintenance activates its node itself, and nobody else should while the machine is being worked on. */
-export const deferToMaintenance = (finding: Finding, openOperations: readonly Operation[]): Finding => {
-  const mutation = finding.next?.mutation;
-  if (mutation?.name !== 'setNodeAvailability') return finding;
-  const nodeIds = [mutation.input.nodes].flat();
-  const node = openOperations
-    .flatMap(({ action, targets }) => (action === 'rollMaintenance' ? targets : []))
-    .find(({ id, state }) => state === 'RUNNING' && nodeIds.includes(id));
-  if (!node) return finding;
-  const text = `${node.name} is in maintenance and takes tasks again afterwards. See what it waits for`;
-  return { ...finding, next: nextStep(text, 'skep maintenance show') };
-};
-
 const describeLeftover = (
   cluster: Cluster,
   { name }: CachedService,

@@ -95,11 +95,7 @@ export const createSilenceAction = (deps: SilenceDeps) =>
     },
     validate: async (_, { reason, dryRun }) => {
       if (reason === null && !dryRun)
-        throw new Failure(
-          'BAD_USER_INPUT',
-          'a silence requires a reason',
-          'say why nobody is to be notified',
-        );
+        throw new Failure('BAD_USER_INPUT', 'a silence requires a reason', 'say why notifications are muted');
       if (deps.silences.list().length >= maxSilences)
         throw new Failure(
           'TOO_MANY',

@@ -1,6 +1,7 @@
 // Stores silences. While one lasts, the problems that it matches stay listed but start no notification.
 import type { Silence as Row } from '../../../prisma/generated/client.ts';
 import type { Hosts } from '../../hosts/registry.ts';
+import { groupBy } from '../../platform/group-by.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { isAtLeast, type Problem, type Severity } from './problem.ts';
 
@@ -31,21 +32,36 @@ export const createSilences = async ({
   };
   replaceCache(silences);
 
-  const matches = ({ kind, subjectId, clusterId, maxSeverity }: Silence, problem: Problem): boolean => {
-    if (clusterId !== problem.clusterId || !isAtLeast(maxSeverity, problem.severity)) return false;
-    if (kind === 'PROBLEM') return problem.id === subjectId;
-    if (kind === 'STACK') return problem.stack === subjectId;
-    if (kind === 'CLUSTER') return true;
-    const { id } = problem.subject;
-    return subjectId === (problem.subject.kind === 'HOST' ? hosts.find(id)?.membership?.nodeId : id);
+  const createMatcher = () => {
+    const toKey = (clusterId: string | null, kind: Silence['kind'], subjectId: string | null = ''): string =>
+      `${clusterId} ${kind} ${subjectId}`;
+    const bySubject = groupBy(listActive(), ({ clusterId, kind, subjectId }) =>
+      toKey(clusterId, kind, subjectId),
+    );
+    return ({ id, clusterId, stack, subject, severity }: Problem): Date | null => {
+      if (bySubject.size === 0) return null;
+      const nodeId = subject.kind === 'HOST' ? hosts.find(subject.id)?.membership?.nodeId : subject.id;
+      const ends = [
+        toKey(clusterId, 'PROBLEM', id),
+        toKey(clusterId, 'NODE', nodeId),
+        toKey(clusterId, 'STACK', stack),
+        toKey(clusterId, 'CLUSTER', clusterId),
+      ].flatMap(
+        (key) =>
+          bySubject
+            .get(key)
+            ?.findLast(({ maxSeverity }) => isAtLeast(maxSeverity, severity))
+            ?.until.getTime() ?? [],
+      );
+      return ends.length > 0 ? new Date(Math.max(...ends)) : null;
+    };
   };
 
   return {
     /** Returns the silences that have not expired, the next to expire first. */
     list: listActive,
-    /** Returns when the last silence that matches the problem expires, or null if none matches. */
-    findEnd: (problem: Problem): Date | null =>
-      listActive().findLast((silence) => matches(silence, problem))?.until ?? null,
+    /** Returns a function that finds when the last current silence of a problem expires, or null if it has none. */
+    createMatcher,
     /** Also deletes expired silences. It can be repeated. */
     create: async (silence: Silence): Promise<void> => {
       await db.write(async (tx) => {

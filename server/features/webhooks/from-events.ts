@@ -18,7 +18,7 @@ export const alarmEventTopic = 'OPERATION' satisfies Topic;
 type BeforeAfter<T> = { before: T | null; after: T };
 
 /** The caller of a test gets its result directly. */
-const silentActions: ReadonlySet<string> = new Set(['testWebhook']);
+const silentActions: ReadonlySet<string> = new Set(['testWebhook', 'testNotificationChannel']);
 
 export const getOperationTransitions = (
   { before, after }: BeforeAfter<Operation>,

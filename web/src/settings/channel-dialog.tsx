@@ -270,7 +270,7 @@ export const EditChannelDialog = ({ channel, onClose }: { channel: Channel; onCl
     {
       title: 'Change',
       subject: channel.name,
-      meaning: 'Filters apply to new problems.',
+      meaning: 'Problems that it has already received are not sent again.',
       permission: 'webhook:write',
     },
   );

@@ -34,7 +34,7 @@ tests:
         alertname: SkepError
         exp_alerts:
           - exp_labels: { severity: critical, cluster: q, problem: 'service:s', subject: shop_web, stack: shop }
-            exp_annotations: { summary: shop_web does not work; see skep problems }
+            exp_annotations: { summary: shop_web has an error; see skep problems }
       - { eval_time: 4m, alertname: SkepWarning, exp_alerts: [] }
       - eval_time: 6m
         alertname: SkepWarning

@@ -113,6 +113,12 @@ const setLabel = (key: string, value: string) =>
     nodes: [at(system.members, 0).host.hostname],
     set: [{ key, value }],
   });
+const setAvailability = async (availability: string): Promise<void> => {
+  const nodes = [at(system.members, 0).host.hostname];
+  expect(await perform('setNodeAvailability', { cluster, nodes, availability })).toMatchObject({
+    failure: null,
+  });
+};
 const removeService = (service: string) => perform('removeService', { cluster, service });
 
 it('sets up a channel with one command, and tests it with another', async () => {
@@ -234,10 +240,13 @@ it('sends one start with cause, next step and link, and one end, also across a c
 it('filters by severity and stack, sends a warning again when it becomes an error, and keeps the order', async () => {
   chats.SLACK.refuse(429, 500);
   await setLabel('api', 'yes');
-  await createBrokenService('api', { replicas: 2, maxReplicasPerNode: 1 });
+  expect(await createBrokenService('api', { detach: false })).toMatchObject({ state: 'SUCCEEDED' });
+  await setAvailability('PAUSE');
+  await perform('updateService', { cluster, service: 'api', replicas: 2, detach: true });
   await waitForJson('problem.started', 'api');
   expect(await listQueued('discord')).toHaveLength(2);
   await setLabel('api', 'no');
+  await setAvailability('ACTIVE');
   await waitForJson('problem.escalated', 'api');
   await removeService('api');
   expect((await waitForJson('problem.resolved', 'api')).body.data.problem.isSubjectRemoved).toBe(true);
@@ -270,7 +279,7 @@ it('sends a silenced problem only when the silence ends, and keeps the rate limi
   expect(await operator('deleteSilence', { id: silence.id })).toMatchObject({ state: 'SUCCEEDED' });
   await until(async () => (await listQueued('ntfy')).length === 3, 'it is sent');
   const { operations } = await system.graphql(
-    '{ operations(filter: { actions: ["createSilence"] }) { edges { node { state reason } } } }',
+    '{ operations(filter: { actions: [createSilence] }) { edges { node { state reason } } } }',
   );
   expect(operations.edges).toContainEqual({ node: { state: 'SUCCEEDED', reason: 'migration' } });
   await until(() => chats.DISCORD.received.at(-1)?.includes('Error: shop'), 'Discord has all three');
@@ -295,6 +304,8 @@ it.skipIf(postgresLacks('a database file'))(
       notificationChannels { host deliveries(first: 3) { edges { node { body webhook { url } } } } } }`,
       { id: ids.slack },
     );
+    const { key } = (await perform('createApiKey', { name: 'viewer', role: 'VIEWER' })).payload;
+    await expect(system.as(key)('{ notificationChannels { host } }')).rejects.toThrow('FORBIDDEN');
     const texts = [
       ...files.map(({ name }) => readFileSync(join(data, name), 'latin1')),
       readLog(system.server.logPath),

@@ -1,2 +1,2 @@
-// Runs outage.test.ts on real engines.
-import './outage.test.ts';
+// Runs outage.long.test.ts on real engines.
+import './outage.long.test.ts';

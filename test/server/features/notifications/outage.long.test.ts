@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
+import { createProblemLog } from '../../../support/problem-log.ts';
 import { createService, gracefulCommand, listTasks, removeServices } from '../../../support/services.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -35,6 +36,10 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
 
   const listMessages = (): string[] =>
     receiver.received.map(({ body }) => `${body.type}: ${body.data.problem.what}`);
+  const describeHistory = async (): Promise<string> =>
+    (await createProblemLog(system, createAdminCli(system)).history())
+      .map(({ change, what, cause }) => `${change} ${what}: ${cause}`)
+      .join('\n');
   const listProblems = async (): Promise<any[]> => {
     const { problems } = await system.graphql(
       '{ problems { id kind severity causedById isPlanned symptoms { what } nextStep { command } alternativeStep { command } } }',
@@ -51,8 +56,10 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
   };
   const powerOff = () => Promise.all([victim.host.powerOff(), victim.agent.end()]);
   const powerOn = async (): Promise<void> => {
+    // The agent starts first, because on a fast clock its start can take longer than its grace period.
+    if (engines.kind === 'simulated') await victim.agent.start();
     await victim.host.start();
-    await victim.agent.start();
+    if (engines.kind !== 'simulated') await victim.agent.start();
   };
   const restartServer = async (): Promise<void> => {
     await system.server.stop();
@@ -77,7 +84,7 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
         agent: { ...service, deploy: { mode: 'global', update_config } },
         migrate: {
           ...service,
-          command: ['true'],
+          command: ['sh', '-c', 'exit 0'],
           deploy: { mode: 'replicated-job', restart_policy: { condition: 'on-failure' } },
         },
       };
@@ -117,7 +124,7 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
     await waitUntilHealthy();
     await restartServer();
     await outlastDelay();
-    expect(listMessages()).toEqual([]);
+    expect(listMessages(), await describeHistory()).toEqual([]);
   });
 
   it('sends one message when a node with 20 services is powered off, and one when it is back for good', async () => {
@@ -185,7 +192,7 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
     await until(() => receiver.received.length > 1, 'the end is sent', timeoutMs);
     await waitUntilHealthy();
     expect(await countRunning()).toBe(20);
-    expect(listMessages()).toEqual([
+    expect(listMessages(), await describeHistory()).toEqual([
       `problem.started: ${hostname} is down`,
       `problem.resolved: ${hostname} is down`,
     ]);

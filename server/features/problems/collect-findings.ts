@@ -1,0 +1,163 @@
+// Runs all detectors on the current state of clusters, hosts and the server.
+import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
+import type { DataPathFaults } from '../../hosts/preflight/data-path-faults.ts';
+import type { Operation } from '../../operations/operation.ts';
+import type { Platform } from '../../platform/platform.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
+import type { DataTracker } from '../../swarm/services/data-tracker.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
+import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
+import type { Declarations } from '../fleet/declarations.ts';
+import type { Usage } from '../usage/usage.ts';
+import {
+  createServerCertificateDetector,
+  detectNodeCertificates,
+  type GetServerCertificate,
+} from './detect-certificates.ts';
+import { detectClusterProblems } from './detect-clusters.ts';
+import { detectContainerProblems } from './detect-containers.ts';
+import { detectDataProblems } from './detect-data.ts';
+import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
+import { detectFailoverProblems } from './detect-failover.ts';
+import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
+import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
+import { createNetworkDetector } from './detect-network.ts';
+import { createRiskDetector } from './detect-risks.ts';
+import { detectServerProblems } from './detect-server.ts';
+import { detectServiceProblems } from './detect-services.ts';
+import type { Finding, Problem } from './problem.ts';
+
+export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
+  state: SwarmState;
+  explainTask: TaskExplainer;
+  usage: Usage;
+  declarations: Declarations;
+  rejectedAgents: RejectedAgents;
+  dataPathFaults: DataPathFaults;
+  dataTracker: DataTracker;
+  nodeChanges: NodeChangeHistory;
+  diagnoseDisk: DiagnoseDisk;
+  getServerCertificate: GetServerCertificate;
+  /** How long a lost connection is tolerated. */
+  connectionGraceMs: number;
+  agentUrls: readonly string[];
+};
+
+/** Agents need this long to reconnect after a start. Until then, earlier problems are assumed to persist. */
+const settleMs = 30_000;
+
+/** @param wake is called when the findings may have changed. */
+export const createFindingCollector = (
+  sources: FindingSources & Pick<Platform, 'events' | 'clock' | 'log'>,
+  wake: () => void,
+) => {
+  const { clusters, hosts, state, explainTask, usage, declarations, rejectedAgents, dataTracker } = sources;
+  const { events, clock, log, connectionGraceMs, agentUrls } = sources;
+  let auditUnavailableSince: Date | null = null;
+  const risks = createRiskDetector({ state, clock, log, wake });
+  const network = createNetworkDetector(sources);
+  const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
+  const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, wake, clock, log });
+  const detectServerCertificate = createServerCertificateDetector(sources.getServerCertificate);
+
+  clusters.onChange(wake);
+  events.reader.onCommitted((rows) => {
+    if (rows.some(({ topic }) => topic === 'FLEET')) wake();
+  });
+  clusters.onForgotten(wake);
+  clusters.onForgotten(risks.forget);
+  dataTracker.onChange(wake);
+  hosts.onChange(wake);
+  hosts.onRemove(wake);
+  hosts.onRemove(disks.forget);
+  rejectedAgents.onChange(wake);
+  sources.dataPathFaults.onChange(wake);
+  const unsubscribe = state.onChange(wake);
+
+  const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
+    const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
+    findings.push(...detectServerCertificate(now));
+    for (const cluster of clusters.list()) {
+      if (cluster.dissolvedAt) continue;
+      findings.push(
+        ...detectClusterProblems(cluster, hosts, declarations.find(cluster.id), now, connectionGraceMs),
+      );
+      // There is no newer data for a cluster that cannot be read.
+      if (cluster.readError) continue;
+      await mapInSlices([...cluster.nodes.values()], (node) =>
+        findings.push(...detectNodeProblems(cluster, node, hosts, connectionGraceMs)),
+      );
+      for (const [id, homes] of dataTracker.list(cluster.id))
+        findings.push(...detectDataProblems(cluster, state.service(cluster.id, id), homes));
+      findings.push(
+        ...(await detectDrainedNodes(cluster, operations)),
+        ...detectTemporaryChanges(cluster, state.services(cluster.id), operations),
+        ...risks.detect(cluster),
+        ...detectNodeCertificates(cluster, now),
+      );
+      const context = { clusterId: cluster.id, explainTask, now, nodes: cluster.nodes };
+      findings.push(
+        ...(await detectServiceProblems(
+          state.services(cluster.id),
+          (id) => state.tasks(cluster.id, id),
+          context,
+        )),
+      );
+    }
+    const getServiceTasks = (clusterId: string, service: string) =>
+      !clusters.find(clusterId)?.readError && state.knowsTasks(clusterId, service)
+        ? state.tasks(clusterId, service)
+        : null;
+    await mapInSlices(hosts.list(), (host) => {
+      const hostUsage = {
+        usage: usage.getHostUsage(host.id),
+        clockAheadMs: usage.clockAheadMs(host.id),
+        unreadableDisk: usage.getUnreadableDisk(host.id),
+      };
+      findings.push(
+        ...detectHostProblems(host, hostUsage, connectionGraceMs),
+        ...detectFailoverProblems(host, agentUrls),
+        ...disks.detect(host),
+      );
+      findings.push(
+        ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
+      );
+    });
+    return network.addFindings(findings, now);
+  };
+
+  /**
+   * Whether it is unknown if an earlier problem has ended, because its source is unreadable or has not been
+   * read since the server started.
+   */
+  const isUnknown = ({ kind, clusterId, subject }: Problem, now: Date, startedAt: Date): boolean => {
+    const isSettling = now.getTime() - startedAt.getTime() < settleMs;
+    if (network.isUnknown({ kind, clusterId }, isSettling)) return true;
+    // This kind is derived from the stored report.
+    if (kind === 'NO_FAILOVER') return false;
+    // Agents reconnect gradually, and only then report their engines and disks.
+    if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
+    if (subject.kind === 'HOST') return kind !== 'AGENT_SILENT' && isSettling;
+    const cluster = clusterId === null ? null : clusters.find(clusterId);
+    if (!cluster || cluster.dissolvedAt) return false;
+    if (kind === 'LOW_SPARE_CAPACITY' || kind === 'REPLICAS_ON_ONE_NODE')
+      return cluster.readError !== null || !risks.hasResult(cluster.id);
+    const wasRead = cluster.observedAt !== null && cluster.observedAt > startedAt;
+    if (subject.kind === 'CLUSTER') return !wasRead && !cluster.readError;
+    if (!wasRead || cluster.readError) return true;
+    return subject.kind === 'SERVICE' && state.readAt(cluster.id).tasks === null;
+  };
+
+  return {
+    collect,
+    isUnknown,
+    /** Reports whether the latest change could be written to the audit log. */
+    onAuditWrite: (succeeded: boolean): void => {
+      auditUnavailableSince = succeeded ? null : (auditUnavailableSince ?? clock.now());
+      wake();
+    },
+    stop: unsubscribe,
+  };
+};
