@@ -83,6 +83,8 @@ export const startNotifier = async ({
   const missingSinceMs = new Map<string, number>();
   const { wake, wait } = createLatchedWakeSignal(clock);
   const reconnectedAtMs = clock.monotonicMs() + clock.workTimeoutMs(reconnectMs);
+  /** A busy server refreshes the problems rarely. Time counts only up to then, so that an old list proves nothing. */
+  let refreshedAtMs = clock.monotonicMs();
   const stopping = new AbortController();
 
   const isSubjectRemoved = ({ kind, subject, clusterId }: Problem): boolean => {
@@ -147,7 +149,7 @@ export const startNotifier = async ({
   };
 
   const planChanges = async (): Promise<Change[]> => {
-    const nowMs = clock.monotonicMs();
+    const nowMs = refreshedAtMs;
     const channels = webhooks
       .list()
       .filter(isChannel)
@@ -216,7 +218,10 @@ export const startNotifier = async ({
     deliver.wake();
   };
 
-  problems.onChange(wake);
+  problems.onChange(() => {
+    refreshedAtMs = clock.monotonicMs();
+    wake();
+  });
   webhooks.onChange(wake);
   const loop = (async () => {
     while (!stopping.signal.aborted) {

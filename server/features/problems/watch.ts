@@ -82,6 +82,7 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     listSymptoms: (id: string): readonly Symptom[] => symptoms.get(id) ?? [],
     /** Whether a service is listed only until its new tasks, which are still on time, have started. */
     isTransient: (id: string): boolean => transientIds.has(id),
+    /** The listener is called after each refresh, also if nothing has changed. */
     onChange: (listener: () => void): void => void listeners.push(listener),
     onAuditWrite: collector.onAuditWrite,
     /** Starts watching. Until then, the list is the one from the previous process. */

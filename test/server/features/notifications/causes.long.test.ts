@@ -43,18 +43,22 @@ const waitForProblems = (count: number): Promise<any[]> =>
   until(
     async () => {
       const problems = await listProblems();
-      return problems.length === count && problems;
+      return problems.length === count ? problems : null;
     },
     `${count} problems are listed`,
     timeoutMs,
   );
 /** That nothing is sent shows only once a message would have been due. */
 const outlastDelay = (): Promise<unknown> => {
-  const dueAt = system.now().getTime() + 35_000;
+  const dueAt = system.now().getTime() + 45_000;
   return until(() => system.now().getTime() > dueAt, 'a notification would be due', timeoutMs);
 };
+/** A delivery that a restart interrupts is repeated with the same id. */
+const listBodies = ({ received }: Receiver) => [
+  ...new Map(received.map(({ id, body }) => [id, body])).values(),
+];
 const listMessages = (): string[] =>
-  channel.received.map(({ body }) => `${body.type} ${body.data.problem.kind}`);
+  listBodies(channel).map((body) => `${body.type} ${body.data.problem.kind}`);
 const powerOff = ({ host, agent }: Member) => Promise.all([host.powerOff(), agent.end()]);
 
 it('sends nothing for the drift that a maintenance causes, or for a new service that waits for its node', async () => {
@@ -113,14 +117,14 @@ it('sends one message when the only manager is lost and then the whole site, and
     await agent.start();
     await host.start();
   }
-  await until(() => channel.received.length > 1, 'the end is sent', timeoutMs);
+  await until(() => listMessages().length > 1, 'the end is sent', timeoutMs);
   await waitForProblems(0);
   expect(listMessages()).toEqual([
     'problem.started CLUSTER_UNREACHABLE',
     'problem.resolved CLUSTER_UNREACHABLE',
   ]);
-  await until(() => webhook.received.length >= 4, 'the webhook has the start and end of both agents');
-  expect(webhook.received.map(({ body }) => `${body.data.alarm.kind} ${body.data.to}`)).toEqual([
+  await until(() => listBodies(webhook).length >= 4, 'the webhook has the start and end of both agents');
+  expect(listBodies(webhook).map((body) => `${body.data.alarm.kind} ${body.data.to}`)).toEqual([
     'AGENT_SILENT DISCONNECTED',
     'AGENT_SILENT DISCONNECTED',
     'AGENT_SILENT CONNECTED',

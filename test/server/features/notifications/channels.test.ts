@@ -115,7 +115,15 @@ const setLabel = (key: string, value: string) =>
   });
 const setAvailability = async (availability: string): Promise<void> => {
   const nodes = [at(system.members, 0).host.hostname];
-  expect(await perform('setNodeAvailability', { cluster, nodes, availability })).toMatchObject({
+  expect(
+    await perform('setNodeAvailability', {
+      cluster,
+      nodes,
+      availability,
+      override: ['LAST_ACTIVE_NODE'],
+      reason: 'test',
+    }),
+  ).toMatchObject({
     failure: null,
   });
 };

@@ -51,7 +51,7 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
     until(async () => (await listProblems()).length === 0, 'all is well', timeoutMs);
   /** That nothing is sent shows only once a message would have been due. */
   const outlastDelay = (): Promise<unknown> => {
-    const dueAt = system.now().getTime() + delayMs + 5_000;
+    const dueAt = system.now().getTime() + delayMs + 15_000;
     return until(() => system.now().getTime() > dueAt, 'a notification would be due', timeoutMs);
   };
   const powerOff = () => Promise.all([victim.host.powerOff(), victim.agent.end()]);
