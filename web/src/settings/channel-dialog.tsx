@@ -116,7 +116,7 @@ const ChannelFields = ({
     <>
       <TextField
         label={label}
-        placeholder={example}
+        placeholder={isNew ? example : undefined}
         hint={isNew ? hint : unchangedHint}
         required={isNew}
         {...bind('url')}

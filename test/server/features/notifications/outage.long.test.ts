@@ -34,8 +34,12 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
     await receiver?.close();
   });
 
-  const listMessages = (): string[] =>
-    receiver.received.map(({ body }) => `${body.type}: ${body.data.problem.what}`);
+  /** A delivery that a restart interrupts is repeated with the same id. */
+  const listMessages = (): string[] => [
+    ...new Map(
+      receiver.received.map(({ id, body }) => [id, `${body.type}: ${body.data.problem.what}`]),
+    ).values(),
+  ];
   const describeHistory = async (): Promise<string> =>
     (await createProblemLog(system, createAdminCli(system)).history())
       .map(({ change, what, cause }) => `${change} ${what}: ${cause}`)
@@ -189,7 +193,7 @@ describe(`notifications of a swarm (${enginesLabel})`, { timeout: 900_000 }, () 
     await restartServer();
     await outlastDelay();
     await powerOn();
-    await until(() => receiver.received.length > 1, 'the end is sent', timeoutMs);
+    await until(() => listMessages().length > 1, 'the end is sent', timeoutMs);
     await waitUntilHealthy();
     expect(await countRunning()).toBe(20);
     expect(listMessages(), await describeHistory()).toEqual([
