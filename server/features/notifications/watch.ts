@@ -159,7 +159,9 @@ export const startNotifier = async ({
     for (const problem of listed) {
       const { id, kind } = problem;
       const isTransient = problems.isTransient(id) || (nowMs < reconnectedAtMs && connectionKinds.has(kind));
-      exposures.set(id, updateExposure(exposures.get(id), problem, isTransient, nowMs));
+      // A database that blocks writes also stalls the refreshes.
+      const seenAtMs = kind === 'AUDIT_UNAVAILABLE' ? clock.monotonicMs() : nowMs;
+      exposures.set(id, updateExposure(exposures.get(id), problem, isTransient, seenAtMs));
       missingSinceMs.delete(id);
     }
     for (const [id, exposure] of exposures) {
