@@ -26,6 +26,7 @@ import { addSilence } from './commands/silence.ts';
 import { addStack } from './commands/stack.ts';
 import { addSwarm } from './commands/swarm.ts';
 import { addVersion, version } from './commands/version.ts';
+import { addVolume } from './commands/volume.ts';
 import { addWatch } from './commands/watch.ts';
 import { addWebhook } from './commands/webhook.ts';
 import { scrubSecrets } from './scrub.ts';
@@ -39,6 +40,7 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
     service: addService,
     stack: addStack,
     network: addNetwork,
+    volume: addVolume,
     secret: addSecret,
     config: addConfig,
     exec: addExec,

@@ -210,6 +210,8 @@ export const commands = {
   /** Lists what could be removed. It is fast, because it does not measure volumes. */
   ReadRemovable: defineCommand('read', 'disk', {}),
   ReadUnlockKey: defineCommand('read', 'secrets', {}),
+  /** Lists the volumes and the containers that mount them. It is fast, because it does not measure them. */
+  ReadVolumes: defineCommand('read', 'disk', {}),
   /** Lists services and tasks with the fields that decide placement. */
   ReadWorkload: defineCommand('read', 'reads', {}),
   /** Recreates the swarm from this manager alone, after it has lost its leader. */

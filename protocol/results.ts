@@ -42,6 +42,7 @@ export const resultSchemas = {
   ReadServiceTasks: services.readServiceTasksResult,
   ReadTasks: workload.readTasksResult,
   ReadUnlockKey: cluster.readUnlockKeyResult,
+  ReadVolumes: disk.readVolumesResult,
   ReadWorkload: workload.readWorkloadResult,
   RecoverSwarm: unvalidated<{ nodeId: string }>(),
   RemoveConfig: unvalidated<RemoveResult>(),

@@ -26,6 +26,7 @@ const slices = [
   'swarm',
   'features/backup',
   'features/usage',
+  'features/volumes',
   'features/logs',
   'features/shell',
   'features/stacks',

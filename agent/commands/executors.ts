@@ -40,6 +40,7 @@ import {
   updateService,
 } from './services.ts';
 import { updateSwarm } from './swarm-spec.ts';
+import { readVolumes } from './volumes.ts';
 import { readContainers, readWorkload } from './workload.ts';
 
 /** All commands except UpdateNode, which also returns the observed node. */
@@ -117,6 +118,7 @@ export function createExecute({
     ReadServices: (body) => readServices(engine, body, serviceRules, lastServices),
     ReadTasks: (body) => readTasks(engine, body),
     ReadUnlockKey: () => readUnlockKey(engine),
+    ReadVolumes: () => readVolumes(engine),
     ReadWorkload: () => readWorkload(engine),
     RecoverSwarm: (body) => recoverSwarm(engine, body),
     RemoveConfig: (body) => removeSecretOrConfig(engine, 'configs', body.config),

@@ -23,6 +23,7 @@ export async function readSecretsOrConfigs(
       updatedAt: UpdatedAt,
       name: Spec.Name,
       labels: Spec.Labels ?? {},
+      ...(Spec.Templating?.Name && { templateDriver: Spec.Templating.Name }),
     })),
     services: services.map(({ ID, Spec }) => {
       const { Secrets, Configs } = Spec.TaskTemplate?.ContainerSpec ?? {};

@@ -27,6 +27,8 @@ const containerSchema = z.object({
   State: nullableStringSchema,
   Labels: labelsSchema,
   SizeRw: sizeSchema,
+  /** Only volumes have a name. */
+  Mounts: z.nullish(z.array(z.object({ Name: z.nullish(z.string()) }))),
 });
 const volumeSchema = z.object({
   Name: z.string(),

@@ -1,6 +1,8 @@
 // Response schemas for secrets and configs. They never include the data.
 import * as z from 'zod/mini';
 
+const templatingSchema = z.nullish(z.object({ Name: z.nullish(z.string()) }));
+
 /** GET /secrets and GET /configs. Other fields, such as `Data`, are stripped. */
 export const secretsOrConfigsSchema = z.array(
   z.object({
@@ -8,7 +10,11 @@ export const secretsOrConfigsSchema = z.array(
     Version: z.object({ Index: z.number() }),
     CreatedAt: z.string(),
     UpdatedAt: z.string(),
-    Spec: z.object({ Name: z.string(), Labels: z.nullish(z.record(z.string(), z.string())) }),
+    Spec: z.object({
+      Name: z.string(),
+      Labels: z.nullish(z.record(z.string(), z.string())),
+      Templating: templatingSchema,
+    }),
   }),
 );
 
@@ -16,7 +22,7 @@ export const secretsOrConfigsSchema = z.array(
 export const configDataSchema = z.object({
   Spec: z.object({
     Data: z.nullish(z.string()),
-    Templating: z.nullish(z.object({ Name: z.nullish(z.string()) })),
+    Templating: templatingSchema,
   }),
 });
 

@@ -8,6 +8,8 @@ import {
   CreateSecretDocument,
   RemoveConfigDocument,
   RemoveSecretDocument,
+  RotateConfigDocument,
+  RotateSecretDocument,
   SecretsDocument,
   type SecretsQuery,
 } from '../generated/documents.ts';
@@ -26,6 +28,7 @@ import { resolveCluster } from '../resolve-names.ts';
 import { runAction, runForEach } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { parseLabel, readSecret } from '../values.ts';
+import { addConfigContent } from './config-content.ts';
 
 type SecretOrConfig = SecretsQuery['secrets']['edges'][number]['node'];
 type Label = { key: string; value: string };
@@ -150,10 +153,38 @@ const addCreate = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Comma
   );
 };
 
+const addRotate = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Command): void => {
+  addSubcommand<{ name?: string; removeOld?: boolean }>(
+    runtime,
+    parent,
+    `rotate <${kind}> [file]`,
+    {
+      summary: `Create a new version of a ${kind} from a file or standard input, and update its services`,
+      isAction: true,
+      examples: [`${kind} rotate db-password password.txt`],
+    },
+    (command) =>
+      command
+        .option('--name <name>', 'name of the new version; default: NAME-v2, NAME-v3, …')
+        .option('--remove-old', 'remove the old version; services cannot roll back to it'),
+    async (session, [ref = '', file = '-'], { name, removeOld, ...options }) => {
+      const value = readSecret(file).toString('base64');
+      const { id: cluster } = await resolveCluster(session);
+      const input = { cluster, name, removeOld, value, encoding: 'BASE64' } as const;
+      const getOutputLines = ({ targets }: { targets: { name: string }[] }) => [targets[0]?.name ?? ''];
+      return kind === 'secret'
+        ? runAction(session, RotateSecretDocument, { ...input, secret: ref }, options, getOutputLines)
+        : runAction(session, RotateConfigDocument, { ...input, config: ref }, options, getOutputLines);
+    },
+  );
+};
+
 const addCommands = (kind: 'secret' | 'config', runtime: CliRuntime, program: Command): void => {
   const parent = addGroup(program, kind, kind === 'secret' ? 'Manage secrets' : 'Manage configs');
   addReadCommands(kind, runtime, parent);
   addCreate(kind, runtime, parent);
+  addRotate(kind, runtime, parent);
+  if (kind === 'config') addConfigContent(runtime, parent);
 
   addSubcommand(
     runtime,

@@ -63,6 +63,18 @@ export const readRemovableResult = z.object({
   buildCacheBytes: bytes,
 });
 
+export const readVolumesResult = z.object({
+  volumes: z.array(
+    z.object({
+      name: z.string(),
+      driver: z.nullable(z.string()),
+      stack: z.nullable(z.string()),
+      /** Also stopped ones. `serviceId` is null if a container never belonged to a task. */
+      containers: z.array(z.object({ name: z.string(), serviceId: z.nullable(z.string()) })),
+    }),
+  ),
+});
+
 export const freeDiskResult = z.object({
   removed: z.number(),
   /** Counts the build cache only. */

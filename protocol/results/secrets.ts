@@ -9,6 +9,8 @@ const secretOrConfig = z.object({
   updatedAt: z.string(),
   name: z.string(),
   labels: stringMap,
+  /** Older agents omit it. */
+  templateDriver: z.optional(z.string()),
 });
 export type SecretOrConfig = z.infer<typeof secretOrConfig>;
 

@@ -40,7 +40,8 @@ export const permissions = {
   'key:admin': 'See, create and revoke API keys and accounts; see and end sessions of others.',
   'session:create': 'Create your own sign-in links and end your own sessions.',
   'secret:reveal': 'Read join tokens and unlock keys. Not in any role.',
-  'config:reveal': 'Read the contents of configs in stored versions and exports. Not in any role.',
+  'config:reveal':
+    'Read the contents of configs, also in stored versions and exports. Each reading is recorded. Not in any role.',
   'service:privileged':
     'Give services bind mounts, added capabilities and the host network. Not in any role.',
   'service:engine':

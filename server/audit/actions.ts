@@ -20,6 +20,7 @@ export const recordedActions: Readonly<Record<string, string>> = {
   signOut: 'A user signed out.',
   authenticate: 'A request had no valid key.',
   readLogs: 'Logs were read.',
+  readConfig: 'The content of a config was read.',
   exportStack: 'A running stack was exported.',
   runInTask: 'A program was run in a task.',
   exec: 'A request to run a program in a task was denied.',

@@ -58,6 +58,7 @@ describe.skipIf(browserSkipReason)(
         networks: ['front'],
         endpointMode: 'DNSRR',
       });
+      system.machines.world?.engines()[0]?.disk.volumes.set('data', 2 ** 20);
       // A second cluster, a stack, and something that is wrong.
       await perform('initCluster', { host: ids[4], name: 'south' });
       await perform('deployStack', {
@@ -112,6 +113,7 @@ describe.skipIf(browserSkipReason)(
         [`/deploy/${cluster}?name=shop`, 'Deploy shop'],
         ['/networks', 'Networks'],
         [`/networks/${cluster}/${front.id}`, 'front'],
+        ['/volumes', 'Volumes'],
         ['/secrets', 'Secrets and configs'],
         ['/readiness', 'Readiness'],
         ['/what-if', 'What if'],

@@ -120,7 +120,7 @@ describe.skipIf(browserSkipReason)(
       expect(await difference.locator('span').count()).toBe(2);
       await confirmAction(dialog, 'Apply', 'a new one');
       expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
-      await page.getByText('Running 2', { exact: true }).first().waitFor();
+      await page.getByText('Running bb:2', { exact: true }).first().waitFor();
       expect(
         await runConsoleAction(page, { menu: 'Actions for web', title: 'Roll back', reason: 'it was worse' }),
       ).toBe('SUCCEEDED');

@@ -20,6 +20,7 @@ const Stack = lazy(() => import('./stacks/stack.tsx'));
 const DeployStack = lazy(() => import('./stacks/deploy.tsx'));
 const Networks = lazy(() => import('./networks/networks.tsx'));
 const Network = lazy(() => import('./networks/network.tsx'));
+const Volumes = lazy(() => import('./volumes/volumes.tsx'));
 const Secrets = lazy(() => import('./secrets/secrets.tsx'));
 const Users = lazy(() => import('./settings/users.tsx'));
 const Keys = lazy(() => import('./settings/keys.tsx'));
@@ -80,6 +81,7 @@ export const Routes = () => (
       <Route path="/networks/:cluster/:id">
         {({ cluster, id }) => <Network key={`${cluster} ${id}`} cluster={cluster} id={id} />}
       </Route>
+      <Route path="/volumes" component={Volumes} />
       <Route path="/secrets" component={Secrets} />
       <Route path="/settings" component={Users} />
       <Route path="/settings/keys" component={Keys} />

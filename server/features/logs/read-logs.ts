@@ -6,10 +6,15 @@ import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import { encodeLogCursor, type LogCursor } from './cursor.ts';
 import { createTaskFinder, type LogSelection, type PlacedTask, type TaskFinderDeps } from './find-tasks.ts';
 import { createLogMerger, type MergedLine } from './merge.ts';
-import { type LogArgs, type LogNotice, readTaskLog, type TaskLogDeps } from './task-log.ts';
+import { type LogArgs, type LogNotice, readTaskLog, type TaskLogDeps, transientCodes } from './task-log.ts';
 
 export type LogEntry = MergedLine<PlacedTask>;
-export type LogBatch = { lines: LogEntry[]; notices: LogNotice[]; cursor: string };
+export type LogBatch = {
+  lines: LogEntry[];
+  notices: LogNotice[];
+  activeNotices: LogNotice[];
+  cursor: string;
+};
 export type LogQuery = Omit<LogArgs, 'after'> & {
   clusterId: string;
   selection: LogSelection;
@@ -41,17 +46,35 @@ export const createReadLogs = (deps: TaskFinderDeps & TaskLogDeps): ReadLogs => 
     const startedAt = after?.startedAt ?? clock.now().getTime();
     const positions = new Map<string, LogPosition>(after?.positions);
     const addedTaskIds = new Set<string>();
-    const reportedNotices = new Set<string>();
+    const activeNotices = new Map<string, LogNotice>();
+    /** The keys of the notices that end when a task's engine responds again, by task id. */
+    const interruptions = new Map<string, Set<string>>();
     let notices: LogNotice[] = [];
     let openedByRequest = 0;
 
-    const addNotice = (notice: LogNotice): void => {
-      const text = JSON.stringify(notice);
-      if (reportedNotices.has(text)) return;
-      reportedNotices.add(text);
+    const addNotice = (notice: LogNotice, taskId = notice.taskId): void => {
+      const key = JSON.stringify(notice);
+      if (taskId !== null && transientCodes.includes(notice.code))
+        interruptions.set(taskId, (interruptions.get(taskId) ?? new Set<string>()).add(key));
+      if (activeNotices.has(key)) return;
+      activeNotices.set(key, notice);
       notices.push(notice);
       merge.wake();
     };
+    const endInterruption = (taskId: string): void => {
+      const keys = interruptions.get(taskId);
+      if (!keys || !args.follow) return;
+      interruptions.delete(taskId);
+      for (const key of keys)
+        if (![...interruptions.values()].some((others) => others.has(key))) activeNotices.delete(key);
+      merge.wake();
+    };
+    const toBatch = (lines: LogEntry[]): LogBatch => ({
+      lines,
+      notices,
+      activeNotices: [...activeNotices.values()],
+      cursor: encodeLogCursor({ startedAt, positions }),
+    });
     const follows = args.follow && selection.kind !== 'TASK';
     const merge = createLogMerger<PlacedTask>({
       clock,
@@ -78,7 +101,11 @@ export const createReadLogs = (deps: TaskFinderDeps & TaskLogDeps): ReadLogs => 
         openedByRequest += 1;
         const isNew = task.createdAt.getTime() > startedAt;
         const taskArgs = { ...args, after: positions.get(task.id) ?? null, ...(isNew ? { tail: null } : {}) };
-        merge.add(task, readTaskLog(deps, task, taskArgs, addNotice, controller.signal, window));
+        const callbacks = {
+          onNotice: (notice: LogNotice) => addNotice(notice, task.id),
+          onResponse: () => endInterruption(task.id),
+        };
+        merge.add(task, readTaskLog(deps, task, taskArgs, callbacks, controller.signal, window));
       }
     };
     // New tasks come from the shared state, so that a subscriber does not poll the managers.
@@ -110,11 +137,11 @@ export const createReadLogs = (deps: TaskFinderDeps & TaskLogDeps): ReadLogs => 
           const before = positions.get(origin.id);
           positions.set(origin.id, { at, count: before?.at === at ? before.count + 1 : 1 });
         }
-        const batch = { lines, notices, cursor: encodeLogCursor({ startedAt, positions }) };
+        const batch = toBatch(lines);
         notices = [];
         yield batch;
       }
-      if (notices.length > 0) yield { lines: [], notices, cursor: encodeLogCursor({ startedAt, positions }) };
+      if (notices.length > 0) yield toBatch([]);
     } finally {
       openLogCount -= openedByRequest;
       unsubscribe();

@@ -16,10 +16,15 @@ export type TaskLogDeps = { hosts: Hosts; channels: Channels; clock: Clock };
 const retryDelayMs = 1_000;
 /** How long to wait for an agent that disconnected during a read. */
 const reconnectTimeoutMs = 10_000;
-const transientCodes: readonly FailureCode[] = ['HOST_OFFLINE', 'ENGINE_UNREACHABLE', 'ENGINE_TIMEOUT'];
+export const transientCodes: readonly FailureCode[] = [
+  'HOST_OFFLINE',
+  'ENGINE_UNREACHABLE',
+  'ENGINE_TIMEOUT',
+];
 
 /**
  * @param onNotice reports missing lines; consecutive failures with the same code are reported once.
+ * @param onResponse is called whenever the task's engine has responded.
  * @param signal ends the stream.
  * @param window the flow control window of the channel.
  */
@@ -27,7 +32,7 @@ export async function* readTaskLog(
   { hosts, channels, clock }: TaskLogDeps,
   task: PlacedTask,
   args: LogArgs,
-  onNotice: (notice: LogNotice) => void,
+  { onNotice, onResponse }: { onNotice: (notice: LogNotice) => void; onResponse: () => void },
   signal: AbortSignal,
   window: number,
 ): AsyncGenerator<LogChunk> {
@@ -60,6 +65,7 @@ export async function* readTaskLog(
         interruptedAt = null;
         lastReportedCode = null;
         position = chunk.position;
+        onResponse();
         yield chunk;
       }
     } finally {
@@ -82,6 +88,7 @@ export async function* readTaskLog(
       if (!(error instanceof Failure)) throw error;
       // A removed container has no log any more, but a running task's container may not exist yet.
       const isGone = error.code === 'NOT_FOUND';
+      if (isGone) onResponse();
       if (isGone && !(task.isRunning && args.follow)) return;
       const wasReading = position !== null || interruptedAt !== null;
       interruptedAt ??= clock.monotonicMs();

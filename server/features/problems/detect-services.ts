@@ -261,14 +261,10 @@ const detectUpdateProblems = async (
     subject: { kind: 'SERVICE' as const, id, name },
     severity: 'WARNING' as const,
   };
-  const rollBack = nextStep(
-    'Roll it back, or correct it and update it again',
-    sh`skep service rollback ${name}`,
-    {
-      name: 'rollbackService',
-      input: { cluster: context.clusterId, service: name },
-    },
-  );
+  const rollBack = nextStep('Roll back', sh`skep service rollback ${name}`, {
+    name: 'rollbackService',
+    input: { cluster: context.clusterId, service: name },
+  });
   if (status?.state === 'paused' || status?.state === 'rollback_paused') {
     const failed = tasks.find((task) => status.message?.includes(task.id)) ?? tasks.find(hasFailed);
     const endedWell = failed?.state === 'COMPLETE' && !hasFailed(failed);

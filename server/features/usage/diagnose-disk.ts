@@ -27,7 +27,11 @@ const formatOwners = (owners: readonly LogUsage[]): string =>
  * An update runs a job again, can move a task away from its local data, and replaces the options of the log
  * driver. It also needs a manager that allows it.
  */
-const canUpdateSafely = ({ state, dataTracker, hosts }: DiagnoseDeps, host: Host, name: string): boolean => {
+export const canUpdateSafely = (
+  { state, dataTracker, hosts }: Pick<DiagnoseDeps, 'state' | 'dataTracker' | 'hosts'>,
+  host: Host,
+  name: string,
+): boolean => {
   const clusterId = getHostClusterId(host);
   const service = clusterId === null || state.hasFailed(clusterId) ? null : state.service(clusterId, name);
   if (!service || service.mode.endsWith('_JOB') || service.driverOptions.length > 0) return false;

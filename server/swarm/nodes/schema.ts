@@ -10,3 +10,4 @@ import './schema/events.ts';
 import './schema/changes.ts';
 import './schema/inputs.ts';
 import './schema/mutations.ts';
+import './schema/outages.ts';

@@ -2,4 +2,5 @@
 import './schema/enums.ts';
 import './schema/secret-or-config.ts';
 import './schema/queries.ts';
+import './schema/config-content.ts';
 import './schema/mutations.ts';

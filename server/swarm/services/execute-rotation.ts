@@ -32,6 +32,8 @@ export type RotationPlan = {
   /** The name of the new version. */
   name: string;
   labels: { key: string; value: string }[];
+  /** That of the old version. It is absent in plans of earlier versions. */
+  templateDriver?: string | null;
   services: { id: string; name: string }[];
   removeOld: boolean;
   /** The ids of the services that validation found to be privileged. */
@@ -147,6 +149,7 @@ export const executeRotation = async (
       cluster: clusterId,
       name: plan.name,
       labels: plan.labels,
+      templateDriver: plan.templateDriver ?? null,
     }),
   );
   // Nothing else has started yet, so this failure applies to all targets.

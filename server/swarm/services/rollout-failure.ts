@@ -46,13 +46,15 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
         : (['UPDATE_PAUSED', `the rollback of ${name} is paused`, 'update it again'] as const);
   const isCausedByCompletion =
     !findFailedTask(service, evidence.tasks) && evidence.tasks.some((task) => isComplete(service, task));
+  // Docker's message only names the id of the task, so it is left out if the tasks tell the cause.
+  const hasCause = summarizeTaskErrors(service, evidence.tasks, evidence.isOverdue).length > 0;
   return isCausedByCompletion
     ? new Failure(
         code,
         `${summary}: a task ended with exit code 0, which Swarm counts as a failure during an update`,
         `make it a job, or let its updates continue: skep service update --update-failure-action continue ${name}`,
       )
-    : createFailure(evidence, code, `${summary}: ${reason}`, hint);
+    : createFailure(evidence, code, hasCause ? summary : `${summary}: ${reason}`, hint);
 };
 
 /** @param reason why the wait ends. */

@@ -159,6 +159,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
             key,
             value,
           })),
+          templateDriver: old.templateDriver ?? null,
           services: moved.map(({ id, name: service }) => ({ id, name: service })),
           removeOld: input.removeOld,
           ...getHostAccessGrants(deps, requester, clusterId),

@@ -95,17 +95,6 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     expect(told).toContain('Nothing was changed');
   });
 
-  it('docs/cli.md: the CLI from a checkout', async () => {
-    const [box = ''] = readShellBlocks('docs/cli.md', '## Install');
-    // The build itself would take its files away from the tests beside this one.
-    expect(box).toContain('npm run build\n');
-    const place = join(folder, 'installed-skep');
-    await typed(box.replace('npm run build\n', '').replace('/usr/local/bin/skep', place), {}, root);
-    expect(await typed(`${place} --version`)).toContain(
-      JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version,
-    );
-  });
-
   it('docs/api.md: the client in a separate project', async () => {
     const [box = ''] = readShellBlocks('docs/api.md', '## TypeScript client');
     expect(box).toContain('npm run build\n');

@@ -95,6 +95,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     stacks: `cluster: "${theirs}"`,
     planStack: `input: { cluster: "${theirs}", stack: "shop", files: [{ name: "a.yml", content: "services: {web: {image: x}}" }] }`,
     exportStack: `cluster: "${theirs}", stack: "shop"`,
+    volumes: `cluster: "${theirs}"`,
+    configContent: `cluster: "${theirs}", config: "theirs"`,
     whatIf: `cluster: "${theirs}", nodes: ["${theirNode}"]`,
     singleFailures: `cluster: "${theirs}"`,
     stackVersions: `cluster: "${theirs}", stack: "shop"`,
@@ -193,7 +195,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     const scoped = await perform('createApiKey', {
       name: 'scoped',
       role: 'ADMIN',
-      permissions: ['secret:reveal', 'cluster:force'],
+      permissions: ['secret:reveal', 'config:reveal', 'cluster:force'],
       clusters: [mine],
     });
     scopedKey = scoped.payload.key;
@@ -268,6 +270,9 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         'maintenanceHooks',
         // Nobody was turned away here.
         'rejectedAgents',
+        // No node was down, and none has a volume.
+        'outageEvents',
+        'volumes',
         // Their service has no tasks and no stack.
         'logs',
         'planStack',

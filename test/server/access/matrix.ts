@@ -32,6 +32,12 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     rejectedAgents: { permission: 'host:read', selection: 'rejectedAgents { hostname }' },
     secrets: { permission: 'cluster:read', selection: `secrets(cluster: "${unknownId}") { totalCount }` },
     configs: { permission: 'cluster:read', selection: `configs(cluster: "${unknownId}") { totalCount }` },
+    configContent: {
+      permission: 'config:reveal',
+      selection: `configContent(cluster: "${unknownId}", config: "x") { text }`,
+    },
+    volumes: { permission: 'cluster:read', selection: `volumes(cluster: "${unknownId}") { omitted }` },
+    outageEvents: { permission: 'cluster:read', selection: 'outageEvents { edges { cursor } }' },
     networks: { permission: 'cluster:read', selection: `networks(cluster: "${unknownId}") { totalCount }` },
     network: { permission: 'cluster:read', selection: 'network(id: "nosuch", cluster: "nosuch") { id }' },
     registryCredentials: { permission: 'cluster:read', selection: 'registryCredentials { registry }' },

@@ -302,6 +302,8 @@ describe('a key for one stack', () => {
       'services',
       'secrets',
       'configs',
+      'configContent',
+      'volumes',
       'networks',
       'network',
       'logs',

@@ -43,6 +43,8 @@ export const ActionDialog = ({
   children,
   aside,
   isComplete = true,
+  incompleteReason = 'Fill in the fields above first.',
+  requiresReason = false,
   getAlternative,
   onStart,
   onClose,
@@ -56,6 +58,9 @@ export const ActionDialog = ({
   aside?: ReactNode;
   /** Whether the fields in `children` are filled in. */
   isComplete?: boolean;
+  incompleteReason?: string | undefined;
+  /** Whether the mutation needs a reason even without an override. */
+  requiresReason?: boolean;
   /** Derives a safer alternative from the dry run's result. */
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
   /** Called after the operation has started and the dialog has closed. */
@@ -106,14 +111,16 @@ export const ActionDialog = ({
   const dryRun = lastDryRun?.key === action.key ? lastDryRun.dryRun : null;
   const isChecking = permissionError === null && isComplete && dryRun === null && errors.length === 0;
   const dataWarning = displayedDryRun && findDataWarning(displayedDryRun);
+  const isReasonRequired = requiresReason || overridden.length > 0;
   const findSubmitError = (): string | null => {
     if (permissionError !== null) return permissionError;
-    if (!isComplete) return 'Fill in the fields above first.';
+    if (!isComplete) return incompleteReason;
     if (dryRun === null) return 'Skep could not check what this does.';
     const isAllowed = dryRun.state === 'SUCCEEDED';
     if (!isAllowed && !isOverridable(dryRun)) return 'This is not possible now.';
     if (!isAllowed && !dryRun.guards.every(({ guard }) => overridden.includes(guard)))
       return 'Confirm the warnings first.';
+    if (isReasonRequired && reason.trim() === '') return 'Enter a reason.';
     if (dataWarning && dataWarning !== acceptedDataWarning) return 'Confirm that the data stays behind.';
     return action.confirm && confirmation !== action.confirm ? `Type ${action.confirm} to confirm.` : null;
   };
@@ -128,7 +135,7 @@ export const ActionDialog = ({
     try {
       const override = overridden.length > 0 ? overridden : null;
       const started = await action.run({
-        reason: reason.trim(),
+        reason: reason.trim() || null,
         override,
         waitSeconds: 0,
         idempotencyKey: idempotencyKey.current,
@@ -167,7 +174,7 @@ export const ActionDialog = ({
         </div>
       )}
       <ErrorList errors={errors} />
-      <ReasonField value={reason} onChange={setReason} />
+      <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />
       {action.confirm && (
         <TextField
           label={`Type ${action.confirm} to confirm`}

@@ -93,7 +93,7 @@ export const DryRunResult = ({
           <b>{message}</b>
           <Checkbox
             label="Do it anyway"
-            text="The history will show that you overrode this warning."
+            text="The audit log will show that you overrode this warning."
             isOn={overridden.includes(guard)}
             onChange={(isOn) =>
               onOverride(isOn ? [...overridden, guard] : overridden.filter((other) => other !== guard))

@@ -13,7 +13,6 @@ export const OneTimeResultDialog = <Result,>({
   text,
   submitLabel,
   permission,
-  isReasonRequired = false,
   run,
   children,
   renderResult,
@@ -24,7 +23,6 @@ export const OneTimeResultDialog = <Result,>({
   /** The label of the submit button. */
   submitLabel: string;
   permission: string;
-  isReasonRequired?: boolean;
   run: (reason: string | null) => Promise<{ result: Result | null; failure: ApiError | null }>;
   /** The form fields. Mandatory ones must have the `required` attribute. */
   children?: ReactNode;
@@ -84,7 +82,7 @@ export const OneTimeResultDialog = <Result,>({
       {permissionError && <div className="warning">{permissionError}.</div>}
       {children}
       <ErrorList errors={errors} />
-      <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />
+      <ReasonField value={reason} onChange={setReason} />
     </Dialog>
   );
 };

@@ -24,7 +24,9 @@ export const OperationMessage = ({ operation: started }: { operation: LiveOperat
     state === 'SUCCEEDED'
       ? `${capitalize(describeAction(action, targets, 'done'))}.`
       : hasEnded
-        ? `Could not ${describeAction(action, targets, 'base')}: ${failure?.message ?? 'it was cancelled'}.`
+        ? failure?.code === 'UPDATE_PAUSED'
+          ? `${capitalize(failure.message)}.`
+          : `Could not ${describeAction(action, targets, 'base')}: ${failure?.message ?? 'it was cancelled'}.`
         : `${capitalize(describeAction(action, targets, 'doing'))}${
             progress ? `: ${progress.done} of ${progress.total} ${progress.unit}` : ' …'
           }`;

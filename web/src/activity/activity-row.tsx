@@ -1,16 +1,19 @@
 // A row on the Activity page. It expands to show what changed and offers to undo it.
-import { type ReactNode, useState } from 'react';
+import { Fragment, type ReactNode, useState } from 'react';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
-import { formatDuration } from '../ui/format.ts';
+import { formatDateTime, formatDuration } from '../ui/format.ts';
 import { State, type StateName } from '../ui/state.tsx';
-import { Timestamp } from '../ui/time.tsx';
 import { BeforeAfter } from './before-after.tsx';
 import { formatActor } from './describe-changes.ts';
+import { describeOutage, getOutageKey, mergeByTime, type Outage } from './outages.tsx';
 import { describeRecord } from './rows.tsx';
 import { canUndo, UndoButton } from './undo.tsx';
+import { foldUndoSteps } from './undo-steps.ts';
 import type { AuditRecord } from './use-audit-log.ts';
 import { capitalize, describeAction } from './verbs.ts';
+
+const timeFormat = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit' });
 
 const ExpandableRow = ({
   at,
@@ -33,9 +36,9 @@ const ExpandableRow = ({
   return (
     <details className="open" data-activity={id} onToggle={({ currentTarget: { open } }) => setOpen(open)}>
       <summary>
-        <span className="quiet">
-          <Timestamp at={at} />
-        </span>
+        <time className="quiet" dateTime={at} title={formatDateTime(at)}>
+          {timeFormat.format(new Date(at))}
+        </time>
         <span className="what">
           <b>{summary}</b>
           {reason && <span className="because">“{reason}”</span>}
@@ -62,7 +65,8 @@ const RecordState = ({ record: { phase, outcome } }: { record: AuditRecord }) =>
   return <span className="quiet">{phase === 'OBSERVED' ? 'Seen' : 'Done'}</span>;
 };
 
-export const AuditRecordRow = ({ record }: { record: AuditRecord }) => {
+/** @param steps the records of an undo's steps, which have its changes. */
+const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonly AuditRecord[] }) => {
   const { seq, at, reason, actor, outcome, failure, operationId, durationMs } = record;
   const summary = capitalize(describeRecord({ ...record, failure: null }));
   const hasExecuted = outcome === 'SUCCEEDED' || outcome === 'FAILED';
@@ -80,7 +84,9 @@ export const AuditRecordRow = ({ record }: { record: AuditRecord }) => {
           {failure.message}. {failure.hint}
         </p>
       )}
-      <BeforeAfter done={record} />
+      {[record, ...steps].map((done) => (
+        <BeforeAfter key={done.seq} done={done} />
+      ))}
       <div className="acts">
         {hasExecuted && operationId && canUndo(record) && (
           <UndoButton
@@ -114,3 +120,44 @@ export const ActiveOperationRow = ({ running }: { running: RunningOperationParts
     </ExpandableRow>
   );
 };
+
+const OutageRow = ({ outage }: { outage: Outage }) => (
+  <ExpandableRow
+    id={getOutageKey(outage)}
+    at={outage.at}
+    summary={`${outage.hostname} ${describeOutage(outage)}`}
+    reason={null}
+    actorLabel="Swarm"
+    state={outage.isDown ? <State is="bad">Down</State> : <span className="quiet">Seen</span>}
+  >
+    <div className="acts">
+      <LinkButton href={`/nodes/${outage.nodeId}`}>Open {outage.hostname}</LinkButton>
+    </div>
+  </ExpandableRow>
+);
+
+export const formatDay = (at: string): string => {
+  const [date, today] = [new Date(at), new Date()];
+  const year = date.getFullYear() === today.getFullYear() ? undefined : 'numeric';
+  const text = date.toLocaleDateString('en-GB', { weekday: 'long', day: 'numeric', month: 'long', year });
+  return date.toDateString() === today.toDateString() ? `Today, ${text}` : text;
+};
+
+/** Lists records and outages under a heading for each day. */
+export const HistoryRows = ({
+  records,
+  outages = [],
+}: {
+  records: readonly AuditRecord[];
+  outages?: readonly Outage[];
+}) =>
+  mergeByTime(foldUndoSteps(records), outages).map((item, index, items) => {
+    const day = formatDay(item.at);
+    const previous = items[index - 1];
+    return (
+      <Fragment key={'seq' in item ? item.seq : getOutageKey(item)}>
+        {(!previous || formatDay(previous.at) !== day) && <h2>{day}</h2>}
+        {'seq' in item ? <AuditRecordRow record={item} steps={item.steps} /> : <OutageRow outage={item} />}
+      </Fragment>
+    );
+  });

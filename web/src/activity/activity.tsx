@@ -1,6 +1,6 @@
 // The Activity page: operations in progress, and the audit log with the actor and reason of each change.
 import '../style/activity.css';
-import { Fragment, useEffect } from 'react';
+import { useEffect } from 'react';
 import { useSearchParams } from 'wouter';
 import { type AuditFilter, type AuditPhase, RunningDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -13,7 +13,9 @@ import { Menu } from '../ui/menu.tsx';
 import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { useQueryParam } from '../ui/use-query-param.ts';
-import { ActiveOperationRow, AuditRecordRow } from './activity-row.tsx';
+import { ActiveOperationRow, formatDay, HistoryRows } from './activity-row.tsx';
+import { DateFilter } from './date-filter.tsx';
+import { describeOutage, useOutages } from './outages.tsx';
 import { describeRecord } from './rows.tsx';
 import { type AuditRecord, useAuditLog } from './use-audit-log.ts';
 import { VerifyDialog } from './verify-dialog.tsx';
@@ -28,13 +30,24 @@ type RecordGroup = {
 /** Signing in and out changes nothing, so those records appear in the Access group. */
 const isChange = ({ action }: { action: string }): boolean => !/^sign(In|Out)$/.test(action);
 
-const defaultGroup: RecordGroup = { id: '', title: 'All', includes: isChange };
+/** A shell can change anything, but the other accesses only read. */
+const isChangeOrShell = (record: AuditRecord): boolean =>
+  record.phase === 'ACCESS' ? record.action === 'runInTask' : isChange(record);
+
+const defaultGroup: RecordGroup = {
+  id: '',
+  title: 'All',
+  phases: ['OUTCOME', 'OBSERVED', 'ACCESS'],
+  includes: isChangeOrShell,
+};
+const outageGroup: RecordGroup = { id: 'outages', title: 'Outages' };
 const groups: readonly RecordGroup[] = [
   defaultGroup,
   { id: 'people', title: 'People', includes: ({ actor }) => actor.kind === 'PERSON' },
   { id: 'keys', title: 'API keys', includes: ({ actor }) => actor.kind === 'API_KEY' },
   { id: 'outside', title: 'Outside Skep', includes: ({ actor }) => actor.kind === 'EXTERNAL' },
   { id: 'failed', title: 'Failed', includes: ({ outcome }) => outcome !== null && outcome !== 'SUCCEEDED' },
+  outageGroup,
   {
     id: 'access',
     title: 'Access',
@@ -65,13 +78,6 @@ const getSearchText = (record: AuditRecord): string =>
 const minVisibleRows = 20;
 const maxAutoLoadedRecords = 1_000;
 
-const formatDay = (at: string): string => {
-  const date = new Date(at);
-  const today = new Date();
-  const text = date.toLocaleDateString('en-GB', { weekday: 'long', day: 'numeric', month: 'long' });
-  return date.toDateString() === today.toDateString() ? `Today, ${text}` : text;
-};
-
 export default () => {
   const [search, setSearch] = useSearchParams();
   const [text, setText] = useQueryParam('text');
@@ -86,16 +92,42 @@ export default () => {
     { topics: ['operation'] },
   );
   const isSearching = text.trim() !== '' || group !== defaultGroup;
-  const visibleRecords = records.filter(
+  const hasRecords = group !== outageGroup;
+  const visibleRecords = (hasRecords ? records : []).filter(
     (record) =>
-      (group.includes?.(record) ?? true) && (text.trim() === '' || matchesQuery(getSearchText(record), text)),
+      // A link that asks for a phase or an action must find it.
+      ((group === defaultGroup && (search.has('phase') || search.has('action'))) ||
+        (group.includes?.(record) ?? true)) &&
+      (text.trim() === '' || matchesQuery(getSearchText(record), text)),
   );
+  const needsMore =
+    hasRecords && visibleRecords.length < minVisibleRows && records.length < maxAutoLoadedRecords;
   useEffect(() => {
-    if (!isLoading && visibleRecords.length < minVisibleRows && records.length < maxAutoLoadedRecords) more();
-  }, [isLoading, visibleRecords.length, records.length, more]);
-  const activeOperations = isSearching || search.has('target') ? [] : (running.data?.operations.edges ?? []);
-  const activeFilters = filterParams.filter((name) => name !== 'cluster' && search.has(name));
+    if (!isLoading && needsMore && errors.length === 0) more();
+  }, [isLoading, needsMore, errors.length, more]);
+  const hasDates = search.has('from') || search.has('to');
+  const activeOperations =
+    isSearching || search.has('target') || search.has('to') ? [] : (running.data?.operations.edges ?? []);
+  const activeFilters = filterParams.filter((name) => !/^(cluster|from|to)$/.test(name) && search.has(name));
   const oldest = records.at(-1);
+  const { outages, hasMore: hasMoreOutages } = useOutages(
+    {
+      cluster: search.get('cluster'),
+      nodeId: search.get('target'),
+      from: search.get('from'),
+      to: search.get('to'),
+      first: 100,
+    },
+    (hasRecords && group !== defaultGroup) ||
+      search.has('phase') ||
+      activeFilters.some((name) => name !== 'target'),
+  );
+  // Outages from before the loaded records would suggest that nothing else happened around them.
+  const loadedSinceMs = hasRecords && nextCursor !== null && oldest ? Date.parse(oldest.at) : 0;
+  const loadedOutages = outages.filter(({ at }) => Date.parse(at) >= loadedSinceMs);
+  const visibleOutages = loadedOutages.filter((outage) =>
+    matchesQuery(`${outage.hostname} ${describeOutage(outage)} outage`, text),
+  );
   const getExportUrl = (format: string): string => {
     const params = new URLSearchParams(
       filterParams.flatMap((name) => (search.get(name) ? [[name, search.get(name) ?? '']] : [])),
@@ -147,6 +179,7 @@ export default () => {
           choices={groups.map(({ id, title }) => [id, title] as const)}
           onChange={(id) => setGroupId(id || null)}
         />
+        <DateFilter />
         {activeFilters.length > 0 && (
           <Button variant="bare" icon="close" onClick={() => setSearch({})}>
             Only one {activeFilters[0]}
@@ -159,22 +192,16 @@ export default () => {
         {activeOperations.map(({ node }) => (
           <ActiveOperationRow key={node.id} running={node} />
         ))}
-        {visibleRecords.map((record, index) => {
-          const day = formatDay(record.at);
-          const previous = visibleRecords[index - 1];
-          return (
-            <Fragment key={record.seq}>
-              {(!previous || formatDay(previous.at) !== day) && <h2>{day}</h2>}
-              <AuditRecordRow record={record} />
-            </Fragment>
-          );
-        })}
+        <HistoryRows records={visibleRecords} outages={visibleOutages} />
       </div>
-      {isLoading && records.length === 0 && <Loading what="the history" />}
-      {!isLoading && visibleRecords.length === 0 && errors.length === 0 && (
-        <EmptyState title={isSearching ? 'Nothing matches' : 'Nothing was done yet'} />
+      {isLoading && records.length === 0 && <Loading what="the activity" />}
+      {!isLoading && visibleRecords.length + visibleOutages.length === 0 && errors.length === 0 && (
+        <EmptyState title={isSearching || hasDates ? 'Nothing matches' : 'Nothing was done yet'} />
       )}
-      {nextCursor !== null && (
+      {hasMoreOutages && loadedOutages.length === outages.length && (
+        <p className="more quiet">Older outages are not shown. Choose an earlier day under Until.</p>
+      )}
+      {hasRecords && nextCursor !== null && (
         <p className="more">
           <Button onClick={more} isBusy={isLoading}>
             {isSearching ? 'Search further back' : 'Show more'}

@@ -1,4 +1,5 @@
 // Describes an action's changes in prose, without field names: `removed the label disk=ssd from w-1 and w-2`.
+import { getShortImage } from '../stacks/state.ts';
 import { formatList, plural } from '../ui/format.ts';
 import { describeAction, formatTargetNames } from './verbs.ts';
 
@@ -88,12 +89,6 @@ const availabilityTemplates: Readonly<Record<string, string>> = {
   DRAIN: 'drained {}',
 };
 
-/** Extracts the tag: `registry/shop/web:2.42.0@sha256:…` gives `2.42.0`. */
-const getImageTag = (image: unknown): string =>
-  String(image)
-    .replace(/@.*/, '')
-    .replace(/^.*\/|^[^:]*:(?=[^/]*$)/g, '');
-
 const describeValueChange = (change: FieldChange): string | null => {
   const { field, old, new: newValue } = change;
   // The target was removed along with all its values.
@@ -102,7 +97,7 @@ const describeValueChange = (change: FieldChange): string | null => {
   if (field === 'role') return newValue === 'MANAGER' ? 'promoted {} to manager' : 'demoted {} to worker';
   if (field === 'replicas' && typeof newValue === 'number' && old !== null)
     return `scaled {} from ${String(old)} to ${plural(newValue, 'task')}`;
-  if (field === 'image' && old !== null) return `updated {} to ${getImageTag(newValue)}`;
+  if (field === 'image' && old !== null) return `updated {} to ${getShortImage(String(newValue))}`;
   return null;
 };
 
@@ -112,6 +107,12 @@ const describeValueChange = (change: FieldChange): string | null => {
  */
 export const describeChanges = (completed: CompletedAction): string => {
   const fieldChanges = toFieldChanges(completed);
+  if (/^rollback(Service|Stack)$/.test(completed.action)) {
+    const image = fieldChanges.find(({ field }) => field === 'image')?.new;
+    const suffix =
+      image && completed.action === 'rollbackService' ? ` to ${getShortImage(String(image))}` : '';
+    return `${describeAction(completed.action, completed.targets, 'done')}${suffix}`;
+  }
   const values = [...groupTargetsByText(fieldChanges, describeValueChange)].map(([text, targets]) =>
     text.replace('{}', () => formatTargetNames(targets)),
   );

@@ -3,7 +3,9 @@ import { Link } from 'wouter';
 import { RecentDocument, RunningDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
-import { CompletedRow, RunningRow } from './rows.tsx';
+import { getOutageKey, mergeByTime, OutageText, useOutages } from './outages.tsx';
+import { ChangeRow, CompletedRow, RunningRow } from './rows.tsx';
+import { foldUndoSteps } from './undo-steps.ts';
 
 const maxRows = 8;
 
@@ -14,17 +16,25 @@ export const RecentChanges = ({ cluster }: { cluster: string | null }) => {
   const recent = useLiveQuery(RecentDocument, { cluster, first: 4 * maxRows }, { topics: ['audit'] });
   const running = useLiveQuery(RunningDocument, { cluster }, { topics: ['operation'] });
   const records = recent.data?.auditLog.edges.map(({ node }) => node).filter(isChange) ?? [];
+  const { outages } = useOutages({ cluster, first: maxRows });
+  const items = mergeByTime(foldUndoSteps(records), outages).slice(0, maxRows);
   const activeOperations = running.data?.operations.edges.map(({ node }) => node) ?? [];
-  if (records.length + activeOperations.length === 0) return null;
+  if (items.length + activeOperations.length === 0) return null;
   return (
     <Section title="Recent changes" end={<Link href="/activity">All activity</Link>}>
       <ul className="lately">
         {activeOperations.map((operation) => (
           <RunningRow key={operation.id} running={operation} />
         ))}
-        {records.slice(0, maxRows).map((record) => (
-          <CompletedRow key={record.seq} record={record} />
-        ))}
+        {items.map((item) =>
+          'seq' in item ? (
+            <CompletedRow key={item.seq} record={item} />
+          ) : (
+            <ChangeRow key={getOutageKey(item)} at={item.at}>
+              <OutageText outage={item} />
+            </ChangeRow>
+          ),
+        )}
       </ul>
     </Section>
   );

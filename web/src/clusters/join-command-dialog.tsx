@@ -24,7 +24,7 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
   const revealCommand = async (): Promise<void> => {
     try {
       const { revealJoinToken } = await request(RevealJoinTokenDocument, {
-        input: { cluster: cluster.id, role, reason },
+        input: { cluster: cluster.id, role, reason: reason.trim() || null },
       });
       const { failure } = revealJoinToken.operation;
       setErrors(failure ? [failure] : []);

@@ -19,6 +19,7 @@ export const pageGroups: readonly (readonly PageLink[])[] = [
     { href: '/stacks', title: 'Stacks', icon: 'stacks', shortcut: 't', extraPaths: ['/deploy'] },
     { href: '/services', title: 'Services', icon: 'services', problemKind: 'SERVICE', shortcut: 's' },
     { href: '/networks', title: 'Networks', icon: 'networks' },
+    { href: '/volumes', title: 'Volumes', icon: 'volumes' },
     { href: '/secrets', title: 'Secrets and configs', icon: 'secrets' },
     { href: '/fleet', title: 'Fleet', icon: 'edit' },
   ],

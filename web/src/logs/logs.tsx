@@ -55,7 +55,7 @@ const LogViewer = ({ source }: { source: LogSource }) => {
   const state = isPaused ? `Paused${pendingText}` : isEnded ? 'Ended' : 'Following';
   return (
     <>
-      <search className="tools">
+      <search className="tools log-tools">
         <input
           type="search"
           aria-label="Search the logs"
@@ -70,7 +70,7 @@ const LogViewer = ({ source }: { source: LogSource }) => {
           ))}
         </select>
         <select
-          aria-label="From when on"
+          aria-label="Time range"
           value={range}
           onChange={({ currentTarget }) => setRange(currentTarget.value as LogRange)}
         >

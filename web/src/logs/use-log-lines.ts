@@ -71,7 +71,17 @@ export const useLogLines = (source: LogSource, isPaused: boolean): LogState => {
           buffer.lines.push(toLogLine(line, nextId++));
         }
         if (buffer.lines.length > 2 * maxLines) buffer.lines = buffer.lines.slice(-maxLines);
-        if (notices.length > 0) setState((previous) => ({ ...previous, notices }));
+        setState((previous) => {
+          // After a reconnection, the server no longer knows of earlier gaps.
+          const gaps = previous.notices.filter(
+            ({ code, message }) =>
+              code === 'CURSOR_TOO_OLD' && !notices.some((item) => item.message === message),
+          );
+          const next = [...gaps, ...notices];
+          return JSON.stringify(next) === JSON.stringify(previous.notices)
+            ? previous
+            : { ...previous, notices: next };
+        });
       },
       onCursorTooOld: () =>
         handleEnd('Too much was written while the connection was lost. Open the logs again.'),

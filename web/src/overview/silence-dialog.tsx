@@ -28,7 +28,7 @@ export default ({ problem, onClose }: { problem: ProblemSummary; onClose: () => 
       (await request(CreateSilenceDocument, { input: { ...input, ...args } })).createSilence.operation,
   };
   return (
-    <ActionDialog action={action} onClose={onClose}>
+    <ActionDialog action={action} requiresReason onClose={onClose}>
       <Choice label="Duration" value={hours} choices={durations} onChange={setHours} />
     </ActionDialog>
   );

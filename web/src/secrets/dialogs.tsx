@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Checkbox, Field, TextField } from '../ui/field.tsx';
-import { formatBytes } from '../ui/format.ts';
+import { formatBytes, formatNames } from '../ui/format.ts';
 import { RowsField } from '../ui/rows-field.tsx';
 import {
   createSecretOrConfigAction,
@@ -34,12 +34,13 @@ const ValueField = ({
     <>
       <Field
         label={label}
-        hint={`Skep does not show it again. Line breaks are part of it. ${formatBytes(size)}`}
+        hint={`${kind === 'secret' ? 'Skep does not show it again. ' : ''}Line breaks are part of it. ${formatBytes(size)}`}
         error={size > maxBytes ? `Too large: at most ${formatBytes(maxBytes)}` : null}
       >
         <textarea
           className={isRevealed ? 'mono' : 'mono masked'}
-          rows={4}
+          rows={kind === 'config' ? 14 : 4}
+          wrap={kind === 'config' ? 'off' : undefined}
           autoComplete="off"
           spellCheck={false}
           value={draft.value}
@@ -47,7 +48,7 @@ const ValueField = ({
           required
         />
       </Field>
-      <Checkbox label="Show what I type" isOn={isRevealed} onChange={setRevealed} />
+      {kind === 'secret' && <Checkbox label="Show what I type" isOn={isRevealed} onChange={setRevealed} />}
     </>
   );
 };
@@ -125,28 +126,45 @@ export const CreateSecretOrConfigDialog = ({
 export const RotateSecretOrConfigDialog = ({
   kind,
   target,
+  currentValue,
   onClose,
 }: {
   kind: SecretOrConfigKind;
   target: SecretOrConfig;
+  /** The content to start from, if a config is edited. */
+  currentValue?: string;
   onClose: () => void;
 }) => {
   const [name, setName] = useState('');
   /** The services to update, in order. If empty, all are updated. */
   const [services, setServices] = useState<readonly string[]>([]);
   const [removeOld, setRemoveOld] = useState(false);
-  const [draft, setDraft] = useState(emptyValue);
-  const rotation = {
-    name: name.trim() || null,
-    services: services.length > 0 ? [...services] : null,
-    removeOld,
-  };
-  const action = rotateSecretOrConfigAction(useRequest(), kind, target, rotation, draft, () =>
+  const isEditing = currentValue !== undefined;
+  const [draft, setDraft] = useState({ ...emptyValue, value: currentValue ?? '' });
+  // A textarea turns every line break into LF.
+  const hasCrlf = isEditing && currentValue.includes('\r\n') && !/(?<!\r)\n/.test(currentValue);
+  const value = hasCrlf ? draft.value.replace(/\r?\n/g, '\r\n') : draft.value;
+  // Naming the services makes the server refuse an edit if somebody else has rotated the config meanwhile.
+  const selected = services.length === 0 && isEditing ? target.services.map(({ id }) => id) : [...services];
+  const rotation = { name: name.trim() || null, services: selected.length > 0 ? selected : null, removeOld };
+  const action = rotateSecretOrConfigAction(useRequest(), kind, target, rotation, { ...draft, value }, () =>
     setDraft(emptyValue),
   );
+  const updated = target.services.filter(({ id }) => services.length === 0 || services.includes(id));
+  const users = updated.map((service) => service.name);
   return (
-    <ActionDialog action={action} isComplete={hasValidSize(kind, draft)} onClose={onClose}>
-      <ValueField label="New value" kind={kind} draft={draft} onChange={setDraft} />
+    <ActionDialog
+      action={isEditing ? { ...action, title: 'Save' } : action}
+      isComplete={hasValidSize(kind, { ...draft, value }) && value !== currentValue}
+      incompleteReason={value === currentValue ? 'Nothing was changed yet.' : undefined}
+      onClose={onClose}
+    >
+      <ValueField label={isEditing ? 'Content' : 'New value'} kind={kind} draft={draft} onChange={setDraft} />
+      <p className={users.length === 0 ? 'warning' : undefined}>
+        {users.length === 0
+          ? `No service uses ${target.name}, so none gets the new version.`
+          : `Restarts the tasks of ${formatNames(users, 'service', 10)}.`}
+      </p>
       <Checkbox
         label="Remove the old version afterwards"
         text="Services can then no longer roll back to it."

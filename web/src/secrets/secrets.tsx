@@ -1,4 +1,4 @@
-// Lists a cluster's secrets and configs. Their values are never shown.
+// Lists a cluster's secrets and configs.
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { ConfigsDocument, SecretsDocument } from '../../generated/documents.ts';
@@ -15,6 +15,7 @@ import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Timestamp } from '../ui/time.tsx';
+import { ConfigDialog } from './config-dialog.tsx';
 import { CreateSecretOrConfigDialog, RotateSecretOrConfigDialog } from './dialogs.tsx';
 import {
   kindSettings,
@@ -31,14 +32,23 @@ const RowMenu = ({ row }: { row: Row }) => {
   const checkPermission = usePermission();
   const { kind, name, services } = row;
   const permissionError = checkPermission(kindSettings[kind].permission);
+  const writeError = permissionError ?? checkPermission('service:write');
+  const revealError = checkPermission('config:reveal');
+  const openConfig = (startsEditing: boolean) => (): void =>
+    openDialog((close) => <ConfigDialog config={row} startsEditing={startsEditing} onClose={close} />);
+  const configItems = [
+    { title: 'Show the content', disabledReason: revealError, onChoose: openConfig(false) },
+    { title: 'Edit', disabledReason: writeError ?? revealError, onChoose: openConfig(true) },
+  ];
   return (
     <Menu
       label={`Actions for ${name}`}
       items={[
+        ...(kind === 'config' ? configItems : []),
         {
           title: 'Replace the value',
           text: 'And update the services that use it',
-          disabledReason: permissionError ?? checkPermission('service:write'),
+          disabledReason: writeError,
           onChoose: () =>
             openDialog((close) => <RotateSecretOrConfigDialog kind={kind} target={row} onClose={close} />),
         },
@@ -149,7 +159,7 @@ export default () => {
   return (
     <Page
       title="Secrets and configs"
-      text="Skep does not store or show their values."
+      text="Skep never shows a secret. Reading a config is recorded."
       actions={
         <Menu
           label="Create"

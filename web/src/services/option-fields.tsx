@@ -1,7 +1,7 @@
 // The fields of the service form. Less common options are in collapsed sections.
 import '../style/form.css';
-import type { ReactNode } from 'react';
-import { Field, TextField } from '../ui/field.tsx';
+import { type ReactNode, useState } from 'react';
+import { Checkbox, Field, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
 import type { EnvVariable, ServiceDraft } from './draft.ts';
 import { type FieldCodec, fieldCodecs } from './field-codecs.ts';
@@ -66,35 +66,41 @@ const EnvFields = ({
 }: {
   env: readonly EnvVariable[];
   onChange: (env: EnvVariable[]) => void;
-}) => (
-  <RowsField
-    label="Variables"
-    singular="variable"
-    rows={env}
-    blank={{ name: '', value: '' }}
-    onChange={onChange}
-  >
-    {({ name, value }, change) => (
-      <>
-        <input
-          aria-label="Variable"
-          placeholder="LOG_LEVEL"
-          spellCheck={false}
-          value={name}
-          onChange={({ currentTarget }) => change({ name: currentTarget.value })}
-        />
-        <input
-          aria-label={`Value of ${name || 'the variable'}`}
-          className="masked"
-          autoComplete="off"
-          spellCheck={false}
-          value={value}
-          onChange={({ currentTarget }) => change({ value: currentTarget.value })}
-        />
-      </>
-    )}
-  </RowsField>
-);
+}) => {
+  const [isRevealed, setRevealed] = useState(false);
+  return (
+    <>
+      <RowsField
+        label="Variables"
+        singular="variable"
+        rows={env}
+        blank={{ name: '', value: '' }}
+        onChange={onChange}
+      >
+        {({ name, value }, change) => (
+          <>
+            <input
+              aria-label="Variable"
+              placeholder="LOG_LEVEL"
+              spellCheck={false}
+              value={name}
+              onChange={({ currentTarget }) => change({ name: currentTarget.value })}
+            />
+            <input
+              aria-label={`Value of ${name || 'the variable'}`}
+              className={isRevealed ? undefined : 'masked'}
+              autoComplete="off"
+              spellCheck={false}
+              value={value}
+              onChange={({ currentTarget }) => change({ value: currentTarget.value })}
+            />
+          </>
+        )}
+      </RowsField>
+      {env.length > 0 && <Checkbox label="Show values" isOn={isRevealed} onChange={setRevealed} />}
+    </>
+  );
+};
 
 export const OptionFields = ({
   draft,

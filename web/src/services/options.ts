@@ -63,7 +63,7 @@ export const optionGroups: readonly {
       { path: 'networks', label: 'Networks', kind: 'lines' },
       {
         path: 'endpointMode',
-        label: 'Its name leads to',
+        label: 'Endpoint mode',
         kind: 'text',
         choices: { VIP: 'One virtual IP', DNSRR: 'The address of each task' },
       },

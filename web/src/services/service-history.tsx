@@ -2,7 +2,7 @@
 import '../style/activity.css';
 import { Link } from 'wouter';
 import { RunningDocument, ServiceHistoryDocument } from '../../generated/documents.ts';
-import { ActiveOperationRow, AuditRecordRow } from '../activity/activity-row.tsx';
+import { ActiveOperationRow, HistoryRows } from '../activity/activity-row.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 
@@ -27,9 +27,7 @@ export const ServiceHistory = ({ cluster, id }: { cluster: string; id: string })
         {activeOperations.map((operation) => (
           <ActiveOperationRow key={operation.id} running={operation} />
         ))}
-        {records.map((record) => (
-          <AuditRecordRow key={record.seq} record={record} />
-        ))}
+        <HistoryRows records={records} />
       </div>
       {records.length + activeOperations.length === 0 && (
         <p className="quiet">Nothing was done to it through Skep.</p>

@@ -5,7 +5,7 @@ import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx
 import { capitalize, describeAction } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
-import { getImageVersion } from '../stacks/state.ts';
+import { getShortImage } from '../stacks/state.ts';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Banner } from '../ui/notice.tsx';
@@ -59,7 +59,7 @@ export const ServiceProgress = ({
   if ((!title && !operation) || (isStopped && hasProblems)) return null;
   const displayedProgress = title ? progress : (operation?.progress ?? null);
   const summary = title
-    ? `${title} ${getImageVersion(service.image)}`
+    ? `${title} ${getShortImage(service.image ?? '–')}`
     : capitalize(describeAction(operation?.action ?? '', operation?.targets ?? [], 'doing'));
   return (
     <Banner

@@ -6,7 +6,7 @@ import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { localizeTimes } from '../overview/problems.tsx';
 import { ShellLink } from '../shell/link.tsx';
-import { getImageVersion } from '../stacks/state.ts';
+import { getShortImage } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
 import { formatBytes, formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
@@ -46,6 +46,9 @@ const toTaskRows = (tasks: readonly Task[], service: string, href: string): Task
     );
 };
 
+const findPreviousNode = ({ past: [previous], nodeId }: TaskRow): string | null =>
+  previous && previous.nodeId !== nodeId ? previous.hostname : null;
+
 const hasFailed = (task: Task): boolean => getTaskMark(task) === 'bad';
 
 const describeTaskCause = ({ cause, error, outOfMemory, exitCode, message }: Task): string => {
@@ -72,7 +75,7 @@ const PreviousTasks = ({ past, displayedCause }: { past: readonly Task[]; displa
           <li key={task.id} data-task={task.id}>
             <Timestamp at={task.updatedAt} />
             <span>
-              {`${formatEnum(task.state)} on ${task.hostname ?? 'no node'}, ${getImageVersion(task.image)}`}
+              {`${formatEnum(task.state)} on ${task.hostname ?? 'no node'}, ${getShortImage(task.image ?? '–')}`}
               {hasFailed(task) && `: ${describeTaskCause(task)}`}
             </span>
           </li>
@@ -105,7 +108,8 @@ const columns: readonly Column<TaskRow>[] = [
     cell: (task) => (
       <State is={getTaskMark(task)}>
         <span className="nowrap">
-          {capitalize(formatEnum(task.state))} <span className="m quiet">{getImageVersion(task.image)}</span>
+          {capitalize(formatEnum(task.state))}{' '}
+          <span className="m quiet">{getShortImage(task.image ?? '–')}</span>
         </span>
       </State>
     ),
@@ -141,7 +145,11 @@ const columns: readonly Column<TaskRow>[] = [
       <span className="why">
         {task.state === 'RUNNING' ? (
           <>
-            Started <TimeSpan at={task.createdAt} /> ago{task.past.length === 0 && ', no failures'}
+            <span className="m">Started </span>
+            <TimeSpan at={task.createdAt} /> ago
+            {findPreviousNode(task)
+              ? `, moved from ${findPreviousNode(task)}`
+              : task.past.length === 0 && <span className="m">, no failures</span>}
           </>
         ) : (
           describeTaskCause(task)

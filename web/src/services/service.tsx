@@ -34,7 +34,13 @@ const describeService = (service: ServiceSummary): string => {
   const ports = service.ports.flatMap(({ published }) => published ?? []).map(String);
   const portsText = ports.length > 0 ? `, on port ${formatList(ports)}` : '';
   const modeText = service.mode === 'GLOBAL' ? ' One for each node.' : '';
-  return `${formatJobProgress(service) ?? describeRunningTasks([service])}, image ${getShortImage(service.image ?? '–')}${portsText}.${modeText}`;
+  const tasksText = formatJobProgress(service) ?? describeRunningTasks([service]);
+  const image = getShortImage(service.image ?? '–');
+  // Until an update has completed, tasks may still run another image than that of the spec.
+  const isUpdating = !/COMPLETED$/.test(service.updateStatus?.state ?? 'COMPLETED');
+  return isUpdating
+    ? `${tasksText}${portsText}. The change to ${image} has not completed.${modeText}`
+    : `${tasksText}, image ${image}${portsText}.${modeText}`;
 };
 
 const ServiceDetails = ({ service }: { service: ServiceSummary }) => {

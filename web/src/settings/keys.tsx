@@ -44,7 +44,6 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
       text="It can do no more than you can. Give it as little as it needs."
       submitLabel="Create the key"
       permission="key:admin"
-      isReasonRequired
       run={async (reason) => {
         // One minute is subtracted to stay below the maximum lifetime that the server allows.
         const expiresAt = new Date(Date.now() + Number(days) * dayMs - 60_000).toISOString();

@@ -10,7 +10,7 @@ export type ShellRequest = {
   command: readonly string[];
   /** Null uses the service's user. */
   user: string | null;
-  reason: string;
+  reason: string | null;
 };
 /**
  * How the shell ended: the program exited, the server reported an error, the connection was `lost`, or the

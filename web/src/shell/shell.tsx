@@ -112,7 +112,7 @@ const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) 
                 task: visibleSession.task.id,
                 command: getShellCommand(visibleSession.options),
                 user: visibleSession.options.user.trim() || null,
-                reason: visibleSession.options.reason.trim(),
+                reason: visibleSession.options.reason.trim() || null,
               }}
               screenReaderMode={visibleSession.options.screenReaderMode}
               onEnd={(outcome, output) => setSession({ ...visibleSession, ended: { outcome, output } })}

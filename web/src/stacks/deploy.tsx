@@ -27,10 +27,11 @@ const StackLoader = ({ cluster, stack, from, onReload }: LoaderProps) => {
       setErrors(error.errors);
     });
   }, [request, cluster, stack, from, permissionError]);
-  if (opened) return <StackEditor cluster={cluster} opened={opened} from={from} onReload={onReload} />;
+  if (opened && !permissionError)
+    return <StackEditor cluster={cluster} opened={opened} from={from} onReload={onReload} />;
   if (errors.length === 0 && !permissionError) return <Loading what="the stack’s files" />;
   return (
-    <Page title={`Deploy ${stack}`} breadcrumbs={[{ title: 'Stacks', href: '/stacks' }]}>
+    <Page title={`Deploy ${stack || 'a stack'}`} breadcrumbs={[{ title: 'Stacks', href: '/stacks' }]}>
       {permissionError && <div className="warning">{permissionError}.</div>}
       <ErrorList errors={errors} onRetry={onReload} />
     </Page>

@@ -48,15 +48,15 @@ export const TextField = ({
 export const ReasonField = ({
   value,
   onChange,
-  isRequired = true,
+  isRequired = false,
 }: {
   value: string;
   onChange: (reason: string) => void;
   isRequired?: boolean;
 }) => (
   <TextField
-    label="Reason"
-    hint="Saved in the history with your name."
+    label={isRequired ? 'Reason (required)' : 'Reason (optional)'}
+    hint="Saved in the audit log with your name."
     value={value}
     onChange={onChange}
     required={isRequired}

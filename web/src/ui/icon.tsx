@@ -4,6 +4,7 @@ export type IconName =
   | 'stacks'
   | 'services'
   | 'networks'
+  | 'volumes'
   | 'secrets'
   | 'nodes'
   | 'hosts'

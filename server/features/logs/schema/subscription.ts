@@ -14,6 +14,10 @@ const LogBatchRef = builder.objectRef<LogBatch>('LogBatch').implement({
   fields: (t) => ({
     lines: t.field({ type: [LogLineRef], resolve: ({ lines }) => lines }),
     notices: t.field({ type: [LogNoticeRef], resolve: ({ notices }) => notices }),
+    activeNotices: t.expose('activeNotices', {
+      type: [LogNoticeRef],
+      description: 'All notices of this subscription so far, except those about nodes that answer again.',
+    }),
     cursor: t.exposeString('cursor', { description: 'Pass it as `after` to go on behind these lines.' }),
   }),
 });

@@ -3,6 +3,7 @@ import { builder } from '../../../graphql/builder.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { payloadMutation } from '../../../operations/schema/operation-mutation.ts';
+import { canUpdateSafely, minFreeBytes } from '../diagnose-disk.ts';
 import { type DiskCategory, getDockerBytes, type HostDisk, readHostDisk } from '../disk.ts';
 import { type HostLogs, type LogUsage, readLogSizes, summarizeLogs } from '../log-usage.ts';
 import type { HostPrune, PrunePlan } from '../prune.ts';
@@ -24,7 +25,7 @@ const HostVolumeRef = builder.objectRef<HostDisk['volumes']['named'][number]>('H
     inUse: t.exposeBoolean('isUsed', { description: 'A container has it, running or not.' }),
   }),
 });
-const LogUsageRef = builder.objectRef<LogUsage>('LogUsage').implement({
+const LogUsageRef = builder.objectRef<LogUsage & { host: Host }>('LogUsage').implement({
   description:
     'The logs of a service’s containers on a host, or of one container that belongs to no service.',
   fields: (t) => ({
@@ -42,13 +43,26 @@ const LogUsageRef = builder.objectRef<LogUsage>('LogUsage').implement({
     isRotated: t.exposeBoolean('isRotated', {
       description: 'Whether the logs of its running containers have a size limit, or of all if none runs.',
     }),
+    isSafeToUpdate: t.boolean({
+      description:
+        'Whether updating the service to limit its logs only restarts its tasks. False for jobs, services with local data, host access or driver options, and on a disk without room for a new task.',
+      resolve: ({ name, isService, host }, _, context) => {
+        const { diskUsedBytes, diskTotalBytes } = context.usage.getHostUsage(host.id) ?? {};
+        const hasRoom = !diskTotalBytes || diskTotalBytes - (diskUsedBytes ?? 0) >= minFreeBytes;
+        return isService && hasRoom && canUpdateSafely(context, host, name);
+      },
+    }),
   }),
 });
-const HostLogsRef = builder.objectRef<HostLogs>('HostLogs').implement({
+const HostLogsRef = builder.objectRef<HostLogs & { host: Host }>('HostLogs').implement({
   description: 'Disk space that the logs of containers use on a host.',
   fields: (t) => ({
     bytes: t.exposeFloat('bytes'),
-    byService: t.expose('owners', { type: [LogUsageRef], description: 'The largest first.' }),
+    byService: t.field({
+      type: [LogUsageRef],
+      description: 'The largest first.',
+      resolve: ({ owners, host }) => owners.map((owner) => ({ ...owner, host })),
+    }),
     omittedContainers: t.exposeInt('omitted', { description: 'Only the newest 5,000 are measured.' }),
   }),
 });
@@ -73,7 +87,7 @@ const HostDiskRef = builder.objectRef<HostDisk & { host: Host }>('HostDisk').imp
       resolve: async (disk, _, { commands, usage }) => {
         const sizes = await readLogSizes(commands, disk.host);
         const usedBytes = usage.getHostUsage(disk.host.id)?.diskUsedBytes ?? Number.POSITIVE_INFINITY;
-        return sizes && summarizeLogs(sizes, usedBytes - getDockerBytes(disk));
+        return sizes && { ...summarizeLogs(sizes, usedBytes - getDockerBytes(disk)), host: disk.host };
       },
     }),
   }),

@@ -74,7 +74,7 @@ export const SecretConnection = builder.connectionObject({
 });
 export const ConfigRef = defineSecretOrConfigType(
   'Config',
-  'A swarm config. Skep never returns its value, because configs often contain passwords. Docker does.',
+  'A swarm config. Only `configContent` returns its value, because configs often contain passwords.',
 );
 export const ConfigConnection = builder.connectionObject({
   type: ConfigRef,

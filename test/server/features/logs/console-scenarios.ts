@@ -103,7 +103,7 @@ export const defineConsoleScenarios = (context: { system: () => System; cluster:
     await signIn(page, url, context.system().server.adminKey);
     await page.goto(new URL(`/services/${context.cluster()}/pair?tab=logs`, url).href);
     await page.locator('.log .line').first().waitFor();
-    await page.getByLabel('From when on').selectOption('all');
+    await page.getByLabel('Time range').selectOption('all');
     await page.locator('.log .line').nth(30).waitFor();
     await page.getByText('Following').waitFor();
     await page.locator('.log').hover();

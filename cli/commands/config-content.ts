@@ -1,0 +1,92 @@
+// `skep config cat` and `skep config edit`.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import type { Command } from 'commander';
+import { notFoundError, usageError } from '../cli-error.ts';
+import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { ConfigContentDocument, RotateConfigDocument } from '../generated/documents.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
+import type { Session } from '../session.ts';
+
+const readConfig = async (session: Session, config: string) => {
+  const { id: cluster, name } = await resolveCluster(session);
+  const { configContent } = await session.request(ConfigContentDocument, { cluster, config });
+  if (!configContent) throw notFoundError(`There is no cluster ${name}.`, 'See: skep cluster ls');
+  return { cluster, config: configContent.config, content: Buffer.from(configContent.base64, 'base64') };
+};
+
+/** @throws CliError if the editor fails, which is how users cancel. */
+const runEditor = async (editor: string, path: string): Promise<void> => {
+  // As in git, the setting can have arguments, such as `code --wait`.
+  const child = spawn('sh', ['-c', `${editor} "$1"`, 'sh', path], { stdio: 'inherit' });
+  const [status] = await once(child, 'exit').catch(() => [null]);
+  if (status !== 0)
+    throw usageError(`The editor ${editor} failed, so nothing was changed.`, 'Set VISUAL or EDITOR.');
+};
+
+export const addConfigContent = (runtime: CliRuntime, parent: Command): void => {
+  addSubcommand(
+    runtime,
+    parent,
+    'cat <config>',
+    {
+      summary: 'Print the content of a config. Needs config:reveal, and is audited',
+      examples: ['config cat nginx.conf'],
+    },
+    noOptions,
+    async (session, [ref = '']) => {
+      const { config, content } = await readConfig(session, ref);
+      if (session.format === 'json')
+        session.out(JSON.stringify({ ...config, base64: content.toString('base64') }, null, 2));
+      // A terminal would obey control characters, but a file must get every byte.
+      else if (process.stdout.isTTY) session.out(content.toString().replace(/\n$/, ''));
+      else process.stdout.write(content);
+      return 'succeeded';
+    },
+  );
+
+  addSubcommand<{ removeOld?: boolean }>(
+    runtime,
+    parent,
+    'edit <config>',
+    {
+      summary: 'Edit a config in $VISUAL or $EDITOR, and rotate it in its services. Needs config:reveal',
+      isAction: true,
+      examples: ['config edit nginx.conf'],
+    },
+    (command) => command.option('--remove-old', 'remove the old version; services cannot roll back to it'),
+    async (session, [ref = ''], { removeOld, ...options }) => {
+      const { cluster, config, content } = await readConfig(session, ref);
+      const folder = mkdtempSync(join(tmpdir(), 'skep-config-'));
+      const path = join(folder, basename(config.name));
+      let hasUnsavedEdits = false;
+      try {
+        writeFileSync(path, content, { mode: 0o600 });
+        await runEditor(runtime.env.VISUAL || runtime.env.EDITOR || 'vi', path);
+        const edited = readFileSync(path);
+        if (edited.equals(content)) {
+          session.err('The content is the same, so nothing was changed.');
+          return 'succeeded';
+        }
+        hasUnsavedEdits = true;
+        if (config.services.length === 0) session.err(`Warning: No service uses ${config.name}.`);
+        // Naming the services makes the server refuse if somebody else has rotated it in the meantime.
+        const services = config.services.length > 0 ? config.services.map(({ name }) => name) : null;
+        const value = edited.toString('base64');
+        const input = { cluster, config: config.id, value, encoding: 'BASE64', services, removeOld } as const;
+        const status = await runAction(session, RotateConfigDocument, input, options, ({ targets }) => [
+          targets[0]?.name ?? '',
+        ]);
+        hasUnsavedEdits = status !== 'succeeded' || options.dryRun === true;
+        return status;
+      } finally {
+        if (hasUnsavedEdits) session.err(`Your edits are in ${path}. See: skep config rotate --help`);
+        else rmSync(folder, { recursive: true, force: true });
+      }
+    },
+  );
+};

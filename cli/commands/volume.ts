@@ -1,0 +1,73 @@
+// `skep volume ls`: the volumes on all nodes of a cluster.
+import type { Command } from 'commander';
+import { formatBytes } from '../../shared/format-bytes.ts';
+import { notFoundError, usageError } from '../cli-error.ts';
+import { addGroup, addSubcommand, type CliRuntime } from '../command.ts';
+import { VolumesDocument, type VolumesQuery } from '../generated/documents.ts';
+import { addFilterOption, filterRows, type ListOptions } from '../list-filters.ts';
+import { type Column, printList } from '../print.ts';
+import { toSingleLine } from '../printable.ts';
+import { resolveCluster } from '../resolve-names.ts';
+
+type Volume = NonNullable<VolumesQuery['volumes']>['items'][number];
+
+const formatUsers = ({ services, containers, inUse }: Volume): string =>
+  [
+    ...services.map(({ name, movedTo }) => (movedTo === null ? name : `${name} (moved to ${movedTo})`)),
+    ...containers.map((name) => `${name} (container)`),
+  ].join(', ') || (inUse ? 'a container' : '-');
+
+const columns: Column<Volume>[] = [
+  ['NAME', ({ name }) => name],
+  ['NODE', ({ hostname }) => hostname],
+  ['DRIVER', ({ driver }) => driver ?? '-'],
+  ['SIZE', ({ bytes }) => (bytes === null ? '-' : formatBytes(bytes))],
+  ['USED BY', formatUsers],
+];
+
+const parseDangling = (text: string): boolean => {
+  if (!/^(?:true|false|1|0)$/i.test(text)) throw usageError(`dangling must be true or false, not '${text}'.`);
+  return /^(?:true|1)$/i.test(text);
+};
+
+export const addVolume = (runtime: CliRuntime, program: Command): void => {
+  addSubcommand<ListOptions & { node?: string; size: boolean }>(
+    runtime,
+    addGroup(program, 'volume', 'List volumes. To remove one: skep host prune HOST --volumes NAME'),
+    'ls',
+    {
+      summary: 'List the volumes of all nodes. Exits with 1 if those of a node are missing',
+      aliases: ['list'],
+      template: true,
+      examples: ['volume ls', 'volume ls --node cloud02 --no-size', 'volume ls --filter dangling=true'],
+    },
+    (command) =>
+      addFilterOption('name, driver, service, stack or dangling=true')(command)
+        .option('--node <node>', 'only those on this node')
+        .option('--no-size', 'do not measure them, which can take 30 seconds'),
+    async (session, _, { filter, node, size }) => {
+      const cluster = await resolveCluster(session);
+      const variables = { cluster: cluster.id, node, withSizes: size && !session.quiet };
+      const { volumes } = await session.request(VolumesDocument, variables);
+      if (!volumes) throw notFoundError(`There is no cluster ${cluster.name}.`, 'See: skep cluster ls');
+      const found = filterRows(volumes.items, filter, ({ name, driver, services, stack, inUse }) => ({
+        name: (text) => name.includes(text),
+        driver: (text) => driver === text,
+        service: (text) => services.some((service) => service.name === text),
+        stack: (text) => stack === text,
+        dangling: (text) => parseDangling(text) !== inUse,
+      }));
+      printList(session, found, columns);
+      const { gaps, omitted } = volumes;
+      for (const { hostname, isListed, failure } of gaps)
+        session.err(
+          toSingleLine(
+            `Warning: The ${isListed ? 'sizes' : 'volumes'} on ${hostname} are missing: ${failure.message}${failure.hint ? `; ${failure.hint}` : ''}`,
+          ),
+        );
+      if (omitted > 0)
+        session.err(`Warning: ${omitted} more volumes are missing. Select a node with --node.`);
+      return omitted === 0 && gaps.every(({ isListed }) => isListed) ? 'succeeded' : 'failed';
+    },
+  );
+};

@@ -1,0 +1,2 @@
+// The GraphQL schema for volumes.
+import './schema/volumes.ts';

@@ -1,0 +1,68 @@
+// Finds the services whose data a volume holds: from its containers, from Swarm's tasks, and from the
+// locations that Skep remembers after Docker has forgotten them.
+import { mapInSlices } from '../../platform/time-slices.ts';
+import type { Cluster } from '../../swarm/clusters/cluster.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { expandSource } from '../../swarm/nodes/impact/local-data.ts';
+import type { Task } from '../../swarm/nodes/tasks.ts';
+import type { PruneDeps } from '../usage/prune.ts';
+
+/** `movedTo` is the hostname of the node where the service runs without this volume's data. */
+export type VolumeUser = { id: string; name: string; stack: string | null; movedTo: string | null };
+
+type Container = { name: string; serviceId: string | null };
+type FindUsers = (
+  nodeId: string,
+  volume: string,
+  containers: readonly Container[],
+) => { services: VolumeUser[]; containers: string[] };
+
+const listVolumeSources = ({ spec }: Task): string[] =>
+  ((Object(spec.ContainerSpec).Mounts ?? []) as { Type?: string; Source?: string }[]).flatMap(
+    ({ Type, Source }) => (Type?.toLowerCase() === 'volume' && Source ? [Source] : []),
+  );
+
+export const indexVolumeUsers = async (
+  { state, dataTracker }: Pick<PruneDeps, 'state' | 'dataTracker'>,
+  cluster: Cluster,
+): Promise<FindUsers> => {
+  /** By node and volume, then by service id. */
+  const moves = new Map<string, Map<string, string | null>>();
+  const add = (nodeId: string, volume: string, serviceId: string, movedTo: string | null): void => {
+    const key = `${nodeId} ${volume}`;
+    moves.set(key, (moves.get(key) ?? new Map<string, string | null>()).set(serviceId, movedTo));
+  };
+  const homes = dataTracker.list(cluster.id);
+  const services = new Map(state.services(cluster.id).map((service) => [service.id, service]));
+  await mapInSlices([...services.values()], (service) => {
+    for (const task of service.mounts.length > 0 ? state.tasks(cluster.id, service.id) : []) {
+      const node = cluster.nodes.get(task.nodeId ?? '');
+      if (!node) continue;
+      for (const source of listVolumeSources(task))
+        add(node.id, expandSource(source, { service, node, slot: task.slot }), service.id, null);
+    }
+    for (const { kind, nodeId, source, move } of homes.get(service.id) ?? [])
+      if (kind === 'VOLUME') add(nodeId, source, service.id, move?.hostname ?? null);
+  });
+  return (nodeId, volume, containers) => {
+    const known = moves.get(`${nodeId} ${volume}`);
+    const ids = new Set([
+      ...(known?.keys() ?? []),
+      ...containers.flatMap(({ serviceId }) => serviceId ?? []),
+    ]);
+    return {
+      services: [...ids]
+        .flatMap((id) => services.get(id) ?? [])
+        .map((service) => ({
+          id: service.id,
+          name: service.name,
+          stack: getStackName(service),
+          movedTo: known?.get(service.id) ?? null,
+        }))
+        .sort((a, b) => (a.name < b.name ? -1 : 1)),
+      containers: containers
+        .filter(({ serviceId }) => !services.has(serviceId ?? ''))
+        .map(({ name }) => name),
+    };
+  };
+};

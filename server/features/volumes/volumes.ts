@@ -1,0 +1,116 @@
+// Lists the volumes on a cluster's nodes. Each agent is asked, because Swarm knows nothing about them.
+import type { ResultOf } from '../../../protocol/results.ts';
+import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
+import { Failure } from '../../platform/failure.ts';
+import { startInSlices } from '../../platform/time-slices.ts';
+import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { checkDiskCommandAllowed } from '../usage/disk.ts';
+import type { PruneDeps } from '../usage/prune.ts';
+import { indexVolumeUsers, type VolumeUser } from './volume-users.ts';
+
+export type VolumeDeps = Pick<PruneDeps, 'hosts' | 'agentConnections' | 'commands' | 'state' | 'dataTracker'>;
+
+export type Volume = {
+  name: string;
+  node: ObservedNode;
+  hostId: string;
+  driver: string | null;
+  stack: string | null;
+  bytes: number | null;
+  isUsed: boolean;
+  services: VolumeUser[];
+  /** Those that belong to no service of the cluster. */
+  containers: string[];
+};
+/** `isListed` means that only the sizes are missing. */
+export type VolumeGap = { node: ObservedNode; isListed: boolean; failure: Failure };
+
+export type VolumeQuery = {
+  nodes: readonly ObservedNode[];
+  withSizes: boolean;
+  /** The stacks that the caller is limited to, or null. */
+  stacks: readonly string[] | null;
+};
+
+type ReportedVolume = ResultOf<'ReadVolumes'>['volumes'][number] & { isUsed: boolean; bytes?: number | null };
+
+const listTimeoutMs = 10_000;
+const sizesTimeoutMs = 30_000;
+
+const canListVolumes = ({ report }: Host): boolean => report?.allow.includes('ReadVolumes') ?? false;
+
+const measureVolumes = async ({ commands, agentConnections }: VolumeDeps, host: Host) => {
+  const refusal = checkDiskCommandAllowed(agentConnections, host, 'ReadDisk');
+  if (refusal) throw refusal;
+  try {
+    return (await commands.read(host.id, { kind: 'ReadDisk' }, sizesTimeoutMs)).volumes;
+  } catch (error) {
+    if (!(error instanceof Failure) || error.code !== 'ENGINE_TIMEOUT') throw error;
+    throw new Failure(
+      'ENGINE_TIMEOUT',
+      `${host.name} did not measure its volumes within ${sizesTimeoutMs / 1_000} s`,
+      `wait for them with: skep host df ${host.name}`,
+    );
+  }
+};
+
+/** Older agents report volumes only together with their sizes. */
+const readHostVolumes = async (deps: VolumeDeps, host: Host): Promise<ReportedVolume[]> => {
+  const failure = getUnreachableFailure(host, deps.agentConnections.get(host.id) !== null);
+  if (failure) throw failure;
+  if (!canListVolumes(host))
+    return (await measureVolumes(deps, host)).map((volume) => ({
+      ...volume,
+      driver: null,
+      stack: null,
+      containers: [],
+    }));
+  const { volumes } = await deps.commands.read(host.id, { kind: 'ReadVolumes' }, listTimeoutMs);
+  return volumes.map((volume) => ({ ...volume, isUsed: volume.containers.length > 0 }));
+};
+
+/** Returns null if the volume has nothing to do with these stacks. */
+const restrictToStacks = (volume: Volume, stacks: readonly string[] | null): Volume | null => {
+  if (stacks === null) return volume;
+  const isVisible = (stack: string | null): boolean => stack !== null && stacks.includes(stack);
+  const services = volume.services.filter(({ stack }) => isVisible(stack));
+  const stack = isVisible(volume.stack) ? volume.stack : null;
+  return stack === null && services.length === 0 ? null : { ...volume, stack, services, containers: [] };
+};
+
+/** Every node that could not be read is in `gaps`. */
+export const listVolumes = async (
+  deps: VolumeDeps,
+  cluster: Cluster,
+  { nodes, withSizes, stacks }: VolumeQuery,
+): Promise<{ volumes: Volume[]; gaps: VolumeGap[] }> => {
+  const findUsers = await indexVolumeUsers(deps, cluster);
+  const volumesByNode: Volume[][] = [];
+  const gaps: VolumeGap[] = [];
+  await startInSlices(nodes, async (node) => {
+    let isListed = false;
+    try {
+      const host = deps.hosts.findByMember(node.id);
+      if (!host)
+        throw new Failure(
+          'HOST_OFFLINE',
+          `node ${node.hostname} has no agent`,
+          'add its host: skep host add',
+        );
+      const volumes = (await readHostVolumes(deps, host)).flatMap(({ containers, bytes, ...reported }) => {
+        const users = findUsers(node.id, reported.name, containers);
+        const volume = { ...reported, ...users, node, hostId: host.id, bytes: bytes ?? null };
+        return restrictToStacks(volume, stacks) ?? [];
+      });
+      volumesByNode.push(volumes);
+      isListed = true;
+      if (!withSizes || volumes.length === 0 || !canListVolumes(host)) return;
+      const sizes = new Map((await measureVolumes(deps, host)).map(({ name, bytes }) => [name, bytes]));
+      for (const volume of volumes) volume.bytes = sizes.get(volume.name) ?? null;
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      gaps.push({ node, isListed, failure: error });
+    }
+  });
+  return { volumes: volumesByNode.flat(), gaps };
+};

@@ -1,0 +1,123 @@
+// Volumes, configs and Activity in the console. full-disk.long.real.test.ts covers disks and containers.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../support/at.ts';
+import { browserSkipReason, findViolations } from '../support/browser.ts';
+import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
+import { createEngineApi } from '../support/engine-api.ts';
+import { until } from '../support/until.ts';
+
+describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipReason ?? ''}`, () => {
+  let fixture: ConsoleFixture;
+  const hostname = (index: number): string => at(fixture.system.members, index).host.hostname;
+  const getDisk = (index: number) => at(fixture.system.machines.world?.engines() ?? [], index).disk;
+  const findRows = (text: string | RegExp) =>
+    fixture.page.locator('.history summary').filter({ hasText: text });
+  const perform = async (mutation: string, input: object) => {
+    const operation = await fixture.perform(mutation, { cluster: fixture.cluster, ...input });
+    expect(operation).toMatchObject({ failure: null, state: 'SUCCEEDED' });
+    return operation;
+  };
+
+  beforeAll(async () => {
+    fixture = await startConsoleFixture({ hosts: 3 });
+    await perform('createConfig', { name: 'site', value: 'a = 1\r\nb = 2\r\n' });
+    await perform('createService', {
+      name: 'db',
+      image: 'bb:1',
+      configs: [{ ref: 'site' }],
+      mounts: [{ type: 'VOLUME', source: 'data', target: '/data' }],
+      constraints: [`node.hostname==${hostname(1)}`],
+    });
+    getDisk(1)
+      .volumes.set('data', 5 * 2 ** 20)
+      .set('dump', 2 ** 30);
+  });
+  afterEach(() => expect(fixture.faults).toEqual([]));
+  afterAll(() => fixture?.stop());
+
+  it('lists volumes and removes only the chosen one', async () => {
+    const { page, goto } = fixture;
+    await goto('/volumes');
+    await page.getByRole('row', { name: `data ${hostname(1)} 5.0 MiB db` }).waitFor();
+    const dialog = await chooseAction(page, `Actions for dump on ${hostname(1)}`, 'Remove');
+    await dialog.getByText('The volume dump, with its data').waitFor();
+    await dialog.getByLabel('Type dump to confirm').fill('dump');
+    expect(await findViolations(page)).toEqual([]);
+    await confirmAction(dialog, 'Remove', '');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    await page.getByRole('row', { name: /^dump/ }).waitFor({ state: 'detached' });
+    expect([...getDisk(1).volumes.keys()]).toEqual(['data']);
+  });
+
+  it('edits a config without a reason, and keeps its line breaks', async () => {
+    const { page, goto, system } = fixture;
+    await goto('/secrets');
+    const dialog = await chooseAction(page, 'Actions for site', 'Show the content');
+    expect(await dialog.getByLabel('Content').inputValue()).toBe('a = 1\nb = 2\n');
+    expect(await findViolations(page)).toEqual([]);
+    await dialog.getByRole('button', { name: 'Edit' }).click();
+    await dialog.getByText('Restarts the tasks of db.').waitFor();
+    await dialog.getByLabel('Content').fill('a = 1\nb = 3\n');
+    await confirmAction(dialog, 'Save', '');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    const engine = createEngineApi(at(system.members, 0).host);
+    const [{ ConfigID }] = (await engine.get('/services/db')).Spec.TaskTemplate.ContainerSpec.Configs;
+    expect(atob((await engine.get(`/configs/${ConfigID}`)).Spec.Data)).toBe('a = 1\r\nb = 3\r\n');
+  });
+
+  it('names a rollback, and shows an undo as one row that cannot be imitated', async () => {
+    const { goto } = fixture;
+    await perform('updateService', { service: 'db', image: 'bb:2' });
+    await perform('rollbackService', { service: 'db' });
+    const nodes = [hostname(2)];
+    const { id } = await perform('setNodeAvailability', { nodes, availability: 'PAUSE' });
+    const undo = await fixture.perform('undoOperation', { id, reason: 'by mistake' });
+    const imitation = { reason: `undo ${undo.id}`, idempotencyKey: `${undo.id}:7` };
+    await perform('updateNodeLabels', { nodes, set: [{ key: 'sly', value: 'yes' }], ...imitation });
+    await goto('/activity');
+    await findRows('Rolled back db to bb:1').waitFor();
+    await findRows('Added the label sly=yes').waitFor();
+    expect(await findRows('by mistake').allInnerTexts()).toEqual([expect.stringContaining('Undid')]);
+    await findRows('by mistake').click();
+    await fixture.page.locator('.history details[open] .pair').waitFor();
+  });
+
+  it('shows an outage in Activity, Volumes and the logs, and its end', async () => {
+    const { page, goto, system } = fixture;
+    const { host } = at(system.members, 2);
+    await perform('createService', { name: 'web', image: 'bb:1', mode: 'GLOBAL' });
+    await goto(`/services/${fixture.cluster}/web?tab=logs`);
+    await page.getByText('Following').waitFor();
+    const member = at(system.members, 2);
+    const notice = page.locator('.warning').filter({ hasText: hostname(2) });
+    await member.agent.stop();
+    await notice.first().waitFor();
+    await member.agent.start();
+    await until(async () => (await notice.count()) === 0, 'the notice is gone');
+
+    await host.powerOff();
+    await goto('/activity');
+    await findRows(`${hostname(2)} went down`).waitFor();
+    await goto('/volumes');
+    await page.getByText(`The volumes on ${hostname(2)} are missing`).waitFor();
+    await host.start();
+    await goto('/');
+    await page.locator('.lately').getByText('came back after').waitFor();
+  });
+
+  it('filters by day, and shows the time of rows from other days', async () => {
+    const { page, goto, system } = fixture;
+    const today = system.now().toLocaleDateString('sv-SE');
+    await page.clock.setFixedTime(Date.now() + 7 * 86_400_000);
+    await goto('/activity');
+    expect(await findRows('went down').locator('time').innerText()).toMatch(/^\d\d:\d\d$/);
+    await page.getByLabel('Until').fill('2020-01-01');
+    await page.getByText('Nothing matches').waitFor();
+    await page.getByLabel('Until').fill(today);
+    await findRows('went down').waitFor();
+    await findRows('Rolled back').waitFor();
+    await page.getByLabel('From').fill('2999-01-01');
+    await page.getByText('Nothing matches').waitFor();
+  });
+});

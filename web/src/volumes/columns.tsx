@@ -1,0 +1,93 @@
+// The table columns for volumes.
+import { Fragment } from 'react';
+import { Link } from 'wouter';
+import type { VolumesQuery } from '../../generated/documents.ts';
+import { PruneDialog } from '../disk/prune-dialog.tsx';
+import { usePermission } from '../session/viewer.tsx';
+import { useDialog } from '../ui/dialog.tsx';
+import { formatBytes } from '../ui/format.ts';
+import { Menu } from '../ui/menu.tsx';
+import type { Column } from '../ui/table.tsx';
+
+export type VolumeRow = NonNullable<VolumesQuery['volumes']>['items'][number] & {
+  id: string;
+  clusterId: string;
+  onRemove: (operation: { id: string }) => void;
+};
+
+const VolumeUsers = ({ row: { services, containers, inUse, clusterId } }: { row: VolumeRow }) =>
+  services.length + containers.length === 0 ? (
+    <span className="quiet">{inUse ? 'A container' : 'Nothing'}</span>
+  ) : (
+    <>
+      {services.map(({ name, movedTo }, index) => (
+        <Fragment key={name}>
+          {index > 0 && ', '}
+          <Link href={`/services/${clusterId}/${encodeURIComponent(name)}`}>{name}</Link>
+          {movedTo !== null && <span className="warn small"> moved to {movedTo} without it</span>}
+        </Fragment>
+      ))}
+      {services.length > 0 && containers.length > 0 && ', '}
+      {containers.map((name) => `${name} (container)`).join(', ')}
+    </>
+  );
+
+const VolumeMenu = ({ row: { name, hostId, hostname, inUse, onRemove } }: { row: VolumeRow }) => {
+  const openDialog = useDialog();
+  const permissionError = usePermission()('host:prune');
+  const host = { id: hostId, name: hostname };
+  return (
+    <Menu
+      label={`Actions for ${name} on ${hostname}`}
+      items={[
+        {
+          title: 'Remove…',
+          isRisky: true,
+          disabledReason: permissionError ?? (inUse ? 'A container has it, running or stopped' : null),
+          onChoose: () =>
+            openDialog((close) => (
+              <PruneDialog host={host} target={{ volume: name }} onStart={onRemove} onClose={close} />
+            )),
+        },
+      ]}
+    />
+  );
+};
+
+export const volumeColumns: readonly Column<VolumeRow>[] = [
+  {
+    title: 'Name',
+    cell: ({ name }) =>
+      /^[0-9a-f]{64}$/.test(name) ? (
+        <span title={name}>
+          {name.slice(0, 12)} <span className="quiet small m">anonymous</span>
+        </span>
+      ) : (
+        <b>{name}</b>
+      ),
+    sortValue: ({ name }) => name,
+  },
+  {
+    title: 'Node',
+    cell: ({ nodeId, hostname }) => <Link href={`/nodes/${nodeId}`}>{hostname}</Link>,
+    sortValue: ({ hostname }) => hostname,
+  },
+  {
+    title: 'Size',
+    cell: ({ bytes }) => (bytes === null ? <span className="quiet">–</span> : formatBytes(bytes)),
+    sortValue: ({ bytes }) => bytes ?? -1,
+    isNumber: true,
+  },
+  {
+    title: 'Used by',
+    cell: (row) => <VolumeUsers row={row} />,
+    sortValue: ({ services, containers }) => services[0]?.name ?? containers[0] ?? '',
+  },
+  {
+    title: 'Driver',
+    cell: ({ driver }) => <span className="quiet">{driver ?? '–'}</span>,
+    sortValue: ({ driver }) => driver ?? '',
+    breakpoint: 'w',
+  },
+  { title: '', cell: (row) => <VolumeMenu row={row} />, isNumber: true },
+];
