@@ -1,5 +1,6 @@
 // Tests the data path between the members of a running swarm, and stores the faults that it finds.
 
+import { isIP } from 'node:net';
 import { maxBurst } from '../../../protocol/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
@@ -50,7 +51,8 @@ const readDataPathAddresses = async (
 
 /**
  * Returns the address that a member joined with as `--data-path-addr`, or else the address of its node.
- * `isGuessed` means that the member may use another one.
+ * `isGuessed` means that the member may use another one. Engine 20.10 reveals the address of every member, but 26.1
+ * does not for one without tasks.
  */
 export const findDataPathAddress = async (
   deps: DataPathDeps,
@@ -67,7 +69,7 @@ export const findDataPathAddress = async (
   const found = [nodeAddress, ...others].find((address) => inUse.includes(address));
   return {
     address: found ?? nodeAddress,
-    isGuessed: found === undefined && others.length + inUse.length > 0,
+    isGuessed: found === undefined && others.some((address) => isIP(address) === isIP(nodeAddress)),
   };
 };
 
@@ -115,14 +117,15 @@ export const createCheckDataPaths = (deps: DataPathDeps) => {
   const checkLink = async (link: DataPathLink, isOverdue: () => boolean): Promise<DataPathResult> => {
     const { from, to, port } = link;
     if (!canTestDataPath(from.host) || !canTestDataPath(to.host)) return { state: 'UNSUPPORTED' };
-    const guessed = [from, to].find(({ isGuessed }) => isGuessed)?.host;
-    if (guessed) {
-      const reason = `the data path address of ${guessed.name} is unknown; name it with --data-path-addr`;
-      return { state: 'INCONCLUSIVE', isPortOpen: false, reason };
-    }
     const toEnd = ({ host, address }: DataPathMember) => ({ hostId: host.id, address });
     const path = { from: toEnd(from), to: toEnd(to), port, packetBytes: getTestedBytes(link) };
     const result = await measureDataPath(deps.commands, path, isOverdue);
+    if ((result.state === 'BLOCKED' || result.state === 'MTU_LOW') && (from.isGuessed || to.isGuessed))
+      return {
+        state: 'INCONCLUSIVE',
+        isPortOpen: result.state === 'MTU_LOW',
+        reason: `${result.state === 'BLOCKED' ? 'all' : 'large'} packets are lost, but the swarm may use other addresses; name them with --data-path-addr`,
+      };
     if (result.state !== 'MTU_LOW' || link.requiredMtu !== null) return result;
     const reason = `the MTU is ${result.mtu}, and the networks could not be read to see whether that is enough`;
     return { state: 'INCONCLUSIVE', isPortOpen: true, reason };

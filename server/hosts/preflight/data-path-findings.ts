@@ -37,6 +37,24 @@ const describeDirections = (group: readonly CheckedDataPath[]): string =>
 const describeManualTest = (link: CheckedDataPath): string =>
   `test it by hand. On ${link.to.host.name}, find ADDRESS: docker network inspect ingress --format '{{index (split (index .Containers "ingress-sbox").IPv4Address "/") 0}}'. On ${link.from.host.name}, as root: nsenter --net=/var/run/docker/netns/ingress_sbox ping -c 3 -s ${getTestedBytes(link) - pingOverheadBytes} ADDRESS. If only a ping without -s is answered, the MTU is too small`;
 
+/** Names the members that were tested at their node address, although they have others. */
+export const checkGuessedAddresses = (checked: readonly CheckedDataPath[]): Finding[] => {
+  const guessed = checked
+    .filter(({ result }) => result.state !== 'UNSUPPORTED')
+    .flatMap(({ from, to }) => [from, to])
+    .filter(({ isGuessed }) => isGuessed);
+  const [first] = guessed;
+  if (!first) return [];
+  return [
+    warningFinding(
+      null,
+      'DATA_PATH_ADDRESS_ASSUMED',
+      `the data path of ${formatNames(guessed.map(({ host }) => host.name))} was tested at the node address, because Docker does not reveal whether a node joined with another --data-path-addr`,
+      `name the address of each, such as --data-path-addr ${first.host.name}=${first.address}`,
+    ),
+  ];
+};
+
 /** Blocked ports are reported with all other ports, by `checkBlockedPorts`. */
 export const listDataPathFindings = (checked: readonly CheckedDataPath[]): Finding[] => {
   const getGroupKey = ({ result }: CheckedDataPath): string =>

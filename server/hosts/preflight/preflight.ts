@@ -23,7 +23,7 @@ import {
   checkHosts,
   checkKernels,
 } from './check-hosts.ts';
-import { listDataPathFindings, toLinkResult } from './data-path-findings.ts';
+import { checkGuessedAddresses, listDataPathFindings, toLinkResult } from './data-path-findings.ts';
 import {
   getActiveClusterId,
   listMissingFaultLinks,
@@ -175,6 +175,7 @@ const runPreflight = async (
     ...participants.flatMap(({ addresses }) => addresses.findings),
     ...checkBlockedPorts(ends, probed.links),
     ...listDataPathFindings(dataPaths),
+    ...checkGuessedAddresses(dataPaths),
     ...checkTakenPorts(ends, probed.links),
     ...checkUntestedPorts(ends, probed.links),
     ...reportUnprobedHosts(participants, probed.observations),

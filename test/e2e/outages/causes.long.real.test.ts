@@ -47,7 +47,7 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
   }, 300_000);
   afterAll(() => system?.stop());
 
-  it('a member is tested at the data path address that it joined with', async () => {
+  it('a member with its own data path address is never reported as blocked', async () => {
     // The data path of this host has its own address, and its port is closed at the other one.
     const w2 = await system.machines.addHost();
     await w2.importImage?.();
@@ -65,9 +65,27 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
         ).code === 0,
       'the host joins',
     );
-    const out = await until(() => succeed('preflight'), 'the new member is known to all', 60_000);
-    expect(out).toMatch(new RegExp(`^${w2.hostname} +${w2.address} +10.88.0.103 `, 'm'));
-    expect(out).not.toContain('DATA_PATH');
+    // Newer engines do not reveal the address of a node without tasks.
+    const [expectedCode, finding] =
+      m1.version === '20.10'
+        ? [0, new RegExp(`^${w2.hostname} +${w2.address} +10.88.0.103 `, 'm')]
+        : [7, /DATA_PATH_INCONCLUSIVE.*all packets are lost, but the swarm may use other addresses/];
+    const preflight = async () => {
+      const { code, out } = await skep('preflight');
+      expect({ code, out }).toEqual({ code: expectedCode, out: expect.stringMatching(finding) });
+      return out;
+    };
+    expect((await until(preflight, 'the new member is known to all')).includes('DATA_PATH')).toBe(
+      expectedCode === 7,
+    );
+
+    // A second address alone does not fail the check.
+    await runOnHost(w2, 'iptables -F INPUT');
+    const out = await until(() => succeed('preflight'), 'the open port passes');
+    expect(out.includes('DATA_PATH_ADDRESS_ASSUMED')).toBe(expectedCode === 7);
+    expect(await succeed(`preflight --data-path-addr ${w2.hostname}=${w2.address}`)).not.toContain(
+      'DATA_PATH',
+    );
     expect((await problems.history()).map(({ kind }) => kind)).not.toContain('DATA_PATH_BLOCKED');
   }, 200_000);
 
