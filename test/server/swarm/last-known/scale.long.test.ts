@@ -1,5 +1,6 @@
 // Saving and loading 20,000 tasks lets other callers in, and a burst of changes costs one small write.
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Log } from '../../../../server/platform/log.ts';
 import { createSeal } from '../../../../server/platform/seal.ts';
@@ -17,7 +18,8 @@ const toId = (index: number): string => String(index).padStart(25, 'x');
 
 /** Returns the most CPU time between two turns of the event loop, which a busy machine does not change. */
 const measureLongestTurnMs = async (work: () => Promise<unknown>): Promise<number> => {
-  const readMs = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1_000;
+  // `process.cpuUsage` would include the threads of the compiler and the garbage collector.
+  const readMs = (): number => Number.parseInt(readFileSync('/proc/thread-self/schedstat', 'utf8'), 10) / 1e6;
   let [longestMs, lastMs] = [0, readMs()];
   const timer = setInterval(() => {
     [longestMs, lastMs] = [Math.max(longestMs, readMs() - lastMs), readMs()];
