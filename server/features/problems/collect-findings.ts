@@ -59,7 +59,7 @@ export const createFindingCollector = (
   const risks = createRiskDetector({ state, clock, log, wake });
   const network = createNetworkDetector(sources);
   const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
-  const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, wake, clock, log });
+  const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, state, wake, clock, log });
   const detectServerCertificate = createServerCertificateDetector(sources.getServerCertificate);
 
   clusters.onChange(wake);

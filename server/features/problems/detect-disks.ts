@@ -4,6 +4,8 @@ import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Platform } from '../../platform/platform.ts';
+import type { Task } from '../../swarm/nodes/tasks.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
 import { type DiskDiagnosis, type DiskSpace, minFreeBytes } from '../usage/diagnose-disk.ts';
 import type { Usage } from '../usage/usage.ts';
 import type { Finding } from './problem.ts';
@@ -24,16 +26,20 @@ const retryMs = 300_000;
 /** The pause after a measurement, as a multiple of its duration. */
 const restFactor = 10;
 
-type HostTasks = ReturnType<Usage['getHostTasks']>;
 type Measurement = {
   diagnosis: DiskDiagnosis | null;
   space: DiskSpace;
   /** The tasks that ran when it started. */
-  tasks: HostTasks;
+  tasks: readonly Task[];
   /** Null while it runs. */
   end: { atMs: number; durationMs: number } | null;
 };
 
+const toIds = (tasks: readonly Task[]): string =>
+  tasks
+    .map(({ id }) => id)
+    .sort()
+    .join();
 const getRatio = (used: number | null, total: number | null): number => (used && total ? used / total : 0);
 
 const toFinding = (
@@ -60,28 +66,35 @@ const formatLevel = (ratio: number): string =>
 export const createDiskDetector = ({
   diagnoseDisk,
   usage: usageByHost,
+  state,
   wake,
   clock,
   log,
 }: Pick<Platform, 'clock' | 'log'> & {
   diagnoseDisk: DiagnoseDisk;
-  usage: Pick<Usage, 'getHostUsage' | 'getHostTasks'>;
+  usage: Pick<Usage, 'getHostUsage'>;
+  state: Pick<SwarmState, 'service' | 'tasks'>;
   wake: () => void;
 }) => {
   const measurements = new Map<string, Measurement>();
 
-  const isDue = (last: Measurement, { usedBytes, freeBytes }: DiskSpace, tasks: HostTasks): boolean => {
+  /** The managers are the source, because an agent that cannot read cgroups reports no tasks. */
+  const listRunningTasks = (host: Host, serviceId?: string): Task[] =>
+    state
+      .tasks(getHostClusterId(host) ?? '', serviceId)
+      .filter((task) => task.nodeId === host.report?.swarm?.nodeId && task.state === 'RUNNING');
+
+  const isDue = (host: Host, last: Measurement, { usedBytes, freeBytes }: DiskSpace): boolean => {
     if (last.end === null) return false;
     const ageMs = clock.monotonicMs() - last.end.atMs;
-    const listTaskIds = (all: HostTasks): string =>
-      [...all]
-        .flatMap(([id, { serviceName }]) => (last.diagnosis?.services?.includes(serviceName) ? id : []))
-        .sort()
-        .join();
+    const clusterId = getHostClusterId(host) ?? '';
+    const hasOtherTasks = last.diagnosis?.services?.some((name) => {
+      const id = state.service(clusterId, name)?.id;
+      const measured = last.tasks.filter(({ serviceId }) => serviceId === id);
+      return id !== undefined && toIds(listRunningTasks(host, id)) !== toIds(measured);
+    });
     // These change the next step, for which a user may be waiting.
-    const isStepOutdated =
-      listTaskIds(last.tasks) !== listTaskIds(tasks) ||
-      freeBytes < minFreeBytes !== last.space.freeBytes < minFreeBytes;
+    const isStepOutdated = hasOtherTasks || freeBytes < minFreeBytes !== last.space.freeBytes < minFreeBytes;
     if (isStepOutdated) return ageMs >= last.end.durationMs;
     return (
       ageMs >= restFactor * last.end.durationMs &&
@@ -103,9 +116,8 @@ export const createDiskDetector = ({
 
   const getMeasurement = (host: Host, space: DiskSpace): Measurement => {
     const last = measurements.get(host.id);
-    const tasks = usageByHost.getHostTasks(host.id);
-    if (last && !isDue(last, space, tasks)) return last;
-    const next = { diagnosis: last?.diagnosis ?? null, space, tasks, end: null };
+    if (last && !isDue(host, last, space)) return last;
+    const next = { diagnosis: last?.diagnosis ?? null, space, tasks: listRunningTasks(host), end: null };
     measurements.set(host.id, next);
     void measure(host, next);
     return next;

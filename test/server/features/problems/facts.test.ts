@@ -322,8 +322,8 @@ it('hosts: agents, engines, certificates, clocks, disks', () => {
       diagnoseDisk: () => new Promise(() => undefined),
       usage: {
         getHostUsage: () => ({ diskUsedBytes, diskTotalBytes: 100 }) as never,
-        getHostTasks: () => new Map(),
       },
+      state: { service: () => null, tasks: () => [] },
       wake: () => undefined,
       clock: createClock(),
       log: {} as never,
