@@ -46,7 +46,7 @@ const drain = (
  * Runs one node's maintenance from its current phase.
  * @param onDrained is called once the node is in drain, and may be called again.
  * @throws Failure DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, or the failure of a node update, after which the node
- * stays drained. After REPLACEMENT_FAILED and WORKLOAD_INCOMPLETE it has its earlier availability.
+ * stays drained. After REPLACEMENT_FAILED, WORKLOAD_INCOMPLETE and LOCAL_DATA it has its earlier availability.
  */
 export const maintainNode = async (
   deps: MaintenanceDeps,

@@ -1,5 +1,7 @@
 // Removes the pins of a node. A pin stays until its service runs there again, because Swarm would otherwise start
 // the service on another node, without its data.
+
+import { sh } from '../../../shared/shell-quote.ts';
 import {
   listTemporaryChanges,
   type TemporaryChange,
@@ -7,11 +9,13 @@ import {
 } from '../../../shared/temporary-changes.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
-import { ignoreFailure } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { Clusters } from '../clusters/registry.ts';
+import { hasNotEnded } from '../nodes/tasks.ts';
 import type { ServicesDeps } from '../services/deps.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { removeAllTemporary, retryRead, warnOfLeftover } from '../services/remove-temporary.ts';
+import type { Service } from '../services/swarm-service.ts';
 import type { GracefulPlan } from './graceful.ts';
 
 /** How long a node that is active again may take to start its pinned services. */
@@ -33,28 +37,43 @@ export const canUnpin = (
     (task) => task.nodeId === nodeId && task.state === 'RUNNING' && task.desiredState === 'RUNNING',
   ).length >= (service.replicas ?? 0);
 
-/** Pins that have to stay become warnings. */
-export const removePins = async (
+type Pin = { kind: 'PIN'; nodeId: string; operationId: string };
+
+/**
+ * Warns of each service that has lost its pin.
+ * @returns those of them that have a task on another node.
+ */
+const findMovedServices = async (
   deps: ServicesDeps,
   run: Run,
-  plan: GracefulPlan,
-  nodeId: string,
+  clusterId: string,
+  pinned: readonly Service[],
+  pin: Pin,
+): Promise<Service[]> => {
+  const moved: Service[] = [];
+  for (const { id, name, constraints } of pinned) {
+    if (constraints.includes(toConstraint(pin))) continue;
+    const message = `a change outside Skep removed the pin of ${name}, so it may run without its data; check it: ${sh`skep service ps ${name}`}`;
+    run.warn({ code: 'TEMPORARY_CHANGE_REMOVED', message, target: id });
+    const read = await retryRead(run, () => deps.services.one(clusterId, id));
+    const isElsewhere = read?.tasks.some(
+      (task) => hasNotEnded(task) && task.nodeId && task.nodeId !== pin.nodeId,
+    );
+    if (read && isElsewhere && read.service.mounts.length > 0) moved.push(read.service);
+  }
+  return moved;
+};
+
+const unpinServices = async (
+  deps: ServicesDeps,
+  run: Run,
+  clusterId: string,
+  services: readonly Service[],
+  pin: Pin,
 ): Promise<void> => {
-  const { clusterId } = plan;
-  const pin = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
+  const { nodeId } = pin;
   const isPin = (change: TemporaryChange): boolean =>
     change.kind === 'PIN' && change.nodeId === nodeId && change.operationId === pin.operationId;
-  const services = await retryRead(run, () => deps.services.all(clusterId));
-  const pinnedIds = plan.pins?.[nodeId] ?? [];
-  for (const { id, name, constraints } of services)
-    if (pinnedIds.includes(id) && !constraints.includes(toConstraint(pin))) {
-      const message = `a change outside Skep removed the pin of ${name}, so it may run without its data; check it: skep service ps ${name}`;
-      run.warn({ code: 'TEMPORARY_CHANGE_REMOVED', message, target: id });
-    }
-  if (pinnedIds.length > 0) {
-    plan.pins = { ...plan.pins, [nodeId]: [] };
-    await run.persist();
-  }
   const hasPin = (labels: unknown): boolean => listTemporaryChanges(labels).some(isPin);
   if (!services.some(({ labels, previous }) => hasPin(labels) || hasPin(previous?.labels))) return;
   await run.step('unpin', nodeId, async () => {
@@ -78,4 +97,34 @@ export const removePins = async (
       );
     await removeAllTemporary(deps, run, clusterId, (change, { id }) => isPin(change) && !waiting.has(id));
   });
+};
+
+/**
+ * Pins that have to stay become warnings.
+ * @throws Failure LOCAL_DATA if a service lost its pin and left the node.
+ */
+export const removePins = async (
+  deps: ServicesDeps,
+  run: Run,
+  plan: GracefulPlan,
+  nodeId: string,
+): Promise<void> => {
+  const { clusterId } = plan;
+  const pin: Pin = { kind: 'PIN', nodeId, operationId: run.operation.id };
+  const services = await retryRead(run, () => deps.services.all(clusterId));
+  const pinnedIds = plan.pins?.[nodeId] ?? [];
+  const pinned = services.filter(({ id }) => pinnedIds.includes(id));
+  const moved = await findMovedServices(deps, run, clusterId, pinned, pin);
+  if (pinnedIds.length > 0) {
+    // After a restart, only these are checked again. The others are about to lose their pin on purpose.
+    plan.pins = { ...plan.pins, [nodeId]: moved.map(({ id }) => id) };
+    await run.persist();
+  }
+  await unpinServices(deps, run, clusterId, services, pin);
+  if (moved.length > 0)
+    throw new Failure(
+      'LOCAL_DATA',
+      `a change outside Skep removed the pin of ${moved.map(({ name }) => name).join(', ')}, which started on another node without its data; this node has its earlier availability`,
+      'see the way back: skep problems; then start the maintenance again for the remaining nodes',
+    );
 };

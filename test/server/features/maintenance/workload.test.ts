@@ -96,7 +96,7 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     expect(nodeIds).toEqual([lab.ids[1], lab.ids[1]]);
   });
 
-  it('explains a pinned service by the maintenance, and reports a pin that docker removed', async () => {
+  it('explains a pinned service by the maintenance, and fails if docker removed its pin', async () => {
     const spec = await lab.create('db', [1], { container: localVolume });
     const id = await lab.start(
       'rollMaintenance',
@@ -108,10 +108,13 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
       return problems.some(({ nextStep }: any) => nextStep.command === 'skep maintenance show');
     }, 'the problem of db points to the maintenance');
     await lab.updateWithDocker('db', (next) => Object.assign(next, spec));
+    await until(async () => (await lab.getNodes('db')).some((node) => node !== 1), 'db runs elsewhere');
     await proceed(id);
-    expect((await lab.finish(id)).warnings).toContainEqual(
-      expect.objectContaining({ code: 'TEMPORARY_CHANGE_REMOVED' }),
-    );
+    expect(await lab.finish(id)).toMatchObject({
+      state: 'FAILED',
+      failure: { code: 'LOCAL_DATA' },
+      warnings: expect.arrayContaining([expect.objectContaining({ code: 'TEMPORARY_CHANGE_REMOVED' })]),
+    });
   });
 
   it('reports a node that docker activated, and leaves it drained if docker drains it again', async () => {
