@@ -14,6 +14,9 @@ const boxes = ['docs/cli.md', 'docs/monitoring.md']
   .flatMap(readSnippets)
   .filter(({ language }) => language === 'bash')
   .map(({ path, line, text }): [string, string] => [`${path}:${line}`, text]);
+/** Simulated hosts have no network on which the data path could be tested. */
+const preflightResult =
+  engines.kind === 'simulated' ? 'Inconclusive: overlay' : 'No blocking problems found.';
 /** What a box with this word must have printed, in this order. */
 const proofs: [word: string, ...printed: string[]][] = [
   ['context create', 'lab *'],
@@ -22,7 +25,7 @@ const proofs: [word: string, ...printed: string[]][] = [
   ['--dry-run', 'exit code 3', 'demoted in the swarm'],
   ['skep drain', 'drainNodes', 'State:\t\tSUCCEEDED'],
   ['skep watch', 'updateNodeLabels', 'The audit log is complete and unchanged'],
-  ['host ls', 'Connected', 'No blocking problems found.', 'exit code 7', 'deploy'],
+  ['host ls', 'Connected', preflightResult, 'exit code 7', 'deploy'],
   ['swarm leave', 'Node left the swarm.'],
   ['notify create', 'accepted the test message'],
   ['webhook create', 'sends to receiver.example', 'LAST ANSWER'],
