@@ -36,7 +36,7 @@ export const addVolume = (runtime: CliRuntime, program: Command): void => {
     addGroup(program, 'volume', 'List volumes. To remove one: skep host prune HOST --volumes NAME'),
     'ls',
     {
-      summary: 'List the volumes of all nodes. Exits with 1 if those of a node are missing',
+      summary: 'List the volumes of all nodes. Exits with 1 if a node cannot be read',
       aliases: ['list'],
       template: true,
       examples: ['volume ls', 'volume ls --node cloud02 --no-size', 'volume ls --filter dangling=true'],
@@ -62,11 +62,11 @@ export const addVolume = (runtime: CliRuntime, program: Command): void => {
       for (const { hostname, isListed, failure } of gaps)
         session.err(
           toSingleLine(
-            `Warning: The ${isListed ? 'sizes' : 'volumes'} on ${hostname} are missing: ${failure.message}${failure.hint ? `; ${failure.hint}` : ''}`,
+            `Warning: The ${isListed ? 'sizes' : 'volumes'} on ${hostname} could not be read: ${failure.message}${failure.hint ? `; ${failure.hint}` : ''}`,
           ),
         );
       if (omitted > 0)
-        session.err(`Warning: ${omitted} more volumes are missing. Select a node with --node.`);
+        session.err(`Warning: ${omitted} more volumes are not shown. Select a node with --node.`);
       return omitted === 0 && gaps.every(({ isListed }) => isListed) ? 'succeeded' : 'failed';
     },
   );

@@ -100,7 +100,7 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     await goto('/activity');
     await findRows(`${hostname(2)} went down`).waitFor();
     await goto('/volumes');
-    await page.getByText(`The volumes on ${hostname(2)} are missing`).waitFor();
+    await page.getByText(`The volumes on ${hostname(2)} could not be read`).waitFor();
     await host.start();
     await goto('/');
     await page.locator('.lately').getByText('came back after').waitFor();

@@ -39,13 +39,14 @@ const ValueField = ({
       >
         <textarea
           className={isRevealed ? 'mono' : 'mono masked'}
-          rows={kind === 'config' ? 14 : 4}
+          rows={kind === 'config' ? 12 : 4}
           wrap={kind === 'config' ? 'off' : undefined}
           autoComplete="off"
           spellCheck={false}
           value={draft.value}
           onChange={({ currentTarget: { value } }) => onChange({ value, edits: draft.edits + 1 })}
           required
+          data-focus
         />
       </Field>
       {kind === 'secret' && <Checkbox label="Show what I type" isOn={isRevealed} onChange={setRevealed} />}

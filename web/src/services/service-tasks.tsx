@@ -1,4 +1,5 @@
 // Lists a service's tasks: one row per desired task, with the tasks that it replaced.
+import './service-tasks.css';
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/documents.ts';
@@ -145,11 +146,10 @@ const columns: readonly Column<TaskRow>[] = [
       <span className="why">
         {task.state === 'RUNNING' ? (
           <>
-            <span className="m">Started </span>
-            <TimeSpan at={task.createdAt} /> ago
+            Started <TimeSpan at={task.createdAt} /> ago
             {findPreviousNode(task)
               ? `, moved from ${findPreviousNode(task)}`
-              : task.past.length === 0 && <span className="m">, no failures</span>}
+              : task.past.length === 0 && ', no failures'}
           </>
         ) : (
           describeTaskCause(task)
@@ -187,7 +187,7 @@ export const ServiceTasks = ({
   const rows = useMemo(() => toTaskRows(tasks ?? [], name, href), [tasks, name, href]);
   if (loading) return <Loading what="tasks" />;
   return (
-    <>
+    <div className="service-tasks">
       <ErrorList errors={errors} onRetry={reload} />
       {rows.length === 0 ? (
         <p className="quiet">It has no tasks.</p>
@@ -200,6 +200,6 @@ export const ServiceTasks = ({
           hasKeyboardNavigation
         />
       )}
-    </>
+    </div>
   );
 };

@@ -1,8 +1,9 @@
 // The Volumes page: the volumes on all nodes of a cluster, with their sizes and services.
+import './volumes.css';
 import { useMemo } from 'react';
-import { Link } from 'wouter';
 import { VolumesDocument, type VolumesQuery } from '../../generated/documents.ts';
 import { useOnOperationEnd } from '../actions/use-on-operation-end.ts';
+import { capitalize } from '../activity/verbs.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
@@ -27,26 +28,24 @@ const getSearchText = ({ name, hostname, stack, services, containers }: VolumeRo
 
 const getVolumeId = ({ nodeId, name }: { nodeId: string; name: string }): string => `${nodeId} ${name}`;
 
+const maxReasons = 3;
+
 const GapBanner = ({ what, gaps }: { what: string; gaps: readonly Gap[] }) => {
   if (gaps.length === 0) return null;
   const names = formatNames(
     gaps.map(({ hostname }) => hostname),
     'node',
   );
-  const list = (
-    <details className="past" open={gaps.length <= 3}>
-      <summary>Why</summary>
-      <ul>
-        {gaps.map(({ nodeId, hostname, failure: { message, hint } }) => (
-          <li key={nodeId}>
-            <Link href={`/nodes/${nodeId}`}>{hostname}</Link>
-            <span>{hint ? `${message}; ${hint}` : message}</span>
-          </li>
-        ))}
-      </ul>
-    </details>
+  const reasons = gaps
+    .slice(0, maxReasons)
+    .map(({ failure: { message, hint } }) => `${capitalize(message)}${hint ? `; ${hint}` : ''}.`);
+  const others = gaps.slice(maxReasons).map(({ hostname }) => hostname);
+  return (
+    <Banner is="warn" title={`The ${what} on ${names} could not be read`}>
+      {reasons.join(' ')}
+      {others.length > 0 && ` The others: ${others.join(', ')}.`}
+    </Banner>
   );
-  return <Banner is="warn" title={`The ${what} on ${names} are missing`} below={list} />;
 };
 
 export default () => {
@@ -81,7 +80,7 @@ export default () => {
     );
   }, [volumes, measured, variables.cluster]);
   const totalBytes = rows.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
-  const hasAllSizes = rows.every(({ bytes }) => bytes !== null);
+  const hasAllSizes = !volumes?.gaps.length && !volumes?.omitted && rows.every(({ bytes }) => bytes !== null);
   const { filteredItems, filter } = useFilter({
     items: rows,
     getSearchText,
@@ -116,32 +115,34 @@ export default () => {
         </>
       }
     >
-      <ErrorList errors={list.errors.length > 0 ? list.errors : sizes.errors} onRetry={reload} />
-      <GapBanner what="volumes" gaps={gaps} />
-      <GapBanner what="sizes" gaps={sizeGaps} />
-      {Boolean(volumes?.omitted) && (
-        <Banner is="warn" title={`${volumes?.omitted} more volumes are not shown`}>
-          Open the volumes of one node from the disk usage on its page.
-        </Banner>
-      )}
-      {list.loading && <Loading what="volumes" />}
-      {volumes && rows.length === 0 && (
-        <EmptyState title={gaps.length > 0 ? 'None on the other nodes' : 'No volumes'}>
-          <p>Docker creates a volume on a node when a task that mounts it starts there.</p>
-        </EmptyState>
-      )}
-      {rows.length > 0 && (
-        <>
-          {filter}
-          <Table
-            label="Volumes"
-            items={filteredItems}
-            columns={volumeColumns}
-            isDense={false}
-            hasKeyboardNavigation
-          />
-        </>
-      )}
+      <div className="volumes">
+        <ErrorList errors={list.errors.length > 0 ? list.errors : sizes.errors} onRetry={reload} />
+        <GapBanner what="volumes" gaps={gaps} />
+        <GapBanner what="sizes" gaps={sizeGaps} />
+        {Boolean(volumes?.omitted) && (
+          <Banner is="warn" title={`${volumes?.omitted} more volumes are not shown`}>
+            Open the volumes of one node from the disk usage on its page.
+          </Banner>
+        )}
+        {list.loading && <Loading what="volumes" />}
+        {volumes && rows.length === 0 && (
+          <EmptyState title={gaps.length > 0 ? 'None on the other nodes' : 'No volumes'}>
+            <p>Docker creates a volume on a node when a task that mounts it starts there.</p>
+          </EmptyState>
+        )}
+        {rows.length > 0 && (
+          <>
+            {filter}
+            <Table
+              label="Volumes"
+              items={filteredItems}
+              columns={volumeColumns}
+              isDense={false}
+              hasKeyboardNavigation
+            />
+          </>
+        )}
+      </div>
     </Page>
   );
 };

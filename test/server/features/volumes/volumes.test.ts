@@ -149,7 +149,7 @@ describe('volumes', () => {
     const { code, err } = await skep('volume ls');
     expect({ code, err }).toEqual({
       code: 1,
-      err: expect.stringContaining(`The volumes on ${hostname(1)} are missing`),
+      err: expect.stringContaining(`The volumes on ${hostname(1)} could not be read`),
     });
     const listOutages = async (args: string) =>
       (await swarm.system.graphql(`{ outageEvents(${args}) { edges { node { hostname isDown } } } }`))
