@@ -39,7 +39,7 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason || getSystemdSkipRe
     const onWorker = async (script: string): Promise<string> =>
       (await worker.exec?.(['bash', '-ec', script])) ?? '';
     const runInTask = (name: string, command: string): Promise<string> =>
-      onWorker(`docker exec $(docker ps -qf name=^${name}[.]) ${command}`);
+      onWorker(`docker exec $(docker ps -qf name=^${name}[.]) busybox ${command}`);
     const readUsedBytes = async (): Promise<number> =>
       Number(await onWorker('df -B1 --output=used /var/lib/docker | tail -n 1'));
 
@@ -104,7 +104,7 @@ describe.skipIf(engines.kind !== 'real' || browserSkipReason || getSystemdSkipRe
         waitSeconds: 100,
       });
       expect(created).toMatchObject({ failure: null, state: 'SUCCEEDED' });
-      await runInTask('web', 'dd if=/dev/zero of=/data/file bs=1M count=3');
+      await onWorker('head -c 3M /dev/zero > /var/lib/docker/volumes/data/_data/file');
       await onWorker('docker create --name alone --network none -v extra:/extra bb:1 true');
 
       await openPage(page, 'Volumes');
