@@ -42,7 +42,7 @@ describe.skipIf(browserSkipReason)(
       const { page: other } = await openBrowserSession(browser);
       await signIn(other, getConsoleUrl(system), key);
       await other.goto(new URL('/settings/keys', getConsoleUrl(system)).href);
-      await other.getByText('does not have key:admin').waitFor();
+      await other.getByText('(permission key:admin)').waitFor();
       expect(await other.getByRole('button', { name: 'Create a key' }).isDisabled()).toBe(true);
 
       await page.getByRole('button', { name: 'Revoke pipelines' }).click();
@@ -147,7 +147,7 @@ describe.skipIf(browserSkipReason)(
 
     it('a host is added with a command that is shown once, is checked, and joins', async () => {
       const { system, page, goto } = signed;
-      await goto('/hosts/add');
+      await goto('/nodes/add');
       await page.getByText('More options').click();
       await page.getByRole('textbox', { name: /^Name/ }).fill('rack-9');
       await page.getByRole('button', { name: 'Create the line' }).click();
@@ -168,10 +168,10 @@ describe.skipIf(browserSkipReason)(
         await agent.stop();
         rmSync(dir, { recursive: true, force: true });
       }
-      await goto('/hosts');
+      await goto('/nodes');
       await page
         .getByRole('row', { name: /rack-9/ })
-        .getByText('Not connected')
+        .getByText('Agent not connected')
         .waitFor();
       expect(signed.faults).toEqual([]);
     });

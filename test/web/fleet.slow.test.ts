@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { browserSkipReason } from '../support/browser.ts';
-import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
+import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { until } from '../support/until.ts';
@@ -115,9 +115,8 @@ describe.skipIf(browserSkipReason)(
 
     it('maintenance starts, waits for approval, and is cancelled', async () => {
       const { page, goto } = signed;
-      await goto('/maintenance');
-      await page.getByRole('button', { name: 'Start maintenance' }).click();
-      const dialog = page.getByRole('dialog');
+      await goto('/nodes');
+      const dialog = await chooseAction(page, 'Maintenance and checks', 'Start maintenance');
       await dialog.getByRole('button', { name: 'Workers', exact: true }).click();
       await dialog.getByLabel('Type test to confirm').fill('test');
       await dialog.locator('[type=submit]:not([aria-disabled])').waitFor();

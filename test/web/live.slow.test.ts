@@ -191,10 +191,10 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('link', { name: 'Overview', exact: true }).click();
       await page.getByText('No manager of test answers').waitFor();
       await page
-        .getByRole('link', { name: /^Hosts/ })
+        .getByRole('link', { name: /^Nodes/ })
         .first()
         .click();
-      await page.getByRole('row').getByText('Not connected').first().waitFor();
+      await page.getByRole('row').getByText('Agent not connected').first().waitFor();
     });
   },
 );

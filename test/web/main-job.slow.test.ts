@@ -66,7 +66,7 @@ describe.skipIf(browserSkipReason)(
       const { link } = createSignInLink;
       expect(new URL(link).origin).toBe(new URL(system.server.url).origin);
       await page.goto(link);
-      await page.getByRole('heading', { name: 'Connect your first machine' }).waitFor();
+      await page.getByRole('heading', { name: 'Create your swarm' }).waitFor();
       expect(page.url()).toBe(getConsoleUrl(system));
       expect(await page.evaluate(() => document.cookie)).toBe('');
       const { page: other } = await openBrowserSession(browser);
@@ -77,7 +77,7 @@ describe.skipIf(browserSkipReason)(
 
     it('forms a swarm of the hosts that have an agent', async () => {
       const { page } = visited;
-      await openPage(page, 'Hosts');
+      await openPage(page, 'Nodes');
       await select(at(names, 0));
       const made = await runConsoleAction(page, {
         menu: 'More actions',
@@ -86,11 +86,13 @@ describe.skipIf(browserSkipReason)(
         fillForm: (dialog) => dialog.getByLabel('Cluster name').fill('north'),
       });
       expect(made).toBe('SUCCEEDED');
-      await clear();
+      await page.getByRole('button', { name: 'Not in a swarm 3' }).waitFor();
       for (const name of names.slice(1)) await select(name);
       expect(
         await runConsoleAction(page, { menu: 'More actions', title: 'Join swarm', reason: 'three more' }),
       ).toBe('SUCCEEDED');
+      await page.getByRole('button', { name: /^Not in a swarm/ }).waitFor({ state: 'detached' });
+      await page.getByRole('button', { name: 'All 4' }).waitFor();
       await openPage(page, 'Overview');
       await page.getByText('4 of 4 up').waitFor();
       expect(await page.locator('.comb a.ok').count()).toBe(4);

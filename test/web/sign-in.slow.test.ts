@@ -149,9 +149,9 @@ describe.skipIf(browserSkipReason)(
       await openPage(page, 'Nodes');
       await page.getByRole('link', { name: hostname }).first().click();
       await page.getByRole('button', { name: `Actions for ${hostname}` }).click();
-      const demote = await menu('Decommission');
+      const demote = await menu('Remove');
       expect(await demote.isDisabled()).toBe(true);
-      expect(await demote.textContent()).toMatch(/You \(operator\) do not have node:remove/);
+      expect(await demote.textContent()).toMatch(/You need the permission node:remove to remove nodes/);
       await page.keyboard.press('Escape');
       await openPage(page, 'Settings');
       await page.getByRole('link', { name: 'API keys' }).click();

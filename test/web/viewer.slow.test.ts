@@ -51,7 +51,7 @@ describe.skipIf(browserSkipReason)(
       await until(async () => (await items.count()) >= 7, 'the menu is there');
       for (const item of await items.all()) {
         expect(await item.isDisabled()).toBe(true);
-        expect(await item.textContent()).toMatch(/does not have \w+:\w+/);
+        expect(await item.textContent()).toMatch(/Viewers cannot .* \(permission \w+:\w+\)/);
       }
       await page.keyboard.press('Escape');
     });
@@ -60,7 +60,9 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('link', { name: 'Overview' }).click();
       await page.getByRole('button', { name: 'Actions for test' }).click();
       await until(async () => (await page.getByRole('menuitem').count()) > 0, 'the menu is there');
-      for (const item of await page.getByRole('menuitem').all()) expect(await item.isDisabled()).toBe(true);
+      // The only enabled item is a link to a page.
+      const enabled = page.getByRole('menuitem', { disabled: false });
+      expect(await enabled.allTextContents()).toEqual([expect.stringMatching(/^Fleet document/)]);
       await page.keyboard.press('Escape');
     });
 

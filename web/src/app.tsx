@@ -1,16 +1,20 @@
 // The root component. It signs in with a ticket from the URL or uses an existing session. Otherwise it shows
 // the sign-in page, with the error of a failed external sign-in if there was one.
-import { lazy, Suspense, useCallback, useEffect, useState } from 'react';
+import { Suspense, useCallback, useEffect, useState } from 'react';
 import { EventCursorDocument, ViewerDocument } from '../generated/documents.ts';
 import { Console } from './console.tsx';
+import { lazyComponent } from './frame/lazy-component.tsx';
 import { RequestError, request } from './live/transport.ts';
 import { claimBrowserStorage, clearBrowserStorage } from './session/browser-storage.ts';
 import { takeSignInError } from './session/provider.ts';
 import { type SignInError, signIn, takeTicket } from './session/session.ts';
 import type { Viewer } from './session/viewer.tsx';
+import { showMessage } from './ui/message.tsx';
 import { ErrorList, Loading } from './ui/notice.tsx';
 
-const SignIn = lazy(() => import('./session/sign-in.tsx'));
+const SignIn = lazyComponent(() => import('./session/sign-in.tsx'));
+
+const retryMs = 3_000;
 
 type AppState =
   | { status: 'start' }
@@ -48,8 +52,14 @@ export const App = () => {
   }, [loadViewer]);
   const showSignIn = useCallback((refusal: SignInError | null) => {
     clearBrowserStorage();
+    showMessage(null);
     setState({ status: 'sign-in', refusal });
   }, []);
+  useEffect(() => {
+    if (state.status !== 'unreachable') return;
+    const timer = setTimeout(() => void loadViewer(), retryMs);
+    return () => clearTimeout(timer);
+  }, [state, loadViewer]);
 
   if (state.status === 'start') return <Loading what="Skep" />;
   if (state.status === 'sign-in')

@@ -6,7 +6,7 @@ import { SituationProvider } from './frame/situation.tsx';
 import { subscribeToChanges } from './live/changes.ts';
 import { LiveProvider } from './live/live.tsx';
 import { createQueryCache } from './live/query-cache.ts';
-import { createLiveStore } from './live/store.ts';
+import { createLiveStore, invalidateAllTopics } from './live/store.ts';
 import { createSocket, request } from './live/transport.ts';
 import { Routes } from './routes.tsx';
 import { type SignInError, signOut } from './session/session.ts';
@@ -35,9 +35,12 @@ export const Console = ({
     let currentSocket: Socket | null = null;
     const start = () => {
       const setConnectionState = (state: 'live' | 'reconnecting') =>
-        store.update((live) =>
-          live.connection.state === state ? live : { ...live, connection: { state, since: Date.now() } },
-        );
+        store.update((live) => {
+          if (live.connection.state === state) return live;
+          const next = { ...live, connection: { state, since: Date.now() } };
+          // Requests may have failed meanwhile, and a restarted server has lost data that has no events.
+          return live.connection.state === 'reconnecting' ? invalidateAllTopics(next) : next;
+        });
       const socket = createSocket({
         onOpen: () => setConnectionState('live'),
         onDisconnect: () => setConnectionState('reconnecting'),
@@ -58,7 +61,7 @@ export const Console = ({
       <LiveProvider shared={shared}>
         <SituationProvider>
           <DialogProvider>
-            <Frame onSignOut={() => void signOut().then(() => onEnd(null))}>
+            <Frame onSignOut={() => void signOut().then((hasEnded) => hasEnded && onEnd(null))}>
               <Routes />
             </Frame>
           </DialogProvider>

@@ -1,43 +1,47 @@
 // Maps URLs to pages. Each page is loaded lazily.
-import { lazy, Suspense } from 'react';
+import { Suspense } from 'react';
 import { Redirect, Route, Switch, useLocation, useSearch } from 'wouter';
+import { ErrorBoundary } from './frame/error-boundary.tsx';
+import { lazyComponent } from './frame/lazy-component.tsx';
 import { Loading } from './ui/notice.tsx';
 import { Page } from './ui/page.tsx';
 
-const Overview = lazy(() => import('./overview/overview.tsx'));
-const Nodes = lazy(() => import('./nodes/nodes.tsx'));
-const Node = lazy(() => import('./nodes/node.tsx'));
-const Services = lazy(() => import('./services/services.tsx'));
-const Hosts = lazy(() => import('./hosts/hosts.tsx'));
-const Activity = lazy(() => import('./activity/activity.tsx'));
-const ActivityDetail = lazy(() => import('./activity/activity-detail.tsx'));
-const AddHost = lazy(() => import('./hosts/add-host.tsx'));
-const Host = lazy(() => import('./hosts/host.tsx'));
-const Service = lazy(() => import('./services/service.tsx'));
-const Shell = lazy(() => import('./shell/shell.tsx'));
-const Stacks = lazy(() => import('./stacks/stacks.tsx'));
-const Stack = lazy(() => import('./stacks/stack.tsx'));
-const DeployStack = lazy(() => import('./stacks/deploy.tsx'));
-const Networks = lazy(() => import('./networks/networks.tsx'));
-const Network = lazy(() => import('./networks/network.tsx'));
-const Volumes = lazy(() => import('./volumes/volumes.tsx'));
-const Secrets = lazy(() => import('./secrets/secrets.tsx'));
-const Users = lazy(() => import('./settings/users.tsx'));
-const Keys = lazy(() => import('./settings/keys.tsx'));
-const Notifications = lazy(() => import('./settings/notifications.tsx'));
-const Webhooks = lazy(() => import('./settings/webhooks.tsx'));
-const Registries = lazy(() => import('./settings/registries.tsx'));
-const Readiness = lazy(() => import('./readiness/readiness.tsx'));
-const Graphiql = lazy(() => import('./graphiql/graphiql.tsx'));
-const WhatIf = lazy(() => import('./impact/what-if.tsx'));
-const Fleet = lazy(() => import('./fleet/fleet.tsx'));
-const Maintenance = lazy(() => import('./maintenance/maintenance.tsx'));
+const Overview = lazyComponent(() => import('./overview/overview.tsx'));
+const Nodes = lazyComponent(() => import('./nodes/nodes.tsx'));
+const Node = lazyComponent(() => import('./nodes/node.tsx'));
+const Services = lazyComponent(() => import('./services/services.tsx'));
+const Activity = lazyComponent(() => import('./activity/activity.tsx'));
+const ActivityDetail = lazyComponent(() => import('./activity/activity-detail.tsx'));
+const AddHost = lazyComponent(() => import('./hosts/add-host.tsx'));
+const Service = lazyComponent(() => import('./services/service.tsx'));
+const Shell = lazyComponent(() => import('./shell/shell.tsx'));
+const Stacks = lazyComponent(() => import('./stacks/stacks.tsx'));
+const Stack = lazyComponent(() => import('./stacks/stack.tsx'));
+const DeployStack = lazyComponent(() => import('./stacks/deploy.tsx'));
+const Networks = lazyComponent(() => import('./networks/networks.tsx'));
+const Network = lazyComponent(() => import('./networks/network.tsx'));
+const Volumes = lazyComponent(() => import('./volumes/volumes.tsx'));
+const Secrets = lazyComponent(() => import('./secrets/secrets.tsx'));
+const Users = lazyComponent(() => import('./settings/users.tsx'));
+const Keys = lazyComponent(() => import('./settings/keys.tsx'));
+const Notifications = lazyComponent(() => import('./settings/notifications.tsx'));
+const Webhooks = lazyComponent(() => import('./settings/webhooks.tsx'));
+const Registries = lazyComponent(() => import('./settings/registries.tsx'));
+const Readiness = lazyComponent(() => import('./readiness/readiness.tsx'));
+const Graphiql = lazyComponent(() => import('./graphiql/graphiql.tsx'));
+const WhatIf = lazyComponent(() => import('./impact/what-if.tsx'));
+const Fleet = lazyComponent(() => import('./fleet/fleet.tsx'));
+const Maintenance = lazyComponent(() => import('./maintenance/maintenance.tsx'));
 
-/** Pages that moved in version 0.2, from the old first path segment to the new one. */
+/** Pages that moved in version 0.2, from the old first path segment to what replaces it. */
 const movedPaths: Readonly<Record<string, string>> = {
   operations: 'activity',
   audit: 'activity',
   access: 'settings',
+  hosts: 'nodes',
+  maintenance: 'nodes/maintenance',
+  readiness: 'nodes/readiness',
+  'what-if': 'nodes/what-if',
 };
 
 const FallbackRoute = () => {
@@ -54,16 +58,17 @@ const FallbackRoute = () => {
   );
 };
 
-export const Routes = () => (
+const Pages = () => (
   <Suspense fallback={<Loading what="the page" />}>
     <Switch>
       <Route path="/" component={Overview} />
       <Route path="/nodes" component={Nodes} />
+      <Route path="/nodes/add" component={AddHost} />
+      <Route path="/nodes/maintenance" component={Maintenance} />
+      <Route path="/nodes/readiness" component={Readiness} />
+      <Route path="/nodes/what-if" component={WhatIf} />
       <Route path="/nodes/:id">{({ id }) => <Node key={id} id={id} />}</Route>
       <Route path="/services" component={Services} />
-      <Route path="/hosts" component={Hosts} />
-      <Route path="/hosts/add" component={AddHost} />
-      <Route path="/hosts/:id">{({ id }) => <Host key={id} id={id} />}</Route>
       <Route path="/services/:cluster/:id">
         {({ cluster, id }) => <Service key={`${cluster} ${id}`} cluster={cluster} id={id} />}
       </Route>
@@ -88,14 +93,20 @@ export const Routes = () => (
       <Route path="/settings/notifications" component={Notifications} />
       <Route path="/settings/webhooks" component={Webhooks} />
       <Route path="/settings/registries" component={Registries} />
-      <Route path="/readiness" component={Readiness} />
       <Route path="/graphiql" component={Graphiql} />
-      <Route path="/what-if" component={WhatIf} />
       <Route path="/fleet" component={Fleet} />
-      <Route path="/maintenance" component={Maintenance} />
       <Route path="/activity" component={Activity} />
       <Route path="/activity/:id">{({ id }) => <ActivityDetail id={id} />}</Route>
       <Route component={FallbackRoute} />
     </Switch>
   </Suspense>
 );
+
+export const Routes = () => {
+  const [path] = useLocation();
+  return (
+    <ErrorBoundary resetKey={path}>
+      <Pages />
+    </ErrorBoundary>
+  );
+};

@@ -55,8 +55,7 @@ export const getConsoleLink = (notification: Notification, consoleUrl: string): 
     clusterId === null ? `${consoleUrl}/` : `${consoleUrl}/?cluster=${encodeURIComponent(clusterId)}`;
   if (notification.isSubjectRemoved || kind === 'HOST_REJECTED') return overview;
   const id = encodeURIComponent(subject.id);
-  if (subject.kind === 'NODE') return `${consoleUrl}/nodes/${id}`;
-  if (subject.kind === 'HOST') return `${consoleUrl}/hosts/${id}`;
+  if (subject.kind === 'NODE' || subject.kind === 'HOST') return `${consoleUrl}/nodes/${id}`;
   return subject.kind === 'SERVICE' ? `${consoleUrl}/services/${clusterId}/${id}` : overview;
 };
 

@@ -83,7 +83,7 @@ const buildPayload = async (
       from: isStart ? 'CONNECTED' : 'DISCONNECTED',
       to: host?.status ?? null,
       detail: { lastSeenAt: host?.lastSeenAt ?? null },
-      page: `/hosts/${subjectId}`,
+      page: `/nodes/${subjectId}`,
     };
   }
   if (kind === 'FLEET_DRIFT') {

@@ -72,22 +72,7 @@ export const DryRunResult = ({
   );
   return (
     <>
-      {figures.length > 0 && (
-        <div className="cost">
-          {figures.map(({ value, text, isBad }) => (
-            <div key={text}>
-              <b className={isBad ? 'bad' : undefined}>{value}</b>
-              {text}
-            </div>
-          ))}
-        </div>
-      )}
-      {impact && <ImpactDetails impact={impact} />}
-      {warnings.map(({ code, message, target }) => (
-        <div key={`${code} ${target} ${message}`} className="warning" data-code={code}>
-          {message}
-        </div>
-      ))}
+      {/* Refusals come first, because the impact can be longer than the window. */}
       {guards.map(({ guard, message }) => (
         <div key={guard} className="warning bad" data-code={guard}>
           <b>{message}</b>
@@ -107,6 +92,22 @@ export const DryRunResult = ({
           {[failure?.hint, ...targetErrors].map((line) => line && <p key={line}>{line}</p>)}
         </div>
       )}
+      {figures.length > 0 && (
+        <div className="cost">
+          {figures.map(({ value, text, isBad }) => (
+            <div key={text}>
+              <b className={isBad ? 'bad' : undefined}>{value}</b>
+              {text}
+            </div>
+          ))}
+        </div>
+      )}
+      {impact && <ImpactDetails impact={impact} />}
+      {warnings.map(({ code, message, target }) => (
+        <div key={`${code} ${target} ${message}`} className="warning" data-code={code}>
+          {message}
+        </div>
+      ))}
     </>
   );
 };

@@ -7,6 +7,20 @@ import { type Action, type ActionMutation, createAction } from './action.ts';
 const secretMutationPattern =
   /^(create(ApiKey|Enrolment|NotificationChannel|SignInLink|Silence|Webhook)|reveal\w+|rotateWebhookSecret)$/;
 
+/** The permissions of the mutations that problems suggest. For any other, only the server checks it. */
+const permissions: Readonly<Record<string, string>> = {
+  acceptDataMove: 'service:write',
+  releaseHost: 'host:enrol',
+  removeNodes: 'node:remove',
+  rollbackService: 'service:write',
+  rotateCA: 'secret:rotate',
+  rotateJoinToken: 'secret:rotate',
+  setNodeAvailability: 'node:availability',
+  unlockHosts: 'cluster:update',
+  updateNodeLabels: 'node:label',
+  updateService: 'service:write',
+};
+
 /** @returns null if the mutation has its own dialog or the name is invalid. */
 export const createMutationAction = (
   request: RequestFn,
@@ -17,6 +31,6 @@ export const createMutationAction = (
   const inputType = `${name.charAt(0).toUpperCase()}${name.slice(1)}Input`;
   const source = `mutation($input: ${inputType}!) { act: ${name}(input: $input) { ...OperationParts } } ${OperationPartsFragmentDoc}`;
   const document = source as unknown as ActionMutation<object>;
-  // The server checks the permission.
-  return createAction(request, document, input as object, { ...details, subject: '', permission: null });
+  const permission = permissions[name] ?? null;
+  return createAction(request, document, input as object, { ...details, subject: '', permission });
 };

@@ -88,11 +88,15 @@ export const ClusterMenu = ({ cluster }: { cluster: ClusterSummary }) => {
   return (
     <Menu
       label={`Actions for ${cluster.name}`}
-      items={menuActions.map(({ title, permission: requiredPermission, Content }) => ({
-        title,
-        disabledReason: checkPermission(requiredPermission),
-        onChoose: () => openDialog((close) => <Content cluster={cluster} onClose={close} />),
-      }))}
+      items={[
+        { title: 'Fleet document', text: 'Describe the cluster in a file', onChoose: '/fleet' },
+        null,
+        ...menuActions.map(({ title, permission: requiredPermission, Content }) => ({
+          title,
+          disabledReason: checkPermission(requiredPermission),
+          onChoose: () => openDialog((close) => <Content cluster={cluster} onClose={close} />),
+        })),
+      ]}
     />
   );
 };

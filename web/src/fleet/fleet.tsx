@@ -141,7 +141,11 @@ export default () => {
     { topics: ['drift'], pollSeconds },
   );
   return (
-    <Page title="Fleet" text="Describe how clusters should be. Skep shows what differs, and applies it.">
+    <Page
+      title="Fleet"
+      breadcrumbs={[{ title: 'Overview', href: '/' }]}
+      text="Describe how clusters should be. Skep shows what differs, and applies it."
+    >
       <FleetEditor text={text} onChange={updateDraft} />
       <ErrorList errors={errors} onRetry={reload} />
       {loading && <Loading what="fleet documents" />}

@@ -1,6 +1,11 @@
 // Finds the actions that match a search such as `drain w-12`, `roll back web` or `shell web`.
-import { SearchNodesDocument, SearchServicesDocument } from '../../generated/documents.ts';
+import {
+  SearchHostsDocument,
+  SearchNodesDocument,
+  SearchServicesDocument,
+} from '../../generated/documents.ts';
 import type { RequestFn } from '../live/transport.ts';
+import { getDiskUsageHref } from '../nodes/machine.ts';
 import { nodeActions } from '../nodes/node-actions.ts';
 import { serviceActions } from '../services/service-actions.ts';
 import type { StateName } from '../ui/state.tsx';
@@ -13,6 +18,8 @@ export type SearchResult = {
   note?: string;
   state?: StateName;
   href: string;
+  /** The result is offered only to users who have it. */
+  permission?: string;
 };
 
 /** Parses text such as `roll back web` into the matching actions and their subject. */
@@ -44,8 +51,21 @@ const findNodeActions = async (request: RequestFn, text: string): Promise<Search
       kind: 'action',
       name: `${title} ${hostname}`,
       href: `/nodes/${id}?do=${name}`,
+      permission: nodeActions[name].permission,
     })),
   );
+};
+
+/** For `disk w-12` or `prune`, links to the disk usage of hosts. */
+const findDiskActions = async (request: RequestFn, text: string): Promise<SearchResult[]> => {
+  const match = /^(?:disk|df|prune|images?)(?: (.*))?$/i.exec(text);
+  if (!match) return [];
+  const { hosts } = await request(SearchHostsDocument, { text: match[1] ?? null });
+  return hosts.edges.map(({ node: { id, name } }) => ({
+    kind: 'action',
+    name: `Disk usage and prune on ${name}`,
+    href: getDiskUsageHref(id),
+  }));
 };
 
 export const getServiceHref = (cluster: string, name: string): string =>
@@ -66,6 +86,7 @@ const findServiceActions = async (
       kind: 'action',
       name: `${title} ${node.name}`,
       href: `${getServiceHref(cluster, node.name)}?do=${name}`,
+      permission: 'service:write',
     })),
   );
 };
@@ -85,6 +106,7 @@ const findShellActions = async (
       name: `Open a shell in ${node.name}`,
       ...(clusters.length > 1 && { note: cluster }),
       href: `/services/${id}/${encodeURIComponent(node.name)}/shell`,
+      permission: 'task:exec',
     }));
   });
   return (await Promise.all(searches)).flat();
@@ -97,6 +119,7 @@ export const findActions = (
   text: string,
 ): Promise<SearchResult[]>[] => [
   findNodeActions(request, text),
+  findDiskActions(request, text),
   ...clusters.map((cluster) => findServiceActions(request, cluster, text)),
   findShellActions(request, clusters, text),
 ];

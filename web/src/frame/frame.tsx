@@ -1,7 +1,7 @@
 // The layout around every page: cluster selector, navigation with error counts, and connection status.
 import { type ReactNode, useState } from 'react';
 import { Link, useLocation } from 'wouter';
-import { Button } from '../ui/button.tsx';
+import { Button, LinkButton } from '../ui/button.tsx';
 import { plural } from '../ui/format.ts';
 import { Icon, Logo } from '../ui/icon.tsx';
 import { useCluster, useClusterHref } from './cluster.ts';
@@ -17,16 +17,19 @@ import { ViewerMenu } from './viewer-menu.tsx';
 const phoneTabPaths = ['/', '/services', '/nodes', '/activity'];
 
 /** Shows how many of the page's objects have errors. */
-const ErrorCountBadge = ({ page: { problemKind, href } }: { page: PageLink }) => {
+const ErrorCountBadge = ({ page: { problemKinds, href } }: { page: PageLink }) => {
   const { problems, clusters } = useSituation();
   const cluster = useCluster();
   const count = new Set(
     problems
       .filter(
         ({ severity, clusterId, subject: { kind } }) =>
-          severity === 'ERROR' && kind === problemKind && (clusterId === null || clusterId === cluster?.id),
+          severity === 'ERROR' &&
+          problemKinds?.includes(kind) &&
+          (clusterId === null || clusterId === cluster?.id),
       )
-      .map((problem) => problem.subject.id),
+      // A node and its host have different ids, but usually the same name.
+      .map((problem) => problem.subject.name),
   ).size;
   if (count === 0 || (href === '/' && clusters.length > 1)) return null;
   return (
@@ -71,7 +74,7 @@ const NavLink = ({ page }: { page: PageLink }) => {
     >
       <Icon name={page.icon} />
       <span>{page.title}</span>
-      {page.problemKind && <ErrorCountBadge page={page} />}
+      {page.problemKinds && <ErrorCountBadge page={page} />}
     </Link>
   );
 };
@@ -89,6 +92,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
       <header className="phonebar">
         <ClusterButton onOpen={chooseCluster} />
         <Button variant="bare" icon="search" label="Search or act" onClick={() => setSearch('')} />
+        <ViewerMenu isCompact onSignOut={onSignOut} />
       </header>
       <div className="shell">
         <div className="side">
@@ -111,6 +115,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
           </nav>
           <footer>
             <ViewerMenu onSignOut={onSignOut} />
+            <LinkButton variant="bare" icon="shell" label="GraphQL API" href="/graphiql" />
             <Button variant="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />
           </footer>
         </div>

@@ -7,8 +7,8 @@ export type PageLink = {
   icon: IconName;
   /** Other paths that belong to this page. */
   extraPaths?: readonly string[];
-  /** The kind of object whose problems are counted next to the link. */
-  problemKind?: string;
+  /** The kinds of objects whose problems are counted next to the link. */
+  problemKinds?: readonly string[];
   /** The key that opens the page when pressed after `g`. */
   shortcut?: string;
 };
@@ -17,27 +17,28 @@ export const pageGroups: readonly (readonly PageLink[])[] = [
   [{ href: '/', title: 'Overview', icon: 'overview', shortcut: 'o' }],
   [
     { href: '/stacks', title: 'Stacks', icon: 'stacks', shortcut: 't', extraPaths: ['/deploy'] },
-    { href: '/services', title: 'Services', icon: 'services', problemKind: 'SERVICE', shortcut: 's' },
+    { href: '/services', title: 'Services', icon: 'services', problemKinds: ['SERVICE'], shortcut: 's' },
     { href: '/networks', title: 'Networks', icon: 'networks' },
     { href: '/volumes', title: 'Volumes', icon: 'volumes' },
     { href: '/secrets', title: 'Secrets and configs', icon: 'secrets' },
-    { href: '/fleet', title: 'Fleet', icon: 'edit' },
   ],
-  [
-    { href: '/nodes', title: 'Nodes', icon: 'nodes', problemKind: 'NODE', shortcut: 'n' },
-    { href: '/hosts', title: 'Hosts', icon: 'hosts', problemKind: 'HOST' },
-    { href: '/readiness', title: 'Readiness', icon: 'check' },
-    { href: '/what-if', title: 'What if', icon: 'search' },
-    { href: '/maintenance', title: 'Maintenance', icon: 'maintenance' },
-  ],
+  [{ href: '/nodes', title: 'Nodes', icon: 'nodes', problemKinds: ['NODE', 'HOST'], shortcut: 'n' }],
   [
     { href: '/activity', title: 'Activity', icon: 'activity', shortcut: 'a' },
-    { href: '/graphiql', title: 'API', icon: 'shell' },
     { href: '/settings', title: 'Settings', icon: 'settings' },
   ],
 ];
 
 export const allPages: readonly PageLink[] = pageGroups.flat();
+
+/** Pages without an entry in the navigation. The search finds them. */
+export const secondaryPages: readonly Pick<PageLink, 'href' | 'title'>[] = [
+  { href: '/nodes/maintenance', title: 'Maintenance' },
+  { href: '/nodes/readiness', title: 'Readiness' },
+  { href: '/nodes/what-if', title: 'What if' },
+  { href: '/fleet', title: 'Fleet' },
+  { href: '/graphiql', title: 'GraphQL API' },
+];
 
 export const isCurrentPage = ({ href, extraPaths = [] }: PageLink, path: string): boolean =>
   href === '/'

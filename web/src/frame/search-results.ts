@@ -10,7 +10,7 @@ import {
 import { RequestError, type RequestFn } from '../live/transport.ts';
 import type { StateName } from '../ui/state.tsx';
 import { findActions, getServiceHref, type SearchResult } from './find-actions.ts';
-import { allPages } from './pages.ts';
+import { allPages, secondaryPages } from './pages.ts';
 import type { ClusterSummary } from './situation.tsx';
 
 const getClusterState = ({ isHealthy, watcher }: ClusterSummary): StateName =>
@@ -28,9 +28,14 @@ export const getLocalResults = (
     state: getClusterState(cluster),
     href: getHref('/', cluster.id),
   })),
-  ...allPages.map(({ title, href }) => ({ kind: 'page', name: title, href: getHref(href) })),
-  { kind: 'action', name: 'Add a host', href: '/hosts/add' },
+  ...[...allPages, ...secondaryPages].map(({ title, href }) => ({
+    kind: 'page',
+    name: title,
+    href: getHref(href),
+  })),
+  { kind: 'action', name: 'Add a host', href: '/nodes/add', permission: 'host:enrol' },
   ...clusters.map(({ id, name }) => ({
+    permission: 'service:write',
     kind: 'action',
     name: 'Deploy a stack',
     href: `/deploy/${id}`,
@@ -56,13 +61,16 @@ export const searchServer = async (
       href: `/nodes/${id}`,
     }));
   };
+  /** A host that has the name of its node is already found as that node. */
   const searchHosts = async (): Promise<SearchResult[]> =>
-    (await request(SearchHostsDocument, { text })).hosts.edges.map(({ node: { id, name, status } }) => ({
-      kind: 'host',
-      name,
-      state: status === 'CONNECTED' ? 'ok' : 'bad',
-      href: `/hosts/${id}`,
-    }));
+    (await request(SearchHostsDocument, { text })).hosts.edges
+      .filter(({ node: host }) => host.node?.hostname !== host.name)
+      .map(({ node: { id, name, status } }) => ({
+        kind: 'host',
+        name,
+        state: status === 'CONNECTED' ? 'ok' : 'bad',
+        href: `/nodes/${id}`,
+      }));
   /** This also finds stacks, because a service's name starts with the name of its stack. */
   const searchServices = async (cluster: ClusterSummary): Promise<SearchResult[]> => {
     const { services: page } = await request(SearchServicesDocument, { cluster: cluster.id, name: text });

@@ -2,6 +2,7 @@
 import { type KeyboardEvent, useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { useRequest } from '../live/live.tsx';
+import { usePermission } from '../session/viewer.tsx';
 import { matchesQuery } from '../ui/filter.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Mark } from '../ui/state.tsx';
@@ -20,6 +21,7 @@ const rankByPrefix = ({ name }: SearchResult, text: string): number =>
 export const Search = ({ initialText, onClose }: { initialText: string; onClose: () => void }) => {
   const [, navigate] = useLocation();
   const request = useRequest();
+  const checkPermission = usePermission();
   const getHref = useClusterHref();
   const { clusters } = useSituation();
   const [text, setText] = useState(initialText);
@@ -50,6 +52,7 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
     matchesQuery(`${kind} ${name}`, query),
   );
   const results = [...localResults, ...serverResults]
+    .filter(({ permission = null }) => checkPermission(permission) === null)
     .sort((a, b) => rankByPrefix(a, query) - rankByPrefix(b, query))
     .slice(0, maxResults);
   const selectedIndex = Math.min(cursor, results.length - 1);

@@ -1,8 +1,9 @@
 // Provides all clusters and their problems. They are queried once and shared by the navigation, the overview
 // and the search.
-import { createContext, type ReactNode, useContext, useMemo } from 'react';
+import { createContext, type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
 import { SituationDocument, type SituationQuery } from '../../generated/documents.ts';
-import { useLiveQuery } from '../live/live.tsx';
+import { useLiveQuery, useLiveStore } from '../live/live.tsx';
+import { invalidateAllTopics } from '../live/store.ts';
 import type { ApiError } from '../live/transport.ts';
 import { compareNames } from '../ui/columns.ts';
 
@@ -45,6 +46,18 @@ export const SituationProvider = ({ children }: { children: ReactNode }) => {
       .map(([, cluster]) => cluster);
     return { clusters, problems };
   }, [data]);
+  // Some data changes with the state of a cluster, without events of its own: whether it is stale, how many of
+  // a service's tasks are lost, and which node a host has.
+  const store = useLiveStore();
+  const clusterStates = data?.clusters
+    .map(({ id, counts, watcher }) => `${id} ${counts.nodes} ${counts.ready} ${watcher.stale}`)
+    .join();
+  const lastClusterStates = useRef(clusterStates);
+  useEffect(() => {
+    const last = lastClusterStates.current;
+    lastClusterStates.current = clusterStates;
+    if (last !== undefined && last !== clusterStates) store.update(invalidateAllTopics);
+  }, [store, clusterStates]);
   return (
     <SituationContext.Provider value={{ clusters, problems, errors, reload, isLoading: loading }}>
       {children}

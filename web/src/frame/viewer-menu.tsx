@@ -4,7 +4,13 @@ import { useViewer } from '../session/viewer.tsx';
 import { formatEnum } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 
-export const ViewerMenu = ({ onSignOut }: { onSignOut: () => void }) => {
+export const ViewerMenu = ({
+  isCompact = false,
+  onSignOut,
+}: {
+  isCompact?: boolean;
+  onSignOut: () => void;
+}) => {
   const { kind, name, role } = useViewer();
   const items = [
     {
@@ -18,7 +24,7 @@ export const ViewerMenu = ({ onSignOut }: { onSignOut: () => void }) => {
   ];
   return (
     <Menu label={`Signed in as ${name}`} items={items}>
-      <span>{name}</span>
+      {isCompact ? undefined : <span>{name}</span>}
     </Menu>
   );
 };

@@ -3,22 +3,20 @@
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
-import { HostListDocument } from '../../generated/documents.ts';
 import { useCluster } from '../frame/cluster.ts';
-import { useLiveList } from '../live/live.tsx';
-import { Button } from '../ui/button.tsx';
+import { nodesBreadcrumbs } from '../nodes/machine.ts';
+import { FirstStackBanner } from '../overview/first-start.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
-import { useDialog } from '../ui/dialog.tsx';
 import { formatBytes, formatList, plural } from '../ui/format.ts';
 import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
-import { CreateSwarmDialog } from './create-swarm-dialog.tsx';
+import { JoinButton } from './buttons.tsx';
 import { HostChecks } from './host-checks.tsx';
 import { type InstallCommand, InstallCommandForm } from './install-command-form.tsx';
-import { JoinDialog } from './join-dialog.tsx';
 import { RejectedAgents } from './rejected.tsx';
 import { type HostSummary, isAvailableToJoin } from './state.ts';
+import { useHosts } from './use-hosts.ts';
 
 /** A host stays in the guide for this long after its enrolment, even if the page is reloaded. */
 const recentMs = 3_600_000;
@@ -56,30 +54,6 @@ const HostStatus = ({ host: { name, engine, node } }: { host: HostSummary }) => 
   </p>
 );
 
-const JoinButton = ({ hosts: freeHosts }: { hosts: readonly HostSummary[] }) => {
-  const cluster = useCluster();
-  const openDialog = useDialog();
-  const [first, ...others] = freeHosts;
-  if (!first) return null;
-  if (cluster)
-    return (
-      <Button
-        variant="main"
-        onClick={() => openDialog((close) => <JoinDialog hosts={freeHosts} onClose={close} />)}
-      >
-        Join {cluster.name}
-      </Button>
-    );
-  return (
-    <Button
-      variant="main"
-      onClick={() => openDialog((close) => <CreateSwarmDialog hosts={[first, ...others]} onClose={close} />)}
-    >
-      Create a swarm
-    </Button>
-  );
-};
-
 const WaitingNotice = ({ command, count }: { command: InstallCommand; count: number }) => (
   <>
     <p>
@@ -89,7 +63,7 @@ const WaitingNotice = ({ command, count }: { command: InstallCommand; count: num
     </p>
     <p className="quiet">
       Nothing after a minute? Read what the line printed. A machine that Skep knows already is under{' '}
-      <Link href="/hosts">Hosts</Link>.
+      <Link href="/nodes">Nodes</Link>.
     </p>
     <RejectedAgents since={command.createdAt} />
   </>
@@ -98,18 +72,23 @@ const WaitingNotice = ({ command, count }: { command: InstallCommand; count: num
 export default () => {
   const [command, setCommand] = useState<InstallCommand | null>(null);
   const [recentSince] = useState(() => new Date(Date.now() - recentMs).toISOString());
-  const { items } = useLiveList(HostListDocument, {}, ({ hosts }) => hosts, { topics: ['host', 'node'] });
+  /** A host stays in the guide after it has joined, so that the last step can show the result. */
+  const [shownIds] = useState(() => new Set<string>());
+  const { hosts } = useHosts();
   const cluster = useCluster();
   const isNew = ({ enrolledAt }: HostSummary): boolean => command !== null && enrolledAt >= command.createdAt;
-  const addedHosts = (items ?? []).filter(
-    (host) => isNew(host) || (host.enrolledAt >= recentSince && isAvailableToJoin(host)),
+  const addedHosts = hosts.filter(
+    (host) =>
+      isNew(host) || shownIds.has(host.id) || (host.enrolledAt >= recentSince && isAvailableToJoin(host)),
   );
+  for (const { id } of addedHosts) shownIds.add(id);
   const freeHosts = addedHosts.filter((host) => isAvailableToJoin(host) && host.engine !== null);
+  const hasJoined = addedHosts.some(({ node }) => node);
   const missingCount = command === null ? 0 : command.hosts - addedHosts.filter(isNew).length;
   return (
     <Page
       title="Add a host"
-      breadcrumbs={[{ title: 'Hosts', href: '/hosts' }]}
+      breadcrumbs={nodesBreadcrumbs}
       text="Any Linux machine with Docker 20.10 or newer."
     >
       <ol className="guide">
@@ -150,8 +129,9 @@ export default () => {
           {freeHosts.length > 0 ? (
             <JoinButton hosts={freeHosts} />
           ) : (
-            <p>{addedHosts.some(({ node }) => node) ? 'Done.' : 'When it is here.'}</p>
+            <p>{hasJoined ? 'Done.' : 'When it is here.'}</p>
           )}
+          {cluster && hasJoined && freeHosts.length === 0 && <FirstStackBanner cluster={cluster} />}
         </Step>
       </ol>
     </Page>

@@ -71,8 +71,8 @@ export const CreateSwarmDialog = ({
       />
       <AddressField
         host={host}
-        label="Advertised address"
-        hint="Other nodes reach this host at it. Behind NAT, enter the public address."
+        label="Address that other nodes use"
+        hint="Docker’s advertise address. Behind NAT, enter the public address."
         value={advertise}
         onChange={setAdvertise}
       />
@@ -90,7 +90,7 @@ export const CreateSwarmDialog = ({
             host={host}
             label="Data path address"
             hint="For the traffic of overlay networks."
-            placeholder="Same as the advertised address"
+            placeholder="Same as the advertise address"
             value={dataPath}
             onChange={setDataPath}
           />

@@ -1,24 +1,20 @@
-// Derives a host's display state, swarm membership and usable addresses.
+// Derives a host's display state and usable addresses.
 import type { HostSummaryFragment } from '../../generated/documents.ts';
 import type { StateName } from '../ui/state.tsx';
 
 export type HostSummary = HostSummaryFragment;
 
+/** A host that works is described as if it had no node, because otherwise the node's state is shown. */
 export const getHostState = ({ status, engineFailure, swarm }: HostSummary): readonly [StateName, string] => {
   if (status === 'QUARANTINED') return ['bad', 'In quarantine'];
-  if (status === 'DISCONNECTED') return ['bad', 'Not connected'];
+  if (status === 'DISCONNECTED') return ['bad', 'Agent not connected'];
   if (status === 'REVOKED') return ['off', 'Revoked'];
   if (status === 'ENROLLED') return ['busy', 'Not connected yet'];
   if (engineFailure) return ['bad', 'Docker does not answer'];
   if (swarm?.localState === 'LOCKED') return ['bad', 'Locked'];
   if (swarm?.localState === 'ERROR') return ['bad', 'Swarm error'];
-  return ['ok', 'Connected'];
-};
-
-export const describeHostCluster = ({ node, swarm }: HostSummary): string => {
-  if (node) return node.cluster.name;
-  if (swarm?.membership === 'ORPHANED') return 'Left behind by its swarm';
-  return swarm?.membership === 'NONE' ? 'None' : 'Not known';
+  if (swarm?.membership === 'ORPHANED') return ['warn', 'Left behind by its swarm'];
+  return swarm?.membership === 'NONE' ? ['off', 'Not in a swarm'] : ['off', 'In an unknown swarm'];
 };
 
 /** Whether the host is connected and not in a swarm. */

@@ -4,6 +4,7 @@ import { describeQuorumAfter, summarizeHarm } from '../../../shared/what-if-word
 import { SingleFailuresDocument, WhatIfDocument } from '../../generated/documents.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { nodesBreadcrumbs } from '../nodes/machine.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { TextField } from '../ui/field.tsx';
 import { formatNames, plural } from '../ui/format.ts';
@@ -40,7 +41,7 @@ const Ranking = ({ cluster }: { cluster: string }) => {
           {failures.map(({ lostNodes: [node], quorumAfter, services }) => (
             <tr key={node?.nodeId}>
               <td>
-                <Link href={`/what-if?lose=${node?.nodeId}`}>{node?.hostname}</Link>
+                <Link href={`/nodes/what-if?lose=${node?.nodeId}`}>{node?.hostname}</Link>
               </td>
               <td>
                 {quorumAfter.tolerates < 0 ? <State is="bad">Lost</State> : <State is="ok">Holds</State>}
@@ -91,12 +92,16 @@ export default () => {
   const refs = submitted.split(/[\s,]+/).filter((ref) => ref !== '');
   if (!cluster)
     return (
-      <Page title="What if">
+      <Page title="What if" breadcrumbs={nodesBreadcrumbs}>
         <NoSwarm />
       </Page>
     );
   return (
-    <Page title="What if" text="See what the failure of nodes would do. Nothing is changed.">
+    <Page
+      title="What if"
+      breadcrumbs={nodesBreadcrumbs}
+      text="See what the failure of nodes would do. Nothing is changed."
+    >
       <TextField
         label="Nodes that fail"
         hint="Names or labels, such as w1, w2 or zone=a. Leave it empty to rank all nodes."

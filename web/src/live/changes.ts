@@ -14,7 +14,7 @@ import {
   SecretTickDocument,
   ServiceTickDocument,
 } from '../../generated/documents.ts';
-import { type LiveStore, recordChange, type Topic } from './store.ts';
+import { invalidateAllTopics, type LiveStore, recordChange, type Topic } from './store.ts';
 import { type SubscriptionDocument, subscribeWithCursor } from './subscribe.ts';
 import { RequestError, type RequestFn } from './transport.ts';
 
@@ -77,7 +77,7 @@ export const subscribeToChanges = ({
       if (isStopped) return;
       subscribe(after);
       // Data fetched before the new cursor may be stale.
-      for (const topic of topics) notifyChange(topic, null);
+      store.update(invalidateAllTopics);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       retryTimer = setTimeout(() => void restart(), 2_000);

@@ -42,6 +42,8 @@ export const useLiveState = <Selected,>(selector: (live: LiveState) => Selected)
 
 export const useRequest = (): RequestFn => useLiveContext().request;
 
+export const useLiveStore = (): LiveStore => useLiveContext().store;
+
 /** Returns a getter for the socket, for subscriptions that belong to one page. */
 export const useSocket = (): (() => Socket | null) => useLiveContext().socket;
 
@@ -64,6 +66,9 @@ export type LiveQueryResult<Data> = {
   loading: boolean;
   reload: () => void;
 };
+
+/** The pause before a query that failed for a temporary reason is repeated. */
+const retryMs = 5_000;
 
 /** @param key the cache key. Queries with the same key share their result. */
 const useCachedQuery = <Data,>(
@@ -108,6 +113,12 @@ const useCachedQuery = <Data,>(
     }, pollSeconds * 1_000);
     return () => clearInterval(timer);
   }, [cache, key, pollSeconds, pause, isLive]);
+  // No event reports that the cause of an error has ended.
+  useEffect(() => {
+    if (pause || !isLive || !errors.some(({ retryable }) => retryable)) return;
+    const timer = setTimeout(() => cache.fetch(key, (cached) => latestRun.current(cached)), retryMs);
+    return () => clearTimeout(timer);
+  }, [cache, key, errors, pause, isLive]);
   const reload = (): void => cache.fetch(key, (cached) => latestRun.current(cached));
   return { data, errors, loading: isLoading && !pause, reload };
 };

@@ -91,6 +91,10 @@ export const recordChange = (live: LiveState, topic: Topic, id: string | null): 
   changedIds: { ...live.changedIds, [topic]: [...(live.changedIds[topic] ?? []), id].slice(-maxChangedIds) },
 });
 
+/** Makes every page refetch its data. */
+export const invalidateAllTopics = (live: LiveState): LiveState =>
+  (Object.keys(live.ticks) as Topic[]).reduce((state, topic) => recordChange(state, topic, null), live);
+
 /** Returns the ids of the objects that changed between two states, or null if they are unknown. */
 export const getChangedIdsBetween = (before: LiveState, now: LiveState, topic: Topic): string[] | null => {
   const count = now.ticks[topic] - before.ticks[topic];

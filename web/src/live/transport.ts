@@ -10,6 +10,8 @@ export type ApiError = {
   code: string;
   message: string;
   hint: string | null;
+  /** Whether the same request may succeed later. */
+  retryable?: boolean;
   stackErrors?: readonly StackError[];
 };
 
@@ -26,15 +28,19 @@ export class RequestError extends Error {
 export type ApiResponse<Data> = { data: Data | undefined; errors: readonly ApiError[] };
 
 const createUnreachableErrors = (message: string, hint: string): ApiError[] => [
-  { code: 'UNREACHABLE', message, hint },
+  { code: 'UNREACHABLE', message, hint, retryable: true },
 ];
 
-const toApiError = ({ message, extensions: { code, hint, stackErrors } = {} }: ResponseError): ApiError => ({
+const toApiError = ({
+  message,
+  extensions: { code, hint, retryable, stackErrors } = {},
+}: ResponseError): ApiError => ({
   code: typeof code === 'string' ? code : 'INTERNAL',
   // Strips the prefix from messages such as `input.name: must not be empty`, because users see a form, not
   // the input object.
   message: message.replace(/^input\./, ''),
   hint: typeof hint === 'string' ? hint : null,
+  retryable: retryable === true,
   ...(Array.isArray(stackErrors) && { stackErrors }),
 });
 
@@ -53,15 +59,12 @@ export const tryRequest = async <Data, Variables>(
     status = response.status;
     const { data, errors = [] } = (await response.json()) as { data?: Data | null; errors?: ResponseError[] };
     return { data: data ?? undefined, errors: errors.map(toApiError) };
-  } catch (error) {
+  } catch {
     // The response came from a proxy, or there was none. The JSON parser's message would not help the user.
     const errors =
       status > 0
         ? createUnreachableErrors(`The server returned status ${status}.`, 'Try again.')
-        : createUnreachableErrors(
-            'The server does not answer.',
-            error instanceof Error ? error.message : 'Try again.',
-          );
+        : createUnreachableErrors('The server does not answer.', 'Check that it is running.');
     return { data: undefined, errors };
   }
 };

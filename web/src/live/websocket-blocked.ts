@@ -5,7 +5,7 @@ import { getSocketUrl } from './transport.ts';
 
 const probeIntervalMs = 5_000;
 
-const isServerReady = (): Promise<boolean> =>
+export const isServerReady = (): Promise<boolean> =>
   fetch('/readyz').then(
     ({ ok }) => ok,
     () => false,

@@ -6,6 +6,7 @@ import { formatActor } from '../activity/describe-changes.ts';
 import { ChangeRow } from '../activity/rows.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { nodesBreadcrumbs } from '../nodes/machine.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -51,6 +52,7 @@ export default () => {
   return (
     <Page
       title="Maintenance"
+      breadcrumbs={nodesBreadcrumbs}
       text="Update or restart many machines, a few at a time."
       actions={
         <Button

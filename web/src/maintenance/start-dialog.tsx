@@ -2,6 +2,7 @@
 // for.
 import '../style/form.css';
 import { useState } from 'react';
+import { useLocation } from 'wouter';
 import {
   MaintenanceHooksDocument,
   MaintenanceNodesDocument,
@@ -16,7 +17,7 @@ import { Checkbox, Choice, Field, TextField } from '../ui/field.tsx';
 import { formatNames, plural } from '../ui/format.ts';
 
 const proceedLabels: Readonly<Record<ProceedOn, string>> = {
-  GO_AHEAD: 'until you continue on this page',
+  GO_AHEAD: 'until you choose Continue',
   RESTART: 'until Docker or the host has restarted',
   HOOK: 'until an HTTP hook answers',
   NONE: 'not at all',
@@ -41,7 +42,7 @@ const parseLabels = (text: string): { key: string; value: string }[] =>
     });
 
 export const StartMaintenanceDialog = ({
-  cluster: { id: cluster, name },
+  cluster: { id: cluster, name, counts },
   nodes: initialNodeIds = [],
   onClose,
 }: {
@@ -50,7 +51,11 @@ export const StartMaintenanceDialog = ({
   nodes?: readonly string[];
   onClose: () => void;
 }) => {
-  const [selection, setSelection] = useState<Selection>(initialNodeIds.length > 0 ? 'NODES' : 'WORKER');
+  const [, navigate] = useLocation();
+  const defaultSelection = counts.nodes > counts.managers ? 'WORKER' : 'ALL';
+  const [selection, setSelection] = useState<Selection>(
+    initialNodeIds.length > 0 ? 'NODES' : defaultSelection,
+  );
   const [labels, setLabels] = useState('');
   const [selectedIds, setSelectedIds] = useState(initialNodeIds);
   const [proceed, setProceed] = useState<ProceedOn>('GO_AHEAD');
@@ -109,7 +114,7 @@ export const StartMaintenanceDialog = ({
     },
     {
       title: 'Start maintenance',
-      subject: `of ${plural(matchingNodes.length, 'node')}`,
+      subject: matchingNodes.length > 0 ? `of ${plural(matchingNodes.length, 'node')}` : '',
       meaning:
         'Skep drains a few nodes at a time, waits while you work on them, activates them again, and waits for their services. Workers come first, the leader last.',
       permission: 'maintenance:run',
@@ -120,7 +125,12 @@ export const StartMaintenanceDialog = ({
     matchingNodes.length > 0 &&
     [maxUnavailable, drainMinutes, backMinutes, workloadMinutes].every((item) => Number(item) >= 1);
   return (
-    <ActionDialog action={action} isComplete={isComplete} onClose={onClose}>
+    <ActionDialog
+      action={action}
+      isComplete={isComplete}
+      onStart={() => navigate('/nodes/maintenance')}
+      onClose={onClose}
+    >
       <div>
         <Choice label="Nodes" value={selection} choices={selections} onChange={setSelection} />
       </div>

@@ -1,6 +1,10 @@
-// Lists the changes made to a node, and when it went down or came back.
+// Lists the changes made to a machine, as a node or as a host, and when it went down or came back.
 import { Link } from 'wouter';
-import { NodeHistoryDocument, type NodeHistoryQuery } from '../../generated/documents.ts';
+import {
+  HostHistoryDocument,
+  NodeHistoryDocument,
+  type NodeHistoryQuery,
+} from '../../generated/documents.ts';
 import { ChangeRow, CompletedRow } from '../activity/rows.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { formatEnum } from '../ui/format.ts';
@@ -21,10 +25,30 @@ const describeEvent = ({ changes }: NodeEvent): string | null => {
 
 const maxRows = 12;
 
-export const NodeHistory = ({ id }: { id: string }) => {
-  const { data } = useLiveQuery(NodeHistoryDocument, { id }, { topics: ['node', 'audit'], onlyIds: [id] });
-  const { history, events = [] } = data?.node ?? {};
-  const records = (history ?? []).filter(({ phase }) => phase === 'OUTCOME' || phase === 'OBSERVED');
+export const MachineHistory = ({
+  nodeId,
+  hostId,
+}: {
+  nodeId: string | undefined;
+  hostId: string | undefined;
+}) => {
+  const nodeQuery = useLiveQuery(
+    NodeHistoryDocument,
+    { id: nodeId ?? '' },
+    { topics: ['node', 'audit'], onlyIds: [nodeId ?? ''], pause: nodeId === undefined },
+  );
+  const hostQuery = useLiveQuery(
+    HostHistoryDocument,
+    { id: hostId ?? '' },
+    { topics: ['audit'], pause: hostId === undefined },
+  );
+  const { history, events = [] } = nodeQuery.data?.node ?? {};
+  const nodeRecords = (history ?? []).filter(({ phase }) => phase === 'OUTCOME' || phase === 'OBSERVED');
+  const hostRecords = hostQuery.data?.auditLog.edges.map(({ node }) => node) ?? [];
+  // A record can name both the node and its host.
+  const records = [
+    ...new Map([...nodeRecords, ...hostRecords].map((record) => [record.seq, record])).values(),
+  ];
   const rows = [
     ...records.map((record) => ({ at: record.at, row: <CompletedRow key={record.seq} record={record} /> })),
     ...events.flatMap((event) => {
@@ -46,7 +70,7 @@ export const NodeHistory = ({ id }: { id: string }) => {
   ].sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
   if (rows.length === 0) return null;
   return (
-    <Section title="History" end={<Link href={`/activity?target=${id}`}>All</Link>}>
+    <Section title="History" end={<Link href={`/activity?target=${nodeId ?? hostId}`}>All</Link>}>
       <ul className="lately">{rows.slice(0, maxRows).map(({ row }) => row)}</ul>
     </Section>
   );

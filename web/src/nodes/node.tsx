@@ -1,157 +1,185 @@
-// The page of a node: its health, resource usage, tasks and history.
+// The page of a machine: its health, resource usage, tasks, agent and history. The URL has the id of its node,
+// or of its host while it is in no swarm.
 import { useRef } from 'react';
-import { Link } from 'wouter';
-import { NodePageDocument } from '../../generated/documents.ts';
+import { Link, Redirect, useSearch } from 'wouter';
+import { HostPageDocument, NodePageDocument } from '../../generated/documents.ts';
 import { useActionFromUrl } from '../actions/use-action-from-url.ts';
 import { useSituation } from '../frame/situation.tsx';
+import { JoinButton } from '../hosts/buttons.tsx';
+import { isAvailableToJoin } from '../hosts/state.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { formatBytes, formatEnum } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
-import { DescriptionList, Page, Section } from '../ui/page.tsx';
+import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
-import { TimeSpan, Timestamp } from '../ui/time.tsx';
+import { TimeSpan } from '../ui/time.tsx';
 import { LabelsDialog } from './labels-dialog.tsx';
+import { type Machine, nodesBreadcrumbs, toHostMachine, toNodeMachine } from './machine.ts';
+import {
+  AgentSection,
+  type HostDetails,
+  LabelsSection,
+  MachineSection,
+  type NodeDetails,
+} from './machine-facts.tsx';
+import { getWhatIfHref, useMachineMenu } from './machine-menu.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
 import { NodeRecoveryGuide } from './node-down.tsx';
-import { NodeHistory } from './node-history.tsx';
+import { MachineHistory } from './node-history.tsx';
 import { NodeLastChanges } from './node-last-changes.tsx';
-import { useNodeMenu } from './node-menu.ts';
 import { NodeTasks } from './node-tasks.tsx';
 import { NodeUsage } from './node-usage.tsx';
-import { describeNodeRole, formatLabel, getNodeState } from './state.ts';
+import { describeNodeRole } from './state.ts';
 
-const path = [{ title: 'Nodes', href: '/nodes' }];
-
-export default ({ id }: { id: string }) => {
-  const hostId = useRef<string>(undefined);
-  const { data, errors, loading, reload } = useLiveQuery(
-    NodePageDocument,
-    { id },
-    { topics: ['node', 'host'], onlyIds: hostId.current ? [id, hostId.current] : undefined },
-  );
-  hostId.current = data?.node?.host?.id;
-  const { problems } = useSituation();
+const NodeButtons = ({ node }: { node: NodeDetails }) => {
   const openDialog = useDialog();
   const checkPermission = usePermission();
-  const node = data?.node;
-  const menu = useNodeMenu(node ? [node] : []);
-  useActionFromUrl(nodeActions, {
-    isTargetLoaded: node != null,
-    start: (name) =>
-      node && openDialog((close) => <NodeActionDialog name={name} nodes={[node]} onClose={close} />),
-  });
-  if (loading) return <Loading what="the node" />;
-  if (!node)
-    return (
-      <Page
-        title="Node not found"
-        breadcrumbs={path}
-        text="It was removed from its swarm, or you cannot see it."
-      >
-        <ErrorList errors={errors} onRetry={reload} />
-        <Link className="b" href={`/activity?target=${id}`}>
-          Show its history
-        </Link>
-      </Page>
-    );
-  const [stateName, stateText] = getNodeState(node);
-  const { host, labels, managerStatus, status, platform, resources } = node;
-  const isDown = status.state === 'DOWN';
+  const openAction = (name: keyof typeof nodeActions): void =>
+    openDialog((close) => <NodeActionDialog name={name} nodes={[node]} onClose={close} />);
+  useActionFromUrl(nodeActions, { isTargetLoaded: true, start: openAction });
   const toggleAction = node.availability === 'ACTIVE' ? 'pause' : 'activate';
-  const plugins = node.plugins
-    .filter(({ type }) => type === 'Volume' || type === 'Network')
-    .map(({ name }) => name);
-  const nodeProblems = problems.filter(({ subject }) => subject.id === node.id || subject.id === host?.id);
+  return (
+    <>
+      <Button
+        icon={toggleAction === 'pause' ? 'pause' : 'play'}
+        disabledReason={checkPermission('node:availability')}
+        onClick={() => openAction(toggleAction)}
+      >
+        {nodeActions[toggleAction].title}
+      </Button>
+      <Button
+        icon="edit"
+        disabledReason={checkPermission('node:label')}
+        onClick={() => openDialog((close) => <LabelsDialog nodes={[node]} onClose={close} />)}
+      >
+        Edit labels
+      </Button>
+    </>
+  );
+};
+
+type MachineProps = { machine: Machine; node: NodeDetails | null; host: HostDetails | null };
+
+const MachinePage = ({ machine, node, host }: MachineProps) => {
+  const problems = useSituation().problems.filter(
+    ({ subject: { id } }) => id === node?.id || id === host?.id,
+  );
+  const menu = useMachineMenu([machine]);
+  const [stateName, stateText] = machine.state;
+  const isDown = node?.status.state === 'DOWN';
+  const since =
+    node?.downSince ?? (host?.status === 'DISCONNECTED' && stateName === 'bad' && host.lastSeenAt);
+  const whatIf = node ? [{ title: 'What if it fails?', onChoose: getWhatIfHref([node]) }] : [];
   return (
     <Page
-      title={node.hostname}
-      breadcrumbs={path}
+      title={machine.name}
+      breadcrumbs={nodesBreadcrumbs}
       text={
         <>
           <State is={stateName}>{stateText}</State>
-          {node.downSince && (
+          {since && (
             <>
               {' '}
-              for <TimeSpan at={node.downSince} />
+              for <TimeSpan at={since} />
             </>
           )}
-          . {describeNodeRole(node)}, in the swarm for <TimeSpan at={node.joinedAt} />.
+          .{' '}
+          {node && (
+            <>
+              {describeNodeRole(node)}, in the swarm for <TimeSpan at={node.joinedAt} />.
+            </>
+          )}
         </>
       }
       actions={
         <>
-          <Button
-            icon={toggleAction === 'pause' ? 'pause' : 'play'}
-            disabledReason={checkPermission('node:availability')}
-            onClick={() =>
-              openDialog((close) => <NodeActionDialog name={toggleAction} nodes={[node]} onClose={close} />)
-            }
-          >
-            {toggleAction === 'pause' ? 'Pause' : 'Activate'}
-          </Button>
-          <Button
-            icon="edit"
-            disabledReason={checkPermission('node:label')}
-            onClick={() => openDialog((close) => <LabelsDialog nodes={[node]} onClose={close} />)}
-          >
-            Edit labels
-          </Button>
-          <Menu label={`Actions for ${node.hostname}`} items={menu} />
+          {node ? (
+            <NodeButtons node={node} />
+          ) : (
+            host && isAvailableToJoin(host) && <JoinButton hosts={[host]} />
+          )}
+          <Menu label={`Actions for ${machine.name}`} items={menu.toSpliced(-2, 0, ...whatIf)} />
         </>
       }
     >
-      <ProblemsSection problems={nodeProblems} />
-      {!isDown && <NodeUsage id={node.id} cpus={resources.cpus} />}
+      <ProblemsSection problems={problems} isOnSubjectPage />
+      {host?.quarantine && problems.length === 0 && (
+        <div className="warning bad" role="alert">
+          <b>{host.quarantine.message}</b>
+          <p>Skep ignores its agent until you release it.</p>
+        </div>
+      )}
+      {node && !isDown && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
       <div className="split">
         <div>
-          {isDown && <NodeRecoveryGuide address={status.address} hasAgent={host?.status === 'CONNECTED'} />}
-          <NodeLastChanges id={node.id} />
-          <NodeTasks id={node.id} cluster={node.cluster.id} isDown={isDown} />
-          <NodeHistory id={node.id} />
+          {isDown && (
+            <NodeRecoveryGuide address={node.status.address} hasAgent={host?.status === 'CONNECTED'} />
+          )}
+          {node ? (
+            <>
+              <NodeLastChanges id={node.id} />
+              <NodeTasks id={node.id} cluster={node.cluster.id} isDown={isDown} />
+            </>
+          ) : (
+            <MachineSection node={null} host={host} />
+          )}
+          <MachineHistory nodeId={node?.id} hostId={host?.id} />
         </div>
         <aside>
-          <Section title="Labels">
-            {labels.length === 0 ? (
-              <p className="quiet">None.</p>
-            ) : (
-              <div className="tags">
-                {labels.map((label) => (
-                  <span key={label.key} className="tag">
-                    {formatLabel(label)}
-                  </span>
-                ))}
-              </div>
-            )}
-          </Section>
-          <Section title="Machine">
-            <DescriptionList
-              facts={{
-                Address: status.address,
-                Engine: node.engineVersion,
-                System: host?.engine?.operatingSystem ?? platform.os,
-                Architecture: platform.architecture,
-                Kernel: host?.engine?.kernelVersion,
-                Size: `${resources.cpus} cores, ${formatBytes(resources.memoryBytes)}`,
-                Agent: host ? <Link href={`/hosts/${host.id}`}>{formatEnum(host.status)}</Link> : 'none',
-                Votes:
-                  managerStatus &&
-                  (managerStatus.leader ? 'yes, leads' : formatEnum(managerStatus.reachability)),
-                Joined: <Timestamp at={node.joinedAt} />,
-                Message: status.message || null,
-                'Engine labels': node.engineLabels.map(formatLabel).join(', ') || null,
-                Plugins: plugins.join(', ') || null,
-                Id: <code>{node.id}</code>,
-              }}
-            />
-          </Section>
+          {node && <LabelsSection node={node} />}
+          {node && <MachineSection node={node} host={host} />}
+          {host && <AgentSection host={host} />}
         </aside>
       </div>
+    </Page>
+  );
+};
+
+export default ({ id }: { id: string }) => {
+  const search = useSearch();
+  const canReadHosts = usePermission()('host:read') === null;
+  /** The host of the node, also after the node has been removed. */
+  const lastHostId = useRef<string>(undefined);
+  const onlyIds = lastHostId.current ? [id, lastHostId.current] : undefined;
+  const nodeQuery = useLiveQuery(NodePageDocument, { id }, { topics: ['node', 'host'], onlyIds });
+  const node = nodeQuery.data?.node ?? null;
+  if (node?.host) lastHostId.current = node.host.id;
+  const hostId = node ? node.host?.id : (lastHostId.current ?? id);
+  const hostQuery = useLiveQuery(
+    HostPageDocument,
+    { id: hostId ?? '' },
+    {
+      topics: ['host', 'node'],
+      onlyIds: node ? onlyIds : undefined,
+      pause: nodeQuery.loading || hostId === undefined || !canReadHosts,
+    },
+  );
+  const host = hostQuery.data?.host ?? null;
+  if (node) return <MachinePage machine={toNodeMachine(node, host)} node={node} host={host} />;
+  if (nodeQuery.loading || hostQuery.loading) return <Loading what="the node" />;
+  if (host) {
+    const currentId = host.node?.id ?? host.id;
+    if (currentId !== id) return <Redirect to={`/nodes/${currentId}${search && `?${search}`}`} replace />;
+    return <MachinePage machine={toHostMachine(host)} node={null} host={host} />;
+  }
+  const errors = nodeQuery.errors.length > 0 ? nodeQuery.errors : hostQuery.errors;
+  if (nodeQuery.data === undefined)
+    return (
+      <Page title="Node" breadcrumbs={nodesBreadcrumbs}>
+        <ErrorList errors={errors} onRetry={nodeQuery.reload} />
+      </Page>
+    );
+  return (
+    <Page title="Node not found" breadcrumbs={nodesBreadcrumbs} text="It was removed, or you cannot see it.">
+      <ErrorList errors={errors} onRetry={nodeQuery.reload} />
+      <Link className="b" href={`/activity?target=${id}`}>
+        Show its history
+      </Link>
     </Page>
   );
 };

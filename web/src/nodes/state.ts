@@ -38,7 +38,7 @@ export const getNodeState = ({
 export const describeNodeRole = ({ role, observedRole, managerStatus }: NodeSummary): string => {
   if (role !== observedRole) return role === 'MANAGER' ? 'Becoming a manager' : 'Becoming a worker';
   if (observedRole === 'WORKER') return 'Worker';
-  return managerStatus?.leader ? 'Manager, leads' : 'Manager';
+  return managerStatus?.leader ? 'Manager, leader' : 'Manager';
 };
 
 export const formatLabel = ({ key, value }: { key: string; value: string }): string =>

@@ -6,15 +6,17 @@ import { plural } from '../ui/format.ts';
 import { Page, Section } from '../ui/page.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { formatCurrentTime, formatProblemCounts } from './heading.ts';
+import { describeOutage, formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ProblemList } from './problems.tsx';
 
 type ClusterRow = ClusterSummary & { problems: readonly ProblemSummary[]; href: string };
 
-const getClusterState = ({ problems, watcher }: ClusterRow): readonly [StateName, string] => {
+const getClusterState = (row: ClusterRow): readonly [StateName, string] => {
+  const { problems, watcher } = row;
   if (watcher.stale) return ['off', 'Not connected'];
   const worst = problems[0]?.severity;
-  if (worst === undefined || worst === 'NOTE') return ['ok', 'No problems'];
+  const outage = describeOutage(row);
+  if (worst === undefined || worst === 'NOTE') return outage ? ['warn', outage] : ['ok', 'No problems'];
   return [worst === 'ERROR' ? 'bad' : 'warn', formatProblemCounts(problems)];
 };
 
@@ -66,7 +68,9 @@ export const ClustersOverview = () => {
       title={
         brokenCount > 0
           ? `${brokenCount} of ${plural(clusters.length, 'cluster')} ${brokenCount === 1 ? 'is' : 'are'} broken`
-          : formatProblemCounts(urgent) || 'No problems'
+          : formatProblemCounts(urgent) ||
+            clusters.map((cluster) => describeOutage(cluster)).find(Boolean) ||
+            'No problems'
       }
       text={`${formatCurrentTime()}. ${urgent.length > 0 ? `Start with ${rows[0]?.name}.` : ''}`}
     >

@@ -1,5 +1,5 @@
 // Formats the overview's heading: the problem counts and the current time.
-import type { ProblemSummary } from '../frame/situation.tsx';
+import type { ClusterSummary, ProblemSummary } from '../frame/situation.tsx';
 import { plural } from '../ui/format.ts';
 
 /**
@@ -11,6 +11,19 @@ export const formatProblemCounts = (problems: readonly ProblemSummary[]): string
   return [errors > 0 && plural(errors, 'problem'), warnings > 0 && plural(warnings, 'warning')]
     .filter(Boolean)
     .join(', ');
+};
+
+/**
+ * Describes a failure that the numbers already show. Problems are reported only after a grace period.
+ * @returns null if there is none.
+ */
+export const describeOutage = (
+  { watcher, counts }: ClusterSummary,
+  unreachableManagers = 0,
+): string | null => {
+  if (watcher.stale) return 'State unknown';
+  if (counts.ready < counts.nodes) return `${plural(counts.nodes - counts.ready, 'node')} not ready`;
+  return unreachableManagers > 0 ? `${plural(unreachableManagers, 'manager')} unreachable` : null;
 };
 
 /** Returns text such as `Saturday 03:12`. */

@@ -45,6 +45,10 @@ const metrics: readonly Metric[] = [
   },
 ];
 
+/** The last report of a machine that has just failed is still returned for a minute. */
+const isResponding = ({ status, managerStatus }: NodeCell): boolean =>
+  status.state === 'READY' && managerStatus?.reachability !== 'UNREACHABLE';
+
 /** Aggregates a metric over the nodes whose agents report it. */
 const MetricSummary = ({
   nodes,
@@ -56,7 +60,7 @@ const MetricSummary = ({
   let [usedSum, totalSum] = [0, 0];
   let highest: { node: NodeCell; percent: number } | null = null;
   for (const node of nodes) {
-    const [used, total] = node.usage ? getUsage(node.usage, node) : [null, null];
+    const [used, total] = node.usage && isResponding(node) ? getUsage(node.usage, node) : [null, null];
     if (used === null || !total) continue;
     usedSum += used;
     totalSum += total;
@@ -142,7 +146,7 @@ export const ClusterHealth = ({ cluster: { id, counts } }: { cluster: ClusterSum
           <h3>Nodes</h3>
           <p>
             {counts.ready} of {counts.nodes} up{' '}
-            <small>{inactiveCount === 0 ? 'all take tasks' : `${inactiveCount} drained or paused`}</small>
+            {inactiveCount > 0 && <small>{inactiveCount} drained or paused</small>}
           </p>
           <NodeHoneycomb nodes={nodes} />
         </div>

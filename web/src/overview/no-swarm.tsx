@@ -9,11 +9,11 @@ export const NoSwarm = () => {
   if (errors.length > 0) return <ErrorList errors={errors} onRetry={reload} />;
   return (
     <EmptyState title="No swarm yet">
+      <p>Add hosts, then create a swarm. If a host is already a manager, Skep finds its swarm.</p>
       <p>
-        Add hosts first. If one of them is a manager of a swarm, Skep finds the swarm. Otherwise, create one.
-      </p>
-      <p>
-        <LinkButton href="/hosts">Open hosts</LinkButton>
+        <LinkButton href="/" variant="main">
+          Get started
+        </LinkButton>
       </p>
     </EmptyState>
   );

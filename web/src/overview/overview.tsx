@@ -1,17 +1,21 @@
 // The Overview page: what is broken, why, and what to do next.
 import { useSearchParams } from 'wouter';
+import { OverviewQuorumDocument } from '../../generated/documents.ts';
 import { RecentChanges } from '../activity/recent.tsx';
 import { AdoptDialog, ClusterMenu } from '../clusters/cluster-menu.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { type ClusterSummary, useSituation } from '../frame/situation.tsx';
+import { useLiveQuery } from '../live/live.tsx';
+import { MaintenanceBanner } from '../maintenance/banner.tsx';
+import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { ClustersOverview } from './clusters.tsx';
-import { FirstStart } from './first-start.tsx';
-import { formatCurrentTime, formatProblemCounts } from './heading.ts';
+import { FirstStackBanner, FirstStart } from './first-start.tsx';
+import { describeOutage, formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ClusterHealth } from './health.tsx';
 import { ProblemList, ProblemsSection } from './problems.tsx';
 
@@ -26,11 +30,15 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
   const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
   const advice = problems.filter(({ severity }) => severity === 'NOTE');
   const problemSummary = formatProblemCounts(urgent);
+  const { data } = useLiveQuery(OverviewQuorumDocument, { cluster: id }, { topics: ['cluster', 'node'] });
+  const quorum = data?.cluster?.quorum;
+  const outage = describeOutage(cluster, quorum && quorum.managers - quorum.reachable);
+  const adoptError = usePermission()('cluster:update');
   return (
     <Page
       documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
-      title={problemSummary || 'No problems'}
-      text={`${formatCurrentTime()}. ${problemSummary ? `No other problems in ${name}` : `All is well in ${name}`}.`}
+      title={problemSummary || outage || 'No problems'}
+      text={`${formatCurrentTime()}. ${problemSummary ? `No other problems in ${name}` : outage ? 'The cause is not known yet' : `All is well in ${name}`}.`}
       actions={<ClusterMenu cluster={cluster} />}
     >
       {state === 'DISCOVERED' && (
@@ -39,6 +47,7 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
           actions={
             <Button
               variant="main"
+              disabledReason={adoptError}
               onClick={() => openDialog((close) => <AdoptDialog cluster={cluster} onClose={close} />)}
             >
               Adopt it
@@ -54,6 +63,8 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
           ago.
         </Banner>
       )}
+      {urgent.length === 0 && !outage && <FirstStackBanner cluster={cluster} />}
+      <MaintenanceBanner cluster={id} />
       <ProblemsSection problems={urgent} />
       <ClusterHealth cluster={cluster} />
       <RecentChanges cluster={id} />

@@ -1,20 +1,18 @@
 // Lists problems, worst first, each with its duration, its cause and a button for the next step.
-
-import { lazy, Suspense } from 'react';
-import { Link, useLocation } from 'wouter';
+import { Link } from 'wouter';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { createMutationAction } from '../actions/mutation.ts';
 import { capitalize } from '../activity/verbs.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
+import { getDiskUsageHref } from '../nodes/machine.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Dialog, useDialog } from '../ui/dialog.tsx';
 import { Mark } from '../ui/state.tsx';
 import { formatTimeOrDate, TimeSpan } from '../ui/time.tsx';
-
-const SilenceDialog = lazy(() => import('./silence-dialog.tsx'));
+import { SilenceDialog } from './silence-dialog.tsx';
 
 const severityMarks = { ERROR: 'bad', WARNING: 'warn', NOTE: 'off' } as const;
 const severityLabels = { ERROR: 'Problem', WARNING: 'Warning', NOTE: 'Advice' } as const;
@@ -24,8 +22,7 @@ export const getSubjectHref = ({
   subject: { kind, id, name },
   clusterId,
 }: Pick<ProblemSummary, 'subject' | 'clusterId'>): string | null => {
-  if (kind === 'NODE') return `/nodes/${id}`;
-  if (kind === 'HOST') return `/hosts/${id}`;
+  if (kind === 'NODE' || kind === 'HOST') return `/nodes/${id}`;
   if (kind === 'SERVICE') return `/services/${clusterId}/${encodeURIComponent(name)}`;
   return null;
 };
@@ -43,10 +40,12 @@ const toSentence = (text: string, { subject }: ProblemSummary): string =>
 const NextStep = ({
   problem,
   isFirst,
+  isOnSubjectPage = false,
   commandLabel = 'See what to do',
 }: {
   problem: ProblemSummary;
   isFirst: boolean;
+  isOnSubjectPage?: boolean;
   commandLabel?: string;
 }) => {
   const { what, nextStep } = problem;
@@ -57,19 +56,26 @@ const NextStep = ({
   const action =
     mutation && createMutationAction(request, mutation, { title: text, meaning: toSentence(what, problem) });
   const href = getSubjectHref(problem);
-  const [path] = useLocation();
+  const checkPermission = usePermission();
   // The page of a node that is down has a guide with all steps.
   if (problem.kind === 'NODE_DOWN' && problem.alternativeStep && href)
     return (
-      path !== href && (
+      !isOnSubjectPage && (
         <LinkButton href={href} variant={look}>
           How to get it back
         </LinkButton>
       )
     );
+  if (problem.kind === 'DISK_FULL' && !isOnSubjectPage)
+    return (
+      <LinkButton href={getDiskUsageHref(problem.subject.id)} variant={look}>
+        Free disk space
+      </LinkButton>
+    );
   if (action)
     return (
       <Button
+        disabledReason={checkPermission(action.permission)}
         variant={look}
         onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
       >
@@ -96,7 +102,10 @@ const NextStep = ({
         {commandLabel}
       </Button>
     );
-  return href && <LinkButton href={href} variant={look}>{`Open ${problem.subject.name}`}</LinkButton>;
+  return (
+    href &&
+    !isOnSubjectPage && <LinkButton href={href} variant={look}>{`Open ${problem.subject.name}`}</LinkButton>
+  );
 };
 
 /** The step that gives something up. It is never the primary button. */
@@ -119,13 +128,7 @@ const SilenceButton = ({ problem }: { problem: ProblemSummary }) => {
       variant="bare"
       label={`Silence: ${what}`}
       disabledReason={permissionError}
-      onClick={() =>
-        openDialog((close) => (
-          <Suspense>
-            <SilenceDialog problem={problem} onClose={close} />
-          </Suspense>
-        ))
-      }
+      onClick={() => openDialog((close) => <SilenceDialog problem={problem} onClose={close} />)}
     >
       Silence
     </Button>
@@ -165,8 +168,11 @@ const Symptoms = ({ problem: { symptoms, clusterId } }: { problem: ProblemSummar
 export const ProblemList = ({
   problems,
   getClusterName,
+  isOnSubjectPage = false,
 }: {
   problems: readonly ProblemSummary[];
+  /** Omits the buttons that lead to the page of the problem's subject. */
+  isOnSubjectPage?: boolean;
   /** Returns the cluster's name. Pass it when the problems span several clusters. */
   getClusterName?: (problem: ProblemSummary) => string | undefined;
 }) => (
@@ -180,7 +186,7 @@ export const ProblemList = ({
             <h3>
               <ProblemTitle problem={problem} />{' '}
               <span className="since">
-                for <TimeSpan at={since} />
+                started <TimeSpan at={since} /> ago
                 {getClusterName && `, in ${getClusterName(problem)}`}
               </span>
             </h3>
@@ -193,7 +199,11 @@ export const ProblemList = ({
             <Symptoms problem={problem} />
           </div>
           <div className="acts">
-            <NextStep problem={problem} isFirst={index === 0 && severity === 'ERROR'} />
+            <NextStep
+              problem={problem}
+              isFirst={index === 0 && severity === 'ERROR'}
+              isOnSubjectPage={isOnSubjectPage}
+            />
             <AlternativeStep problem={problem} />
             <SilenceButton problem={problem} />
           </div>
@@ -204,10 +214,16 @@ export const ProblemList = ({
 );
 
 /** The problems at the top of a page. Renders nothing if there are none. */
-export const ProblemsSection = ({ problems }: { problems: readonly ProblemSummary[] }) =>
+export const ProblemsSection = ({
+  problems,
+  isOnSubjectPage = false,
+}: {
+  problems: readonly ProblemSummary[];
+  isOnSubjectPage?: boolean;
+}) =>
   problems.length > 0 && (
     <section>
       <h2 className="sr">Problems</h2>
-      <ProblemList problems={problems} />
+      <ProblemList problems={problems} isOnSubjectPage={isOnSubjectPage} />
     </section>
   );

@@ -1,9 +1,11 @@
 // The dialog that checks whether hosts can form or join a swarm.
 import '../style/form.css';
 import { useState } from 'react';
+import { useLocation } from 'wouter';
 import { CheckableHostsDocument, PreflightDocument, type PreflightRole } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { DataPathPortField } from '../hosts/data-path-port-field.tsx';
 import { useLiveList, useRequest } from '../live/live.tsx';
@@ -21,16 +23,21 @@ type Host = {
 /** The maximum number of hosts in one check. */
 const maxHosts = 200;
 
-const PreflightForm = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void }) => {
+/** `hostIds` are the preselected hosts. */
+type PreflightDialogProps = { hostIds?: readonly string[]; onClose: () => void };
+
+const PreflightForm = ({ hosts, hostIds, onClose }: PreflightDialogProps & { hosts: readonly Host[] }) => {
+  const [, navigate] = useLocation();
   const request = useRequest();
   const { clusters } = useSituation();
-  const freeHosts = hosts.filter(({ swarm }) => !swarm?.nodeId);
-  // Preselects the hosts that are not in a swarm, because they can join one. If there are none, it preselects
-  // all hosts.
+  const currentCluster = useCluster();
+  const candidates = hosts.filter(({ id }) => hostIds?.includes(id) ?? true);
+  const freeHosts = candidates.filter(({ swarm }) => !swarm?.nodeId);
+  // Without a selection, the hosts that can join a swarm are preselected, or else all hosts.
   const [selectedIds, setSelectedIds] = useState<readonly string[]>(() =>
-    (freeHosts.length > 0 ? freeHosts : hosts).slice(0, maxHosts).map(({ id }) => id),
+    (freeHosts.length > 0 && !hostIds ? freeHosts : candidates).slice(0, maxHosts).map(({ id }) => id),
   );
-  const [cluster, setCluster] = useState(freeHosts.length > 0 ? (clusters[0]?.id ?? '') : '');
+  const [cluster, setCluster] = useState(freeHosts.length > 0 || hostIds ? (currentCluster?.id ?? '') : '');
   const [role, setRole] = useState<PreflightRole>(cluster ? 'WORKER' : 'MANAGER');
   const [port, setPort] = useState('');
   const [addresses, setAddresses] = useState<Readonly<Record<string, string>>>({});
@@ -54,7 +61,12 @@ const PreflightForm = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: ()
       (await request(PreflightDocument, { input: { ...input, ...args } })).preflight.operation,
   };
   return (
-    <ActionDialog action={action} isComplete={selectedIds.length > 0} onClose={onClose}>
+    <ActionDialog
+      action={action}
+      isComplete={selectedIds.length > 0}
+      onStart={({ id }) => navigate(`/nodes/readiness?operation=${id}`)}
+      onClose={onClose}
+    >
       <fieldset className="checks cols">
         <legend>Hosts</legend>
         {hosts.map(({ id, name }) => (
@@ -114,7 +126,7 @@ const PreflightForm = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: ()
   );
 };
 
-export const PreflightDialog = ({ onClose }: { onClose: () => void }) => {
+export const PreflightDialog = (props: PreflightDialogProps) => {
   const { items } = useLiveList(CheckableHostsDocument, {}, ({ hosts }) => hosts, { topics: [] });
-  return items ? <PreflightForm hosts={items} onClose={onClose} /> : <Loading what="hosts" />;
+  return items ? <PreflightForm hosts={items} {...props} /> : <Loading what="hosts" />;
 };

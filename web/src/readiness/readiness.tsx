@@ -6,6 +6,7 @@ import { OperationReadinessDocument, PreflightsDocument } from '../../generated/
 import { formatActor } from '../activity/describe-changes.ts';
 import { ChangeRow } from '../activity/rows.tsx';
 import { useLiveQuery } from '../live/live.tsx';
+import { nodesBreadcrumbs } from '../nodes/machine.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -28,7 +29,7 @@ type HostRow = Omit<Readiness['hosts'][number], 'id'> & { id: string };
 const columns: readonly Column<HostRow>[] = [
   {
     title: 'Host',
-    cell: ({ host, name }) => (host ? <Link href={`/hosts/${host.id}`}>{name}</Link> : name),
+    cell: ({ host, name }) => (host ? <Link href={`/nodes/${host.id}`}>{name}</Link> : name),
     sortValue: ({ name }) => name,
   },
   { title: 'Address', cell: ({ address }) => address ?? 'None', sortValue: ({ address }) => address ?? '' },
@@ -135,6 +136,7 @@ export default () => {
   return (
     <Page
       title="Readiness"
+      breadcrumbs={nodesBreadcrumbs}
       text="Whether hosts can form or join a swarm: ports, clocks, versions."
       actions={
         <Button
@@ -162,7 +164,7 @@ export default () => {
                 at={startedAt}
                 reason={reason}
                 end={
-                  <Link href={`/readiness?operation=${id}`}>
+                  <Link href={`/nodes/readiness?operation=${id}`}>
                     {id === selectedId ? 'Shown above' : formatEnum(state)}
                   </Link>
                 }

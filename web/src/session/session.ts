@@ -1,4 +1,5 @@
 // Signs in and out. Credentials are exchanged for a cookie that scripts cannot read (docs/console.md).
+import { showMessage } from '../ui/message.tsx';
 import { clearBrowserStorage } from './browser-storage.ts';
 
 /** The reason why a sign-in failed or a session ended. */
@@ -39,16 +40,19 @@ export const signIn = async (
   }
 };
 
-export const signOut = async (): Promise<void> => {
+/** @returns false, after telling the user, if the session is still valid. */
+export const signOut = async (): Promise<boolean> => {
   // Storage is cleared first, so that nothing is left behind if the server does not respond.
   clearBrowserStorage();
-  await fetch('/session', { method: 'DELETE' });
+  const response = await fetch('/session', { method: 'DELETE' }).catch(() => null);
+  const hasEnded = response !== null && (response.ok || response.status === 401);
+  if (!hasEnded) showMessage('You are still signed in: the server did not end the session. Try again.', null);
+  return hasEnded;
 };
 
 /** Also signs out at the provider, which would otherwise sign in the browser's next user automatically. */
 export const signOutEverywhere = async (): Promise<void> => {
-  await signOut();
-  location.assign('/session/oidc/end');
+  if (await signOut()) location.assign('/session/oidc/end');
 };
 
 /**

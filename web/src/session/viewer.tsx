@@ -1,6 +1,7 @@
 // Provides the signed-in principal, a user or an API key, and its permissions.
 import { createContext, type ReactNode, useContext } from 'react';
 import type { ViewerQuery } from '../../generated/documents.ts';
+import { formatPermissionError } from './permission-error.ts';
 
 export type Viewer = ViewerQuery['viewer'];
 
@@ -21,10 +22,7 @@ export const useViewer = (): Viewer => {
  * otherwise null.
  */
 export const usePermission = (): ((permission: string | null) => string | null) => {
-  const { kind, permissions, role } = useViewer();
-  const subject = kind === 'PERSON' ? 'You' : 'Your key';
+  const { permissions, role } = useViewer();
   return (permission) =>
-    permission === null || permissions.includes(permission)
-      ? null
-      : `${subject} (${role.toLowerCase()}) ${kind === 'PERSON' ? 'do' : 'does'} not have ${permission}`;
+    permission === null || permissions.includes(permission) ? null : formatPermissionError(permission, role);
 };

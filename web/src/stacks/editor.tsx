@@ -1,9 +1,10 @@
 // The editor for a stack's files, variables and referenced files. The plan updates after each edit.
-import { lazy, Suspense, useMemo, useState } from 'react';
+import { Suspense, useMemo, useState } from 'react';
 import { useLocation } from 'wouter';
 import { DeployStackDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { lazyComponent } from '../frame/lazy-component.tsx';
 import { useRequest } from '../live/live.tsx';
 import type { ApiError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -22,7 +23,7 @@ import { useStackPlan } from './use-plan.ts';
 import { useStackSource } from './use-source.ts';
 import { useStackVersions } from './use-versions.ts';
 
-const ComposeEditor = lazy(() => import('./compose-editor.tsx'));
+const ComposeEditor = lazyComponent(() => import('./compose-editor.tsx'));
 
 const listDiagnostics = (
   fileName: string,

@@ -10,6 +10,7 @@ import { ProblemList } from '../overview/problems.tsx';
 import { serviceColumns } from '../services/columns.tsx';
 import { StaleBanner } from '../services/stale-banner.tsx';
 import { useServices } from '../services/use-services.ts';
+import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
@@ -26,6 +27,7 @@ const path = [{ title: 'Stacks', href: '/stacks' }];
 export default ({ cluster, name }: { cluster: string; name: string }) => {
   const request = useRequest();
   const openDialog = useDialog();
+  const permissionError = usePermission()('service:write');
   const { services = [], errors, loading, reload } = useServices(cluster, name);
   const running = useActiveOperation(
     cluster,
@@ -72,7 +74,12 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       text={`${describeRunningTasks(services)}.`}
       actions={
         <>
-          <LinkButton href={getEditorPath(cluster, name)} variant="main" icon="edit">
+          <LinkButton
+            href={getEditorPath(cluster, name)}
+            variant="main"
+            icon="edit"
+            disabledReason={permissionError}
+          >
             Edit
           </LinkButton>
           <Menu
@@ -81,16 +88,23 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
               {
                 title: 'Roll back…',
                 text: 'To the last good version',
-                disabledReason: running
-                  ? 'Wait until the change in progress ends, or stop it'
-                  : () => findActionRefusal(rollbackAction),
+                disabledReason:
+                  permissionError ??
+                  (running
+                    ? 'Wait until the change in progress ends, or stop it'
+                    : () => findActionRefusal(rollbackAction)),
                 onChoose: () =>
                   openDialog((close) => (
                     <RollbackStackDialog cluster={cluster} name={name} onClose={close} />
                   )),
               },
               null,
-              { title: 'Remove the stack…', isRisky: true, onChoose: createClickHandler(removeAction) },
+              {
+                title: 'Remove the stack…',
+                isRisky: true,
+                disabledReason: permissionError,
+                onChoose: createClickHandler(removeAction),
+              },
             ]}
           />
         </>

@@ -7,6 +7,7 @@ import { CpuCores, MemoryUsage } from '../services/columns.tsx';
 import { ServicesUnavailable } from '../services/services-unavailable.tsx';
 import { StaleBanner } from '../services/stale-banner.tsx';
 import { useServices } from '../services/use-services.ts';
+import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useFilter } from '../ui/filter.tsx';
@@ -69,6 +70,17 @@ const groupIntoStacks = (services: readonly ListedService[]): StackRow[] => {
     .sort((a, b) => getUrgencyRank(a) - getUrgencyRank(b) || compareNames(a.id, b.id));
 };
 
+const EditLink = ({ cluster, stack }: { cluster: string; stack: string }) => (
+  <LinkButton
+    href={getEditorPath(cluster, stack)}
+    variant="bare"
+    label={`Edit ${stack}`}
+    disabledReason={usePermission()('service:write')}
+  >
+    Edit
+  </LinkButton>
+);
+
 const columns: readonly Column<StackRow>[] = [
   { title: 'Name', cell: ({ id, href }) => <Link href={href}>{id}</Link>, sortValue: ({ id }) => id },
   {
@@ -118,11 +130,7 @@ const columns: readonly Column<StackRow>[] = [
   },
   {
     title: 'File',
-    cell: ({ id, services }) => (
-      <Link href={getEditorPath(services[0]?.clusterId ?? '', id)} aria-label={`Edit ${id}`}>
-        Edit
-      </Link>
-    ),
+    cell: ({ id, services }) => <EditLink cluster={services[0]?.clusterId ?? ''} stack={id} />,
     breakpoint: 'm',
   },
 ];
@@ -132,6 +140,7 @@ const getSearchText = ({ id, services }: StackRow): string =>
 
 export default () => {
   const cluster = useCluster();
+  const permissionError = usePermission()('service:write');
   const { services, errors, loading, reload } = useServices(cluster?.id);
   const rows = useMemo(() => groupIntoStacks(services ?? []), [services]);
   const { filteredItems, filter } = useFilter({
@@ -150,7 +159,12 @@ export default () => {
       title="Stacks"
       text="Services that were deployed together from a file."
       actions={
-        <LinkButton href={`/deploy/${cluster.id}`} variant="main" icon="plus">
+        <LinkButton
+          href={`/deploy/${cluster.id}`}
+          variant="main"
+          icon="plus"
+          disabledReason={permissionError}
+        >
           Deploy a stack
         </LinkButton>
       }

@@ -56,16 +56,23 @@ export const Button = ({
   </button>
 );
 
+/** @param disabledReason renders a disabled button instead of the link. */
 export const LinkButton = ({
   href,
-  variant,
-  isRisky,
-  icon,
-  label,
-  children,
-}: ButtonAppearance & { href: string }) => (
-  <Link href={href} className={getClassName({ variant, isRisky, children })} aria-label={label}>
-    {icon && <Icon name={icon} />}
-    {children}
-  </Link>
-);
+  disabledReason = null,
+  ...appearance
+}: ButtonAppearance & { href: string; disabledReason?: string | null | undefined }) => {
+  if (disabledReason !== null) return <Button {...appearance} disabledReason={disabledReason} />;
+  const { icon, label, children } = appearance;
+  return (
+    <Link
+      href={href}
+      className={getClassName(appearance)}
+      aria-label={label}
+      title={children ? undefined : label}
+    >
+      {icon && <Icon name={icon} />}
+      {children}
+    </Link>
+  );
+};

@@ -7,8 +7,6 @@ export type IconName =
   | 'volumes'
   | 'secrets'
   | 'nodes'
-  | 'hosts'
-  | 'maintenance'
   | 'activity'
   | 'settings'
   | 'search'

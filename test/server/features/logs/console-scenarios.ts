@@ -92,7 +92,7 @@ export const defineConsoleScenarios = (context: { system: () => System; cluster:
       const { page: other } = await openBrowserSession(browser);
       await signIn(other, url, payload.key);
       await other.goto(new URL(`/services/${context.cluster()}/many/shell`, url).href);
-      await other.getByText('does not have task:exec').waitFor();
+      await other.getByText('You need the permission task:exec to open shells').waitFor();
       expect(faults).toEqual([]);
     },
   );

@@ -1,0 +1,104 @@
+// The console has no dead ends: after a restart or upgrade of the server, at old addresses, and on the way from
+// a free host to a node and back.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../support/at.ts';
+import { browserSkipReason, findViolations } from '../support/browser.ts';
+import { chooseAction, confirmAction, openPage } from '../support/console-actions.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
+import { createEngineApi } from '../support/engine-api.ts';
+import { until } from '../support/until.ts';
+
+describe.skipIf(browserSkipReason)(
+  `dead ends of the console (SIMULATED engines)${browserSkipReason ?? ''}`,
+  () => {
+    let fixture: ConsoleFixture;
+
+    const findHeading = (name: string) => fixture.page.getByRole('heading', { name, exact: true });
+    const clickEntry = (name: string) =>
+      fixture.page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name }).click();
+
+    beforeAll(async () => {
+      fixture = await startConsoleFixture({ hosts: 2 });
+      await fixture.page.locator('.comb a').first().waitFor();
+    });
+    afterAll(() => fixture?.stop());
+
+    it('loads a page that was opened while the server was down', async () => {
+      await fixture.system.server.stop();
+      await clickEntry('Networks');
+      await findHeading('This page could not be loaded').waitFor();
+      await fixture.system.server.start();
+      await findHeading('Networks').waitFor();
+    });
+
+    it('clears the errors of a cached page after a restart, and does not claim a sign-out meanwhile', async () => {
+      const { page, system } = fixture;
+      await clickEntry('Secrets and configs');
+      await findHeading('Secrets and configs').waitFor();
+      await system.server.stop();
+      await clickEntry('Networks');
+      await page.getByText('The server does not answer.').waitFor();
+      await page.getByRole('button', { name: 'first admin' }).click();
+      await page.getByRole('menuitem', { name: 'Sign out' }).click();
+      await page.getByText('You are still signed in').waitFor();
+      await system.server.start();
+      await page.locator('main [role=alert]').first().waitFor({ state: 'detached' });
+      await page.getByRole('link', { name: 'ingress' }).waitFor();
+      expect(fixture.faults).toEqual([]);
+    });
+
+    it('reloads once when the files of a page are gone, and not in a loop', async () => {
+      const { page } = fixture;
+      await page.route('**/assets/stacks-*.js', (route) => route.fulfill({ status: 404 }), { times: 1 });
+      await clickEntry('Stacks');
+      await findHeading('Stacks').waitFor();
+
+      await page.route('**/assets/activity-*.js', (route) => route.fulfill({ status: 404 }));
+      await clickEntry('Activity');
+      await page.getByRole('button', { name: 'Reload' }).waitFor();
+      await page.unrouteAll();
+      await page.getByRole('button', { name: 'Reload' }).click();
+      await findHeading('Activity').waitFor();
+    });
+
+    it('redirects old addresses', async () => {
+      const { page, goto, system } = fixture;
+      const { hostId, host } = at(system.members, 1);
+      const { ID } = (await createEngineApi(at(system.members, 0).host).nodes())[host.hostname];
+      for (const [from, to] of [
+        ['/hosts?show=free', '/nodes?show=free'],
+        ['/hosts/add', '/nodes/add'],
+        [`/hosts/${hostId}`, `/nodes/${ID}`],
+        ['/maintenance', '/nodes/maintenance'],
+        ['/readiness', '/nodes/readiness'],
+        [`/what-if?lose=${ID}`, `/nodes/what-if?lose=${ID}`],
+      ] as const) {
+        await goto(from);
+        await until(() => page.url().endsWith(to), `${from} leads to ${to}`);
+      }
+    });
+
+    it('keeps one page for a machine that is decommissioned and joins again', async () => {
+      const { page, system } = fixture;
+      const { hostname } = at(system.members, 1).host;
+      const engine = createEngineApi(at(system.members, 0).host);
+      await openPage(page, 'Nodes');
+      await page.getByRole('link', { name: hostname, exact: true }).click();
+      await page.getByRole('heading', { name: 'Agent' }).waitFor();
+      const dialog = await chooseAction(page, `Actions for ${hostname}`, 'Remove');
+      expect(await dialog.getByRole('radio', { name: /^Decommission/ }).isChecked()).toBe(true);
+      expect(await findViolations(page)).toEqual([]);
+      await dialog.getByRole('button', { name: 'Continue' }).click();
+      await dialog.getByLabel(`Type ${hostname} to confirm`).fill(hostname);
+      await confirmAction(dialog, 'Decommission', 'wrong rack');
+      await page.locator('.head').getByText('Not in a swarm').waitFor();
+      await until(async () => !(hostname in (await engine.nodes())), 'the node is removed');
+      await page.locator('html[data-last-operation=SUCCEEDED]').waitFor();
+      await page.getByRole('button', { name: 'Join test' }).click();
+      await confirmAction(dialog, 'Join swarm', 'right rack');
+      await page.locator('.head').getByText('Ready').waitFor();
+      await page.getByRole('region', { name: 'History' }).getByText('right rack').waitFor();
+      expect(page.url()).toContain((await engine.nodes())[hostname].ID);
+    });
+  },
+);

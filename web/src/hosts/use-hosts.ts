@@ -1,0 +1,16 @@
+// Lists all hosts that the user may see.
+import { HostListDocument } from '../../generated/documents.ts';
+import { type LiveQueryResult, useLiveList } from '../live/live.tsx';
+import { usePermission } from '../session/viewer.tsx';
+import type { HostSummary } from './state.ts';
+
+const noHosts: readonly HostSummary[] = [];
+
+export const useHosts = (): Omit<LiveQueryResult<unknown>, 'data'> & { hosts: readonly HostSummary[] } => {
+  const { items = noHosts, ...result } = useLiveList(HostListDocument, {}, ({ hosts }) => hosts, {
+    topics: ['host'],
+    partialTopic: 'host',
+    pause: usePermission()('host:read') !== null,
+  });
+  return { hosts: items, ...result };
+};

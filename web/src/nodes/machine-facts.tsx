@@ -1,0 +1,88 @@
+// The facts about a machine: its labels, system and agent.
+import type { HostPageQuery, NodePageQuery } from '../../generated/documents.ts';
+import { formatBytes, formatEnum, plural } from '../ui/format.ts';
+import { DescriptionList, Section } from '../ui/page.tsx';
+import { Timestamp } from '../ui/time.tsx';
+import { formatLabel } from './state.ts';
+
+export type NodeDetails = NonNullable<NodePageQuery['node']>;
+export type HostDetails = NonNullable<HostPageQuery['host']>;
+
+const Tags = ({ tags }: { tags: readonly string[] }) => (
+  <div className="tags">
+    {tags.map((tag) => (
+      <span key={tag} className="tag">
+        {tag}
+      </span>
+    ))}
+  </div>
+);
+
+export const LabelsSection = ({ node: { labels } }: { node: NodeDetails }) => (
+  <Section title="Labels">
+    {labels.length === 0 ? <p className="quiet">None.</p> : <Tags tags={labels.map(formatLabel)} />}
+  </Section>
+);
+
+export const MachineSection = ({ node, host }: { node: NodeDetails | null; host: HostDetails | null }) => {
+  const engine = host?.engine;
+  const size = node?.resources ?? engine;
+  const manager = node?.managerStatus;
+  const plugins = node?.plugins.filter(({ type }) => type === 'Volume' || type === 'Network');
+  const otherAddresses = host?.addresses.filter(({ address }) => address !== node?.status.address);
+  return (
+    <Section title="Machine">
+      <DescriptionList
+        facts={{
+          Address: node?.status.address,
+          [node ? 'Other addresses' : 'Addresses']:
+            otherAddresses?.map(({ address, interface: name }) => `${address} (${name})`).join(', ') || null,
+          Engine: host?.engineFailure ?? engine?.version ?? node?.engineVersion,
+          System: engine?.operatingSystem ?? node?.platform.os,
+          Architecture: node?.platform.architecture ?? engine?.architecture,
+          Kernel: engine?.kernelVersion,
+          'Kernel lacks': host?.kernel?.lacks.length ? (
+            <span className="warn">{host.kernel.lacks.join(', ')}</span>
+          ) : null,
+          Size: size && `${plural(size.cpus, 'core')}, ${formatBytes(size.memoryBytes)}`,
+          Storage: engine?.storageDriver,
+          'Manager status': manager && (manager.leader ? 'leader' : formatEnum(manager.reachability)),
+          Joined: node && <Timestamp at={node.joinedAt} />,
+          Message: node?.status.message || null,
+          'Swarm error': host?.swarm?.error || null,
+          'Engine labels': (node?.engineLabels.map(formatLabel) ?? engine?.labels)?.join(', ') || null,
+          Plugins: plugins?.map(({ name }) => name).join(', ') || null,
+          'Node ID': node && <code>{node.id}</code>,
+          'Engine ID': engine && <code>{engine.id}</code>,
+        }}
+      />
+    </Section>
+  );
+};
+
+export const AgentSection = ({ host }: { host: HostDetails }) => {
+  const { status, lastSeenAt, auditWitness, allow } = host;
+  return (
+    <Section title="Agent">
+      <DescriptionList
+        facts={{
+          Status: formatEnum(status),
+          'Last seen': status !== 'CONNECTED' && lastSeenAt && <Timestamp at={lastSeenAt} />,
+          'Name in Skep': host.name,
+          Version: host.agentVersion,
+          Added: <Timestamp at={host.enrolledAt} />,
+          'Audit log': auditWitness?.contradiction ? (
+            <span className="bad">differs from the agent’s copy</span>
+          ) : (
+            auditWitness?.newest && `witnessed up to record ${auditWitness.newest.seq}`
+          ),
+          'Host ID': <code>{host.id}</code>,
+        }}
+      />
+      <details className="past after">
+        <summary>{plural(allow.length, 'allowed command')}</summary>
+        <Tags tags={allow} />
+      </details>
+    </Section>
+  );
+};

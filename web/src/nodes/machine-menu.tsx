@@ -1,0 +1,108 @@
+// The menu of actions on machines. When it opens, dry runs determine which node actions are possible.
+import { findActionRefusal } from '../actions/find-action-refusal.ts';
+import { useCluster } from '../frame/cluster.ts';
+import { useSituation } from '../frame/situation.tsx';
+import { CreateSwarmDialog } from '../hosts/create-swarm-dialog.tsx';
+import { ReleaseDialog, RenameDialog } from '../hosts/host-dialogs.tsx';
+import { JoinDialog } from '../hosts/join-dialog.tsx';
+import { useRequest } from '../live/live.tsx';
+import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
+import { PreflightDialog } from '../readiness/check-dialog.tsx';
+import { usePermission } from '../session/viewer.tsx';
+import { useDialog } from '../ui/dialog.tsx';
+import type { MenuItem } from '../ui/menu.tsx';
+import { getHosts, getNodes, type Machine } from './machine.ts';
+import { NodeActionDialog } from './node-action-dialog.tsx';
+import { createNodeAction, findNodeActionBlocker, type NodeActionName, nodeActions } from './node-actions.ts';
+import { listRemovalOptions, RemovalDialog } from './removal-dialog.tsx';
+import type { NodeSummary } from './state.ts';
+
+export const getWhatIfHref = (nodes: readonly NodeSummary[]): string =>
+  `/nodes/what-if?${new URLSearchParams({ lose: nodes.map(({ id }) => id).join(), cluster: nodes[0]?.cluster.id ?? '' })}`;
+
+export const useMachineMenu = (machines: readonly Machine[]): (MenuItem | null)[] => {
+  const request = useRequest();
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
+  const hasCluster = useCluster() !== null;
+  const nodes = getNodes(machines);
+  const cluster = useSituation().clusters.find(({ id }) => id === nodes[0]?.cluster.id);
+  const hosts = getHosts(machines);
+  const freeHosts = getHosts(machines.filter(({ node }) => node === null));
+  const [firstFreeHost, ...otherFreeHosts] = freeHosts;
+  const onlyHost = machines.length === 1 ? hosts[0] : undefined;
+  const removalErrors = listRemovalOptions(machines).map(({ permission }) => checkPermission(permission));
+
+  const toNodeItem = (name: NodeActionName): MenuItem => ({
+    title: nodeActions[name].title,
+    text: nodeActions[name].text,
+    disabledReason:
+      checkPermission(nodeActions[name].permission) ??
+      findNodeActionBlocker(name, nodes) ??
+      (() => findActionRefusal(createNodeAction(name, { request, nodes }))),
+    onChoose: () => openDialog((close) => <NodeActionDialog name={name} nodes={nodes} onClose={close} />),
+  });
+
+  const groups: (MenuItem | false | null | undefined)[][] = [
+    nodes.length > 0 ? (['activate', 'pause', 'drain'] as const).map(toNodeItem) : [],
+    nodes.length > 0 ? (['promote', 'demote'] as const).map(toNodeItem) : [],
+    firstFreeHost
+      ? [
+          hasCluster && {
+            title: 'Join swarm',
+            text: 'As a worker or a manager',
+            disabledReason: checkPermission('host:join'),
+            onChoose: () => openDialog((close) => <JoinDialog hosts={freeHosts} onClose={close} />),
+          },
+          {
+            title: 'Create swarm',
+            text: `With ${firstFreeHost.name} as the first manager`,
+            disabledReason: checkPermission('cluster:init'),
+            onChoose: () =>
+              openDialog((close) => (
+                <CreateSwarmDialog hosts={[firstFreeHost, ...otherFreeHosts]} onClose={close} />
+              )),
+          },
+        ]
+      : [],
+    [
+      cluster && {
+        title: 'Start maintenance',
+        disabledReason: checkPermission('maintenance:run'),
+        onChoose: () =>
+          openDialog((close) => (
+            <StartMaintenanceDialog cluster={cluster} nodes={nodes.map(({ id }) => id)} onClose={close} />
+          )),
+      },
+      hosts.length > 0 && {
+        title: 'Check readiness',
+        disabledReason: checkPermission('host:preflight'),
+        onChoose: () =>
+          openDialog((close) => <PreflightDialog hostIds={hosts.map(({ id }) => id)} onClose={close} />),
+      },
+      onlyHost && {
+        title: 'Rename',
+        disabledReason: checkPermission('host:update'),
+        onChoose: () => openDialog((close) => <RenameDialog host={onlyHost} onClose={close} />),
+      },
+      onlyHost?.quarantine && {
+        title: 'Release from quarantine',
+        disabledReason: checkPermission('host:enrol'),
+        onChoose: () => openDialog((close) => <ReleaseDialog host={onlyHost} onClose={close} />),
+      },
+    ],
+    [
+      {
+        title: 'Remove…',
+        text: 'From the swarm or from Skep',
+        isRisky: true,
+        disabledReason: removalErrors.includes(null) ? null : (removalErrors[0] ?? 'Select only one host'),
+        onChoose: () => openDialog((close) => <RemovalDialog machines={machines} onClose={close} />),
+      },
+    ],
+  ];
+  return groups
+    .map((group) => group.flatMap((item) => item || []))
+    .filter((group) => group.length > 0)
+    .flatMap((group, index) => (index === 0 ? group : [null, ...group]));
+};

@@ -1,0 +1,55 @@
+// A machine is a node, a host, or both: a node may have no agent, and a host may be in no swarm.
+import { getHostState, getReachableAddresses, type HostSummary } from '../hosts/state.ts';
+import type { StateName } from '../ui/state.tsx';
+import { getNodeState, type NodeResourceUsage, type NodeSummary } from './state.ts';
+
+export type Machine = {
+  /** The node's id, or the host's if it is in no swarm. */
+  id: string;
+  name: string;
+  address: string | null;
+  node: NodeSummary | null;
+  host: HostSummary | null;
+  /** Null while the node is not ready, because its last report is outdated. */
+  usage: NodeResourceUsage | null;
+  state: readonly [StateName, string];
+};
+
+export const nodesBreadcrumbs = [{ title: 'Nodes', href: '/nodes' }];
+
+/** @param id the id of a node or host. */
+export const getDiskUsageHref = (id: string): string => `/nodes/${id}?do=disk`;
+
+export const toNodeMachine = (
+  node: NodeSummary & { usage?: NodeResourceUsage | null },
+  host: HostSummary | null,
+): Machine => {
+  const nodeState = getNodeState(node);
+  const hostState = host && getHostState(host);
+  const hasAgentProblem = hostState?.[0] === 'bad' && nodeState[0] !== 'bad';
+  return {
+    id: node.id,
+    name: node.hostname,
+    address: node.status.address,
+    node,
+    host,
+    usage: node.status.state === 'READY' ? (node.usage ?? null) : null,
+    state: hasAgentProblem ? hostState : nodeState,
+  };
+};
+
+export const toHostMachine = (host: HostSummary): Machine => ({
+  id: host.id,
+  name: host.name,
+  address: getReachableAddresses(host)[0]?.address ?? null,
+  node: null,
+  host,
+  usage: null,
+  state: getHostState(host),
+});
+
+export const getNodes = (machines: readonly Machine[]): NodeSummary[] =>
+  machines.flatMap(({ node }) => node ?? []);
+
+export const getHosts = (machines: readonly Machine[]): HostSummary[] =>
+  machines.flatMap(({ host }) => host ?? []);

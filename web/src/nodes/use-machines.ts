@@ -1,0 +1,66 @@
+// Lists the nodes of a cluster together with the hosts that are in no known swarm.
+import { useMemo } from 'react';
+import { AvailabilityReasonsDocument, NodeListDocument } from '../../generated/documents.ts';
+import { useHosts } from '../hosts/use-hosts.ts';
+import { type LiveQueryResult, useLiveList, useLiveQuery } from '../live/live.tsx';
+import { usePermission } from '../session/viewer.tsx';
+import { compareNames } from '../ui/columns.ts';
+import { urgencyRanks } from '../ui/state.tsx';
+import { type Machine, toHostMachine, toNodeMachine } from './machine.ts';
+
+/** `reason` is why the node was drained or paused. */
+export type MachineRow = Machine & { reason?: string | null | undefined };
+
+export const getUrgencyRank = ({ state: [is] }: Machine): number => urgencyRanks[is];
+
+export const isManager = ({ node }: Machine): boolean => node?.observedRole === 'MANAGER';
+
+/** Sorts machines that need attention first, then managers, then by name. */
+const compareMachines = (a: Machine, b: Machine): number =>
+  getUrgencyRank(a) - getUrgencyRank(b) ||
+  Number(isManager(b)) - Number(isManager(a)) ||
+  compareNames(a.name, b.name);
+
+export const useMachines = (
+  clusterId: string | undefined,
+): Omit<LiveQueryResult<unknown>, 'data'> & { machines: readonly MachineRow[] } => {
+  const variables = { cluster: clusterId ?? '' };
+  const nodeList = useLiveList(NodeListDocument, variables, ({ nodes }) => nodes, {
+    topics: ['node'],
+    partialTopic: 'node',
+    pollSeconds: 15,
+    pause: clusterId === undefined,
+  });
+  const { items: nodes } = nodeList;
+  const hostList = useHosts();
+  const { hosts } = hostList;
+  const canReadAudit = usePermission()('audit:read') === null;
+  const { data: reasonData } = useLiveQuery(AvailabilityReasonsDocument, variables, {
+    topics: ['node', 'audit'],
+    pause: !canReadAudit || !nodes?.some(({ availability }) => availability !== 'ACTIVE'),
+  });
+  const machines = useMemo(() => {
+    const hostsByNode = new Map(hosts.map((host) => [host.node?.id ?? host.swarm?.nodeId, host]));
+    const changes = new Map(
+      reasonData?.nodes.edges.map(({ node }) => [node.id, node.lastAvailabilityChange]),
+    );
+    const members = (nodes ?? []).map((node): MachineRow => {
+      const change = changes.get(node.id);
+      const reason =
+        node.availability !== 'ACTIVE' && change?.new === node.availability ? change.reason : null;
+      return { ...toNodeMachine(node, hostsByNode.get(node.id) ?? null), reason };
+    });
+    const memberHosts = new Set(members.map(({ host }) => host));
+    const others = hosts.filter((host) => host.node === null && !memberHosts.has(host));
+    return [...members, ...others.map(toHostMachine)].sort(compareMachines);
+  }, [nodes, hosts, reasonData]);
+  return {
+    machines,
+    errors: nodeList.errors.length > 0 ? nodeList.errors : hostList.errors,
+    loading: clusterId === undefined ? hostList.loading : nodeList.loading,
+    reload: () => {
+      if (clusterId !== undefined) nodeList.reload();
+      if (hostList.errors.length > 0) hostList.reload();
+    },
+  };
+};

@@ -1,0 +1,46 @@
+// Explains a missing permission.
+
+/** What the permissions that viewers lack allow. */
+const activities: Readonly<Record<string, string>> = {
+  'audit:export': 'export the audit log',
+  'cluster:init': 'create swarms',
+  'cluster:update': 'change clusters',
+  'config:reveal': 'read configs',
+  'config:write': 'change configs',
+  'fleet:apply': 'apply fleet documents',
+  'host:enrol': 'add hosts',
+  'host:join': 'join hosts to a swarm',
+  'host:leave': 'take hosts out of a swarm',
+  'host:preflight': 'check hosts',
+  'host:prune': 'prune hosts',
+  'host:update': 'change hosts',
+  'key:admin': 'manage keys and accounts',
+  'log:read': 'read logs',
+  'maintenance:run': 'run maintenance',
+  'network:write': 'change networks',
+  'node:availability': 'drain, pause or activate nodes',
+  'node:demote': 'demote nodes',
+  'node:label': 'change labels',
+  'node:promote': 'promote nodes',
+  'node:remove': 'remove nodes',
+  'operation:cancel': 'stop operations',
+  'operation:undo': 'undo changes',
+  'problem:silence': 'silence problems',
+  'registry:write': 'change registries',
+  'secret:reveal': 'read join tokens',
+  'secret:rotate': 'rotate join tokens',
+  'secret:write': 'change secrets',
+  'service:write': 'change services and stacks',
+  'task:exec': 'open shells',
+  'webhook:read': 'see notifications and webhooks',
+  'webhook:write': 'change notifications and webhooks',
+};
+
+/** Other roles are not named, because a key may have fewer permissions than its role. */
+export const formatPermissionError = (permission: string, role: string): string => {
+  const activity = activities[permission];
+  if (activity === undefined) return `You need the permission ${permission}`;
+  return role === 'VIEWER'
+    ? `Viewers cannot ${activity} (permission ${permission})`
+    : `You need the permission ${permission} to ${activity}`;
+};
