@@ -44,6 +44,7 @@ const listPageShots = async ({
     'service-edit': { path: getServicePath('shop_cart'), open: clickButton('Edit') },
     'service-new': { path: '/services', open: clickButton('Create service') },
     networks: { path: '/networks' },
+    volumes: { path: '/volumes' },
     secrets: { path: '/secrets' },
     nodes: { path: '/nodes' },
     node: { path: getNodePath(manager) },

@@ -6,6 +6,7 @@ import {
   type NodeHistoryQuery,
 } from '../../generated/documents.ts';
 import { ChangeRow, CompletedRow } from '../activity/rows.tsx';
+import { foldUndoSteps } from '../activity/undo-steps.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { formatEnum } from '../ui/format.ts';
 import { Section } from '../ui/page.tsx';
@@ -50,7 +51,10 @@ export const MachineHistory = ({
     ...new Map([...nodeRecords, ...hostRecords].map((record) => [record.seq, record])).values(),
   ];
   const rows = [
-    ...records.map((record) => ({ at: record.at, row: <CompletedRow key={record.seq} record={record} /> })),
+    ...foldUndoSteps(records).map((record) => ({
+      at: record.at,
+      row: <CompletedRow key={record.seq} record={record} />,
+    })),
     ...events.flatMap((event) => {
       const text = describeEvent(event);
       const { at, cursor } = event;

@@ -4,6 +4,7 @@ import { useRef } from 'react';
 import { Link, Redirect, useSearch } from 'wouter';
 import { HostPageDocument, NodePageDocument } from '../../generated/documents.ts';
 import { useActionFromUrl } from '../actions/use-action-from-url.ts';
+import { DiskUsage } from '../disk/disk-usage.tsx';
 import { useSituation } from '../frame/situation.tsx';
 import { JoinButton } from '../hosts/buttons.tsx';
 import { isAvailableToJoin } from '../hosts/state.ts';
@@ -128,6 +129,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
           ) : (
             <MachineSection node={null} host={host} />
           )}
+          {host?.status === 'CONNECTED' && <DiskUsage hostId={host.id} />}
           <MachineHistory nodeId={node?.id} hostId={host?.id} />
         </div>
         <aside>
