@@ -105,11 +105,12 @@ const ChannelState = ({ channel: { disabledReason, failingSince, deliveries } }:
 const Channels = () => {
   const openDialog = useDialog();
   const checkPermission = usePermission();
+  const readError = checkPermission('webhook:read');
   const formatClusters = useClusterNames();
   const { data, errors, loading, reload } = useLiveQuery(
     NotificationsDocument,
     {},
-    { topics: ['operation'], pollSeconds: 20 },
+    { topics: ['operation'], pollSeconds: 20, pause: readError !== null },
   );
   const channels = data?.notificationChannels;
   const columns: readonly Column<Channel>[] = [
@@ -144,6 +145,7 @@ const Channels = () => {
       }
     >
       <ErrorList errors={errors} onRetry={reload} />
+      {readError && <p className="quiet">{readError}.</p>}
       {loading && <Loading what="channels" />}
       {channels?.length === 0 && <p className="quiet">None yet, so nobody is notified of problems.</p>}
       {channels && channels.length > 0 && (

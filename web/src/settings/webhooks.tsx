@@ -253,11 +253,12 @@ const WebhookState = ({
 export default () => {
   const openDialog = useDialog();
   const checkPermission = usePermission();
+  const readError = checkPermission('webhook:read');
   const formatClusters = useClusterNames();
   const { data, errors, loading, reload } = useLiveQuery(
     WebhooksDocument,
     {},
-    { topics: ['operation'], pollSeconds: 20 },
+    { topics: ['operation'], pollSeconds: 20, pause: readError !== null },
   );
   const columns: readonly Column<Webhook>[] = [
     { title: 'Name', cell: ({ name }) => <b>{name}</b>, sortValue: ({ name }) => name },
@@ -296,6 +297,7 @@ export default () => {
         }
       >
         <ErrorList errors={errors} onRetry={reload} />
+        {readError && <p className="quiet">{readError}.</p>}
         {loading && <Loading what="webhooks" />}
         {data?.webhooks.length === 0 && <p className="quiet">None yet.</p>}
         {data && data.webhooks.length > 0 && (

@@ -55,6 +55,8 @@ export const ErrorList = ({ errors, onRetry }: { errors: readonly ApiError[]; on
           {hint && <p>{hint}</p>}
         </div>
       ))}
-      {onRetry && <Button onClick={onRetry}>Try again</Button>}
+      {onRetry && errors.some(({ code }) => code !== 'FORBIDDEN') && (
+        <Button onClick={onRetry}>Try again</Button>
+      )}
     </div>
   );
