@@ -100,5 +100,16 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('region', { name: 'History' }).getByText('right rack').waitFor();
       expect(page.url()).toContain((await engine.nodes())[hostname].ID);
     });
+
+    it('lists a machine once while its engine is down', async () => {
+      const { page, goto, system } = fixture;
+      const { host } = at(system.members, 1);
+      await host.kill9();
+      await goto('/nodes');
+      const rows = page.getByRole('row').filter({ hasText: host.hostname });
+      await rows.getByText('Down', { exact: true }).waitFor();
+      await page.waitForLoadState('networkidle');
+      expect(await rows.count()).toBe(1);
+    });
   },
 );

@@ -30,7 +30,7 @@ const ServiceRow = ({ service }: { service: ServiceImpact }) => {
       <td>
         <b>{service.name}</b>
       </td>
-      <td>{service.likelyNodes.join(', ') || <span className="quiet">–</span>}</td>
+      <td className="m">{service.likelyNodes.join(', ') || <span className="quiet">–</span>}</td>
       <td>
         <State is={state}>{service.isCertain ? label : uncertainLabel}</State>
         <div className="small quiet">{service.summary}</div>
@@ -50,7 +50,7 @@ export const ImpactTable = ({ impact }: { impact: { services: readonly ServiceIm
         <thead>
           <tr>
             <th>Service</th>
-            <th>Likely to</th>
+            <th className="m">Likely to</th>
             <th>Impact</th>
           </tr>
         </thead>

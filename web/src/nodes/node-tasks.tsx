@@ -62,12 +62,14 @@ const columns: readonly Column<TaskRow>[] = [
     cell: ({ usage }) => (usage?.cpuPercent == null ? '–' : `${Math.round(usage.cpuPercent)}%`),
     sortValue: ({ usage }) => usage?.cpuPercent ?? -1,
     isNumber: true,
+    breakpoint: 'm',
   },
   {
     title: 'Memory',
     cell: ({ usage }) => (usage?.memoryUsedBytes == null ? '–' : formatBytes(usage.memoryUsedBytes)),
     sortValue: ({ usage }) => usage?.memoryUsedBytes ?? -1,
     isNumber: true,
+    breakpoint: 'm',
   },
   {
     title: 'For',

@@ -41,6 +41,10 @@ export const useMachines = (
   });
   const machines = useMemo(() => {
     const hostsByNode = new Map(hosts.map((host) => [host.node?.id ?? host.swarm?.nodeId, host]));
+    // A host whose engine does not answer has no node id, so it is matched by its hostname.
+    const silentHosts = new Map(
+      hosts.filter(({ swarm }) => swarm === null).map((host) => [host.hostname ?? host.name, host]),
+    );
     const changes = new Map(
       reasonData?.nodes.edges.map(({ node }) => [node.id, node.lastAvailabilityChange]),
     );
@@ -48,7 +52,10 @@ export const useMachines = (
       const change = changes.get(node.id);
       const reason =
         node.availability !== 'ACTIVE' && change?.new === node.availability ? change.reason : null;
-      return { ...toNodeMachine(node, hostsByNode.get(node.id) ?? null), reason };
+      return {
+        ...toNodeMachine(node, hostsByNode.get(node.id) ?? silentHosts.get(node.hostname) ?? null),
+        reason,
+      };
     });
     const memberHosts = new Set(members.map(({ host }) => host));
     const others = hosts.filter((host) => host.node === null && !memberHosts.has(host));
