@@ -3,6 +3,7 @@
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
+import { findQuotedValues, redactText } from '../../shared/redact.ts';
 import type { Engine } from '../engine/engine.ts';
 
 /** A result names at most this many containers, but counts all of them. */
@@ -52,8 +53,11 @@ async function readTaskExit(
 ): Promise<{ outOfMemory: boolean; isUnhealthy: boolean; health: string | null }> {
   for (const { Id } of await engine.containersOfTask(task)) {
     const container = await engine.container(Id).catch(() => null);
-    const health = container?.State.Health?.Log?.at(-1)?.Output?.trim().slice(0, maxHealthCharacters) || null;
     if (!container) continue;
+    const output = container.State.Health?.Log?.at(-1)?.Output?.trim() ?? '';
+    // Viewers and notifications get this output, which can quote a variable such as a database URL.
+    const values = findQuotedValues(output, { ContainerSpec: { Env: container.Config?.Env ?? [] } });
+    const health = redactText(output, values).slice(0, maxHealthCharacters) || null;
     // The engine calls every stopped container unhealthy, so only the failed checks tell.
     const retries = container.Config?.Healthcheck?.Retries || defaultHealthRetries;
     const isUnhealthy = (container.State.Health?.FailingStreak ?? 0) >= retries;

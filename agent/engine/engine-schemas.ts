@@ -187,7 +187,12 @@ export const containerSchema = z.object({
       z.object({ FailingStreak: z.nullish(z.number()), Log: z.nullish(z.array(z.object({ Output: text }))) }),
     ),
   }),
-  Config: z.nullish(z.object({ Healthcheck: z.nullish(z.object({ Retries: z.nullish(z.number()) })) })),
+  Config: z.nullish(
+    z.object({
+      Env: z.nullish(z.array(z.string())),
+      Healthcheck: z.nullish(z.object({ Retries: z.nullish(z.number()) })),
+    }),
+  ),
 });
 
 /** GET /containers/{id}/json, reduced to its command, environment and access to the host. */

@@ -41,15 +41,16 @@ describe.runIf(findRealEngineBlocker() === null)('failures, on a real engine', (
         command: ignoreSigtermCommand,
         container: {
           StopGracePeriod: 1,
+          Env: ['DB_URL=postgres://app:s3cr3t-value@db/app'],
           Healthcheck: {
-            Test: ['CMD-SHELL', 'echo the database is away; exit 1'],
+            Test: ['CMD-SHELL', 'echo the database $DB_URL is away; exit 1'],
             Interval: 300 * ms,
             Timeout: 5_000 * ms,
             Retries: 1,
           },
         },
       },
-      /^its health check failed: the database is away$/,
+      /^its health check failed: the database \[redacted\] is away$/,
     ],
   } as const;
 
