@@ -10,6 +10,9 @@ import { runAction } from '../run-action.ts';
 
 type AddressOptions = { advertiseAddr?: string; listenAddr?: string; dataPathAddr?: string };
 
+const describeDissolved = (name: string): string =>
+  `Cluster ${name} was dissolved: it has no nodes and runs no tasks. To move to a new swarm, run skep swarm init and skep swarm join. Then create the secrets, configs, networks and node labels again, and deploy the stacks.`;
+
 /** @param cluster the `skep cluster` command group */
 export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void => {
   addSubcommand(
@@ -22,16 +25,18 @@ export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void 
     },
     noOptions,
     async (session, [ref]) => {
-      const { id } = await resolveCluster(session, ref);
+      const { id, name } = await resolveCluster(session, ref);
       const { cluster: found } = await session.request(ClusterAdviceDocument, { id });
       if (!found) throw notFoundError(`There is no cluster ${ref ?? id}.`, 'List clusters: skep cluster ls');
       const { advice } = found.quorum;
+      const isDissolved = found.state === 'DISSOLVED';
       if (session.format === 'json') session.out(JSON.stringify(found, null, 2));
+      else if (isDissolved) session.out(describeDissolved(name));
       else if (advice !== null) session.out(toCliWording(advice));
       else if (!session.quiet) session.out('Nothing to do: the quorum is fine.');
       if (found.recoveryPlan && session.format !== 'json')
         session.out(formatRecoveryPlan(found.recoveryPlan));
-      return advice === null ? 'succeeded' : 'differs';
+      return advice === null && !isDissolved ? 'succeeded' : 'differs';
     },
   );
 

@@ -27,14 +27,33 @@ const formatNameList = (noun: string, names: readonly string[], qualifier = ''):
 const hasNothingToPrune = ({ containers, images, volumes, buildCacheBytes }: HostPrune): boolean =>
   containers.length + images.length + volumes.length === 0 && buildCacheBytes === 0;
 
+/** Returns null without images and build cache. The sizes of containers and volumes are unknown without a scan. */
+const formatFreedSpace = ({ images, buildCacheBytes }: HostPrune): string | null => {
+  const totalBytes = images.reduce((sum, { bytes }) => sum + bytes, 0) + (buildCacheBytes ?? 0);
+  const qualifier = images.some(({ includesSharedLayers }) => includesSharedLayers) ? 'at most' : 'about';
+  return totalBytes > 0 ? `${qualifier} ${formatBytes(totalBytes)}` : null;
+};
+
+/** @param hasRetained whether the engine refused to remove something, which a warning names. */
+const formatPruneResult = (host: HostPrune, name: string, hasRetained: boolean): string => {
+  if (hasNothingToPrune(host)) return `${name}: nothing to remove`;
+  const count = ({ length }: readonly unknown[], noun: string): string[] =>
+    length === 0 ? [] : [pluralize(length, noun)];
+  const removed = [
+    ...count(host.containers, 'stopped container'),
+    ...count(host.images, 'image'),
+    ...count(host.volumes, 'volume'),
+    ...(host.buildCacheBytes === 0 ? [] : ['unused build cache']),
+  ].join(', ');
+  if (hasRetained) return `${name}: removed ${removed}, except what the warnings name`;
+  const space = formatFreedSpace(host);
+  return `${name}: removed ${removed}${space === null ? '' : ` (images and cache: ${space})`}`;
+};
+
 /** Lists what will be removed, and the unused volumes that could be removed too. */
 const formatPrunePreview = (host: HostPrune, name: string): string[] => {
   const images = host.images.map((image) => `${image.name} (${formatBytes(image.bytes)})`);
   const { buildCacheBytes: cache, unusedVolumes: unused } = host;
-  const totalBytes = host.images.reduce((sum, { bytes }) => sum + bytes, 0) + (cache ?? 0);
-  const qualifier = host.images.some(({ includesSharedLayers }) => includesSharedLayers)
-    ? 'at most'
-    : 'about';
   const removals = [
     ...formatNameList('stopped container', host.containers),
     ...formatNameList('image', images),
@@ -45,8 +64,8 @@ const formatPrunePreview = (host: HostPrune, name: string): string[] => {
     ),
     ...(cache === 0 ? [] : [`  build cache${cache === null ? '' : `: up to ${formatBytes(cache)}`}`]),
   ];
-  // The sizes of containers and volumes are unknown without a scan.
-  const effect = totalBytes > 0 ? `frees ${qualifier} ${formatBytes(totalBytes)}` : 'removes';
+  const space = formatFreedSpace(host);
+  const effect = space === null ? 'removes' : `frees ${space}`;
   return [
     `${name}: ${removals.length === 0 ? 'nothing to remove' : effect}`,
     ...removals,
@@ -188,7 +207,20 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         return 'succeeded';
       }
       const result = await performAction(session, PruneHostsDocument, input, options);
-      return reportResult(session, result, ({ targets }) => targets.map(({ name }) => name));
+      const status = await reportResult(session, result, ({ targets }) => targets.map(({ name }) => name));
+      const { operation, payload } = result;
+      // Scripts read the host names from stdout, so the summary goes to stderr.
+      if (
+        operation.state === 'SUCCEEDED' &&
+        'hosts' in payload &&
+        session.format !== 'json' &&
+        !session.quiet
+      ) {
+        const hasRetained = operation.warnings.some(({ code }) => code === 'STAYS');
+        for (const item of payload.hosts)
+          session.err(formatPruneResult(item, getHostName(item.host), hasRetained));
+      }
+      return status;
     },
   );
 };

@@ -4,6 +4,7 @@ import type { Clock } from '../../shared/clock.ts';
 import type { Access } from '../access/open.ts';
 import type { Features } from '../features/open.ts';
 import { createStackLimits } from '../features/stacks/stack-limits.ts';
+import { getHostClusterId } from '../hosts/host.ts';
 import type { Hosts } from '../hosts/registry.ts';
 import { createOperations, type Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
@@ -104,6 +105,9 @@ export const wireOperations = ({
     state: swarm.state,
     explainTask: swarm.explainTask,
     dataPathPortOf: (clusterId) => clusters.find(clusterId)?.swarm?.dataPathPort || null,
+    isNodeDown: (host) =>
+      clusters.find(getHostClusterId(host) ?? '')?.nodes.get(host.membership?.nodeId ?? '')?.status.state ===
+      'DOWN',
     overlayMtuOf: (clusterId) => readOverlayMtu({ clusters, managers, commands }, clusterId),
     networksOf: async (clusterId) =>
       (await readNetworks({ clusters, managers, commands }, clusterId, true).catch(emptyNetworksOnFailure))

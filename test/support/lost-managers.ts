@@ -20,6 +20,8 @@ const stackFile = `services:
       endpoint_mode: dnsrr
       placement: { constraints: [node.role==worker] }
       update_config: { monitor: 1s }
+networks:
+  default: { ipam: { config: [{ subnet: 10.201.0.0/24 }] } }
 configs:
   settings: { file: ./settings.txt }
 secrets:

@@ -15,9 +15,14 @@ export const detectDataPathProblems = (
 ): Finding[] => {
   const getName = (id: string): string => hosts.find(id)?.name ?? id;
   const summarize = (group: readonly DataPathFault[]) => {
-    // A preflight tests both directions between a named host and all others.
+    // A preflight tests both directions between a named host and all others. The host with more faults is
+    // the likelier cause.
     const named = new Set<string>();
-    for (const { from, to } of group) if (!named.has(from)) named.add(to);
+    const counts = new Map<string, number>();
+    for (const id of group.flatMap(({ from, to }) => [from, to])) counts.set(id, (counts.get(id) ?? 0) + 1);
+    for (const { from, to } of group)
+      if (!named.has(from) && !named.has(to))
+        named.add((counts.get(from) ?? 0) > (counts.get(to) ?? 0) ? from : to);
     const names = [...named].map(getName).sort().map(quoteForShell).join(' ');
     return {
       directions: formatDirections(group.map(({ from, to }) => ({ from: getName(from), to: getName(to) }))),

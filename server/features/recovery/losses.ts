@@ -5,7 +5,8 @@ import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
 import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
-import { type LastKnownDeps, readNewestContent } from '../stacks/export/last-known.ts';
+import type { LastKnownDeps } from '../stacks/export/last-known.ts';
+import { readNewestContent } from '../stacks/export/newest-content.ts';
 import { getStackLabel } from '../stacks/stack-state.ts';
 
 export const lossKinds = {

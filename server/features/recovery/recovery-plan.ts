@@ -13,6 +13,7 @@ import {
 } from '../../swarm/clusters/health/manager-states.ts';
 import { isAutolocked } from '../../swarm/clusters/settings.ts';
 import { type Loss, type LossDeps, listExportableStacks, listLosses } from './losses.ts';
+import { listMountedFiles, type MountedFile } from './mounted-files.ts';
 
 export type RecoveryPlan = {
   observedAt: Date | null;
@@ -41,6 +42,7 @@ const listExportSteps = (
   cluster: string,
   stacks: readonly string[],
   losses: readonly Loss[],
+  files: readonly MountedFile[],
   withConfigs: boolean,
 ): NextStep[] => {
   const listNames = (kind: Loss['kind']): string[] => losses.find((loss) => loss.kind === kind)?.names ?? [];
@@ -64,9 +66,9 @@ const listExportSteps = (
       `(umask 077 && ${sh`skep --cluster ${cluster}`} service inspect ${toWords(listNames('SERVICE'))} > services.json)`,
     ),
     ...stepIf(
-      listNames('SECRET').length + listNames('CONFIG').length,
-      'If you have no other copy of a secret or config, read it on a host where a task that uses it still runs',
-      'docker exec CONTAINER cat /run/secrets/NAME',
+      files.length,
+      `If you have no other copy of a secret or config, read it on a host where a task that uses it still runs: ${files.map(({ name, service, path }) => `${name} is ${path} in ${service}`).join(', ')}`,
+      'docker exec CONTAINER cat PATH',
     ),
   ];
 };
@@ -119,7 +121,9 @@ const listRebuildSteps = (
     .sort();
   const [first = 'HOST', ...others] = members;
   const skep = sh`skep --cluster ${newName}`;
-  const text = 'Let the remaining hosts leave the old swarm. This stops all tasks; volumes stay';
+  const text =
+    'Save this advice and the exports first: neither is available afterwards. Then let the remaining hosts leave the old swarm. This stops all tasks; volumes stay';
+  const isLost = (kind: Loss['kind']): boolean => losses.some((loss) => loss.kind === kind);
   return [
     // A cluster that was never adopted is read-only, and adopting it needs a manager.
     ...(adoptedAt === null || members.length === 0
@@ -136,16 +140,33 @@ const listRebuildSteps = (
       'Join the other hosts. Promote two of them, so that this does not happen again',
       `${skep} swarm join ${others.map((host) => sh`--host ${host}`).join(' ')}`,
     ),
+    ...stepIf(isLost('SECRET'), 'Create each secret again', `${skep} secret create NAME FILE`),
     ...stepIf(
-      losses.some(({ kind }) => kind !== 'LOCAL_DATA'),
-      'Create again what cannot be restored, and save the credentials of private registries again',
-      losses.some(({ kind }) => kind === 'SECRET') ? `${skep} secret create NAME FILE` : undefined,
+      isLost('CONFIG'),
+      'Create each config that the export lacks',
+      `${skep} config create NAME FILE`,
+    ),
+    ...stepIf(
+      isLost('NETWORK'),
+      'Create each network that belongs to no stack',
+      `${skep} network create NAME`,
+    ),
+    ...stepIf(
+      isLost('NODE_LABEL'),
+      'Set the node labels again',
+      `${skep} node update --label-add KEY=VALUE NODE`,
+    ),
+    ...stepIf(
+      stacks.length > 0 || isLost('SERVICE'),
+      'If you use private registries, save their credentials again',
+      `${skep} registry add --username USER REGISTRY`,
     ),
     ...stepIf(
       stacks.length,
       'Deploy the stacks. First tie each service with a local volume to the node that has its data',
       forEachStack(stacks, `${skep} stack deploy -c "$stack/stack.yml" "$stack"`),
     ),
+    ...stepIf(isLost('SERVICE'), 'Create the other services again. Their specs are in services.json'),
   ];
 };
 
@@ -172,9 +193,10 @@ export const planRecovery = async (
   const services = known?.services(cluster.id) ?? [];
   const stacks = await listExportableStacks(deps, cluster.id, services, !isLost);
   const losses = await listLosses(deps, cluster, services, { hasManager: !isLost, withConfigs });
+  const files = await listMountedFiles(deps, cluster.id, services, losses);
   return {
     observedAt: known?.readAt(cluster.id).services ?? null,
-    exportSteps: listExportSteps(cluster.name, stacks, losses, withConfigs),
+    exportSteps: listExportSteps(cluster.name, stacks, losses, files, withConfigs),
     restoreSteps: isLost ? listRestoreSteps(cluster, managers) : [],
     rebuildSteps: listRebuildSteps(deps, cluster, stacks, losses),
     losses,

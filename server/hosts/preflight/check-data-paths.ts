@@ -27,6 +27,8 @@ export type DataPathLink = {
   requiredMtu: number | null;
   /** False if the caller chose another port or address than the swarm uses. The result is then not stored. */
   isInUse: boolean;
+  /** One of the two is down or cut off altogether, so lost packets say nothing about this port. */
+  isCutOff: boolean;
 };
 
 export type CheckedDataPath = DataPathLink & { result: DataPathResult };
@@ -92,7 +94,10 @@ const storeResults = (
   { dataPathFaults, clock }: DataPathDeps,
   checked: readonly CheckedDataPath[],
 ): Promise<void> => {
-  const inUse = checked.filter(({ isInUse }) => isInUse);
+  // The outage is a problem of its own, and a stored fault would outlive it.
+  const inUse = checked.filter(
+    ({ isInUse, isCutOff, result }) => isInUse && !(isCutOff && result.state === 'BLOCKED'),
+  );
   const results = new Map(
     inUse.map(({ from, to, result }) => [toDirectionKey({ from: from.host.id, to: to.host.id }), result]),
   );

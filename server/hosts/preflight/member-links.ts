@@ -1,9 +1,10 @@
 // Selects the links of a preflight that are data paths of a running swarm, which need their own test.
 import { getHostClusterId, type Host } from '../host.ts';
+import { isBlocked } from './blocked-ports.ts';
 import type { DataPathLink } from './check-data-paths.ts';
 import type { DataPathFaults } from './data-path-faults.ts';
 import { defaultDataPathPort } from './pairs.ts';
-import type { ProbeLink } from './probe-ports.ts';
+import type { ProbedLink, ProbeLink } from './probe-ports.ts';
 import type { ReadyHost } from './readiness.ts';
 
 /** `swarmDataPath` is the address that the swarm uses, whichever one the caller chose. */
@@ -19,6 +20,8 @@ export type MemberLinkDeps = {
   dataPathPortOf: (clusterId: string) => number | null;
   /** Returns the size of the largest packets that the cluster's overlay networks send, or null if it is unknown. */
   overlayMtuOf: (clusterId: string) => Promise<number | null>;
+  /** Whether the managers report the host's node as down. */
+  isNodeDown: (host: Host) => boolean;
   dataPathFaults: DataPathFaults;
 };
 
@@ -45,8 +48,15 @@ export const listMissingFaultLinks = (
   });
 };
 
+/** Lists the ends whose tested TCP links are all blocked. The managers need some seconds to report them as down. */
+const listIsolatedEnds = (links: readonly ProbedLink[]): Set<number> => {
+  const tested = links.filter(({ protocol, result }) => protocol === 'tcp' && result !== 'UNTESTABLE');
+  const connected = new Set(tested.filter((link) => !isBlocked(link)).flatMap(({ from, to }) => [from, to]));
+  return new Set(tested.flatMap(({ from, to }) => [from, to]).filter((index) => !connected.has(index)));
+};
+
 /** @param hosts in the order of `ends`. */
-export const selectMemberLinks = async <Link extends ProbeLink>(
+export const selectMemberLinks = async <Link extends ProbedLink>(
   deps: MemberLinkDeps,
   ends: readonly LinkEnd[],
   hosts: readonly ReadyHost[],
@@ -54,6 +64,7 @@ export const selectMemberLinks = async <Link extends ProbeLink>(
 ): Promise<Map<Link, DataPathLink>> => {
   const requiredMtus = new Map<string, Promise<number | null>>();
   const selected = new Map<Link, DataPathLink>();
+  const isolated = listIsolatedEnds(links);
   const toMember = (index: number) => {
     const [end, ready] = [ends[index], hosts[index]];
     if (!end || !ready?.dataPathAddress) return null;
@@ -75,7 +86,9 @@ export const selectMemberLinks = async <Link extends ProbeLink>(
     const requiredMtu = await reading;
     const isSwarmPort = link.port === (deps.dataPathPortOf(clusterId) ?? defaultDataPathPort);
     const isInUse = isSwarmPort && from.isInUse && to.isInUse;
-    selected.set(link, { clusterId, from, to, port: link.port, requiredMtu, isInUse });
+    const isCutOff =
+      isolated.has(link.from) || isolated.has(link.to) || [from.host, to.host].some(deps.isNodeDown);
+    selected.set(link, { clusterId, from, to, port: link.port, requiredMtu, isInUse, isCutOff });
   }
   return selected;
 };

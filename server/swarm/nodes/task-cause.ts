@@ -321,7 +321,7 @@ const explainWaitingTask = (
       ]);
     case 'STARTING':
       return toCause([
-        'waits for its first successful health check',
+        'waits for its container to start, or for its first successful health check',
         nextStep('Read its last log lines', sh`skep service logs --tail 50 ${service}`),
       ]);
     default:

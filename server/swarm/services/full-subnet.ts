@@ -133,18 +133,34 @@ export const describeAddressUsers = ({ ingress }: Network): string =>
     ? 'each node, each service with a published port and each of its tasks needs one'
     : 'each task, each service and each node with such a task needs one';
 
-/** Explains why a task of the service gets no address. Returns null if none of its networks is known to be full. */
+/** Standalone containers are not counted, so an attachable network can be full although it seems to have room. */
+const suspectAttachableNetwork = (used: readonly AddressUsage[]): Cause | null => {
+  const suspects = used.filter(({ network }) => network.attachable);
+  const [first] = suspects;
+  if (!first) return null;
+  const summary = `the network ${suspects.map(({ network }) => network.name).join(' or ')} may be full`;
+  return {
+    summary,
+    text: `${summary}: ${formatSubnets(first.network)} has room for ${first.capacity}, and standalone containers take addresses too`,
+    next: nextStep(
+      'Remove some of them, or move the service to a network with a larger subnet. List them on each node',
+      sh`docker ps --filter ${`network=${first.network.name}`}`,
+    ),
+  };
+};
+
+/** Explains why a task of the service gets no address. Returns null if none of its networks can be named. */
 export const explainFullSubnet = (
   usages: readonly AddressUsage[],
   cluster: Cluster,
   serviceId: string,
   isNameVisible: boolean,
 ): Cause | null => {
-  const [usage] = usages
-    .filter(({ needed, capacity }) => needed >= capacity)
+  const used = usages
     .filter(({ services }) => services.some(({ service }) => service.id === serviceId))
     .sort((a, b) => b.needed - b.capacity - (a.needed - a.capacity));
-  if (!usage) return null;
+  const usage = used.find(({ needed, capacity }) => needed >= capacity);
+  if (!usage) return suspectAttachableNetwork(used);
   const { network, capacity, services } = usage;
   const summary = `${describeNetwork(network)} has no free IP address`;
   const names = services.map(({ service }) => service.name);

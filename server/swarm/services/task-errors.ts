@@ -40,7 +40,8 @@ const describeWait = (
   { state }: Task,
   describeFullSubnet: DescribeFullSubnet,
 ): string | null => {
-  if (state === 'STARTING') return 'waits for its first successful health check';
+  if (state === 'STARTING')
+    return 'waits for its container to start, or for its first successful health check';
   if (state !== 'NEW') return null;
   const fullSubnet = describeFullSubnet();
   return fullSubnet === null

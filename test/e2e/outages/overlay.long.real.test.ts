@@ -140,6 +140,20 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
     expect(changes).toEqual(['ADDED', 'REMOVED']);
   });
 
+  it('a check of a node that is cut off leaves no problem behind', async () => {
+    const reopen = await drop(
+      w2,
+      ...[m1, w1].flatMap(({ address }) => [`INPUT -s ${address}`, `OUTPUT -d ${address}`]),
+    );
+    expect((await preflight(w2.hostname)).code).toBe(7);
+    const { nextStep } = await problems.waitFor('NODE_DOWN', 60_000);
+    expect((await problems.runStep(nextStep)).out).toContain('4789/udp');
+    expect(await problems.find('DATA_PATH_BLOCKED')).toBeFalsy();
+    await reopen();
+    await problems.waitForNone(120_000);
+    await until(() => pingFromTask(w1, w2, 56), 'tasks reach each other again', 120_000);
+  }, 400_000);
+
   it('an inconclusive check prints a manual test that works', async () => {
     const { code, out } = await skep(`preflight ${w2.hostname} --data-path-addr ${w2.hostname}=10.88.0.77`);
     expect(code).toBe(7);

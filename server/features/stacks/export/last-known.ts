@@ -10,8 +10,8 @@ import type { LastKnown } from '../../../swarm/last-known/last-known.ts';
 import type { SecretOrConfig } from '../../../swarm/secrets/secret-or-config.ts';
 import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { VersionStore } from '../../../swarm/versions/store.ts';
-import { emptyContent, type VersionContent } from '../../../swarm/versions/version.ts';
 import { type DeployedService, getStackLabel, parseDeployedService } from '../stack-state.ts';
+import { readNewestContent } from './newest-content.ts';
 import {
   type ExportLimitation,
   listUsedIds,
@@ -38,20 +38,6 @@ export const readLastKnownServices = async (
     );
   const ids = members.map(({ id }) => id);
   return (await lastKnown.readEngineServices(clusterId, ids)).map(parseDeployedService);
-};
-
-/** Each version carries over the config contents and network options that the one before had. */
-export const readNewestContent = async (
-  versions: VersionStore,
-  clusterId: string,
-  name: string,
-): Promise<VersionContent> => {
-  const [newest] = await versions.list({ clusterId, kind: 'STACK', name });
-  if (!newest) return emptyContent;
-  return versions.readContent(newest).catch((error: unknown) => {
-    if (error instanceof Failure) return emptyContent;
-    throw error;
-  });
 };
 
 export const readLastKnownStack = async (
@@ -82,5 +68,5 @@ export const readLastKnownStack = async (
     return [];
   });
   const cluster = requireCluster(clusters, clusterId);
-  return { ...toRunningStack(cluster, { name, services, networks, configs }), limitations };
+  return { ...toRunningStack(cluster, { name, services, networks, configs, stored }), limitations };
 };

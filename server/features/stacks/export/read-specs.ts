@@ -1,5 +1,6 @@
 // Reads the running services of a stack, and its networks and configs, in the form that the export converts.
 import type { Network } from '../../../../protocol/results/networks.ts';
+import { getListAt } from '../../../../shared/json.ts';
 import { subnetContains } from '../../../platform/subnet.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
@@ -9,9 +10,12 @@ import {
   rotationLabel,
   type SecretOrConfig,
 } from '../../../swarm/secrets/secret-or-config.ts';
+import type { VersionStore } from '../../../swarm/versions/store.ts';
+import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { getReferencedIds } from '../references.ts';
 import { createNetworkNameResolver, type DeployedService, getStackLabel } from '../stack-state.ts';
 import type { ExportedConfig, ExportedNetwork } from './declarations.ts';
+import { readNewestContent } from './newest-content.ts';
 import type { StackSpecs } from './to-stack-file.ts';
 
 /** Something of the running stack that the file does not reproduce. `fields` are Docker's. */
@@ -29,14 +33,28 @@ export type RunningStack = {
 
 type AddressPool = { defaultAddrPool: readonly string[]; subnetSize: number };
 
-/** Docker does not tell whether it chose a subnet itself. One that it could have chosen is taken as its choice. */
 const isFromPool = (subnet: string, { defaultAddrPool, subnetSize }: AddressPool): boolean =>
   subnet.endsWith(`/${subnetSize || 24}`) &&
   (defaultAddrPool.length > 0 ? defaultAddrPool : ['10.0.0.0/8']).some((pool) =>
     subnetContains(pool, subnet),
   );
 
-const toNetworkSpec = (network: Network, pool: AddressPool): ExportedNetwork['spec'] => ({
+/**
+ * Docker does not tell whether it chose a subnet itself. One that it could have chosen is taken as its choice,
+ * unless the stack's newest version declares it.
+ */
+const listOwnSubnets = ({ name, subnets }: Network, pool: AddressPool, stored: VersionContent): string[] => {
+  const spec = stored.networks.find((network) => network.name === name)?.spec ?? {};
+  const declared = getListAt(spec, 'IPAM.Config').flatMap(({ Subnet }) =>
+    typeof Subnet === 'string' ? Subnet : [],
+  );
+  // The network may have been observed before the managers allocated it.
+  if (subnets.length === 0) return declared;
+  const current = subnets.map(({ subnet }) => subnet);
+  return current.some((subnet) => declared.includes(subnet) || !isFromPool(subnet, pool)) ? current : [];
+};
+
+const toNetworkSpec = (network: Network, subnets: readonly string[]): ExportedNetwork['spec'] => ({
   Driver: network.driver,
   Options: network.driverOptions ?? (network.encrypted ? { encrypted: '' } : {}),
   Attachable: network.attachable,
@@ -44,9 +62,7 @@ const toNetworkSpec = (network: Network, pool: AddressPool): ExportedNetwork['sp
   Labels: network.labels,
   IPAM: {
     Driver: network.ipamDriver,
-    Config: network.subnets.every(({ subnet }) => isFromPool(subnet, pool))
-      ? []
-      : network.subnets.map(({ subnet }) => ({ Subnet: subnet })),
+    Config: subnets.map((subnet) => ({ Subnet: subnet })),
   },
 });
 
@@ -88,7 +104,14 @@ export const toRunningStack = (
     services,
     networks,
     configs,
-  }: { name: string; services: DeployedService[]; networks: Network[]; configs: ExportedConfig[] },
+    stored,
+  }: {
+    name: string;
+    services: DeployedService[];
+    networks: Network[];
+    configs: ExportedConfig[];
+    stored: VersionContent;
+  },
 ): RunningStack => {
   const usedIds = listUsedIds(services);
   const pool = swarm ?? { defaultAddrPool: [], subnetSize: 0 };
@@ -98,7 +121,11 @@ export const toRunningStack = (
   const getNetworkName = createNetworkNameResolver({ networks, services });
   const exportedNetworks = [...usedIds].map((id): ExportedNetwork => {
     const own = ownNetworks.find((network) => network.name === getNetworkName(id));
-    return { id, name: getNetworkName(id), spec: own ? toNetworkSpec(own, pool) : null };
+    return {
+      id,
+      name: getNetworkName(id),
+      spec: own ? toNetworkSpec(own, listOwnSubnets(own, pool, stored)) : null,
+    };
   });
   const specs = {
     name,
@@ -111,13 +138,20 @@ export const toRunningStack = (
 
 /** @throws Failure as `queryManager` does. */
 export const readRunningStack = async (
-  deps: ManagerDeps,
+  deps: ManagerDeps & { versions: VersionStore },
   clusterId: string,
   { name, services, withConfigs }: { name: string; services: DeployedService[]; withConfigs: boolean },
 ): Promise<RunningStack> => {
-  const [{ networks }, configs] = await Promise.all([
+  const [{ networks }, configs, stored] = await Promise.all([
     queryManager(deps, clusterId, { kind: 'ReadNetworks', withoutServices: true, withOptions: true }),
     withConfigs ? readOwnConfigs(deps, clusterId, name, listUsedIds(services)) : [],
+    readNewestContent(deps.versions, clusterId, name),
   ]);
-  return toRunningStack(requireCluster(deps.clusters, clusterId), { name, services, networks, configs });
+  return toRunningStack(requireCluster(deps.clusters, clusterId), {
+    name,
+    services,
+    networks,
+    configs,
+    stored,
+  });
 };

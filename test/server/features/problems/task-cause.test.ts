@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { getTaskCause } from '../../../../server/swarm/nodes/task-cause.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
+import { explainFullSubnet } from '../../../../server/swarm/services/full-subnet.ts';
 
 const oci28 =
   'starting container failed: failed to create task for container: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ';
@@ -95,6 +96,7 @@ it.each([
 
 it('reports where an assigned task waits, and nothing for one that runs or exited successfully', () => {
   expect(getTaskCause(ended(null, 'PREPARING'), about)?.text).toContain('being prepared on w-1');
+  expect(getTaskCause(ended(null, 'STARTING'), about)?.text).toContain('waits for its container to start');
   const waiting = (more: object) =>
     getTaskCause(ended(null, 'NEW'), { ...about, endpoints: { ...endpoints, ...more } })?.text;
   expect(waiting({ networks: [{}], ports: [{}] })).toContain('an IP address');
@@ -122,4 +124,21 @@ it('reports where an assigned task waits, and nothing for one that runs or exite
       },
     },
   });
+});
+
+it('names an attachable network that standalone containers may have filled', () => {
+  const explain = (attachable: boolean) => {
+    const network = { name: 'small', attachable, subnets: [{ subnet: '10.9.0.0/29', ipRange: null }] };
+    const usage = { network, capacity: 5, needed: 2, services: [{ service: { id: 'web' } }] };
+    return getTaskCause(ended(null, 'NEW'), {
+      ...about,
+      endpoints: { networks: ['small'], ports: [] },
+      explainFullSubnet: () => explainFullSubnet([usage as never], {} as never, 'web', true),
+    });
+  };
+  expect(explain(true)).toMatchObject({
+    text: 'the network small may be full: 10.9.0.0/29 has room for 5, and standalone containers take addresses too',
+    next: { command: 'docker ps --filter network=small' },
+  });
+  expect(explain(false)?.text).toContain('one of its networks may be full');
 });

@@ -157,7 +157,9 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
     const containers = await listContainers();
     const index = containers.findIndex(Boolean);
     const [container = ''] = at(containers, index).split('\n');
-    const readSecret = findCommand('docker exec').replace('CONTAINER', container).replace('NAME', 'token');
+    const readSecret = findCommand('docker exec')
+      .replace('CONTAINER', container)
+      .replace('PATH', /shop_token is (\S+) in shop_web/.exec(output)?.[1] ?? '');
     shell.save('rescued', (await at(workers, index).exec?.(['sh', '-c', readSecret])) ?? '');
 
     for (const text of ['cluster dissolve', 'swarm init', 'swarm join']) await paste(findCommand(text));

@@ -49,6 +49,8 @@ describe('all managers are lost, on simulated engines', () => {
     expect(await system.graphql('{ cluster(id: "test") { recoveryPlan { observedAt } } }')).toEqual({
       cluster: { recoveryPlan: null },
     });
+    // Docker could have chosen this subnet itself.
+    expect(await pasteOrFail(shell, 'skep stack export shop')).toContain('subnet: 10.201.0.0/24');
     await agent.stop();
     await restartServer();
     await waitForProblem(system, 'CLUSTER_UNREACHABLE');
@@ -102,6 +104,10 @@ describe('all managers are lost, on simulated engines', () => {
     const usePlainKey = await useOperatorKey(system, []);
     const plain = await readAdvice(shell, `${usePlainKey} skep cluster advice`);
     expect(plain.output).toMatch(/Contents of configs.*: shop_settings$/m);
+    expect(plain.output).toContain(
+      'shop_token is /run/secrets/token in shop_web, shop_settings is /settings in shop_web',
+    );
+    expect(plain.findCommand('config create')).toBe('skep --cluster test-2 config create NAME FILE');
     const script = `${usePlainKey} mkdir plain; cd plain; ${plain.findCommand('stack export')}; cat shop/stack.yml`;
     expect(await pasteOrFail(shell, script)).toContain(`PASSWORD: ${envValue}`);
 
@@ -117,6 +123,8 @@ describe('all managers are lost, on simulated engines', () => {
     );
     expect(files).toContain(`PASSWORD: ${envValue}`);
     expect(files).toContain(configContent);
+    expect(files).toContain('subnet: 10.201.0.0/24');
+    expect(output).not.toContain('config create');
     expect(files.match(/Warning: .*/g)).toEqual([expect.stringContaining('last known state')]);
   });
 
@@ -151,5 +159,11 @@ describe('all managers are lost, on simulated engines', () => {
       async () => (await queryDatabase(system.dir, 'SELECT * FROM "LastKnownObject"')).length === 1,
       'removed',
     );
+  });
+
+  it('does not call the quorum of a dissolved cluster fine', async () => {
+    await pasteOrFail(shell, 'skep cluster dissolve test --confirm test');
+    const { output } = await readAdvice(shell, 'skep cluster advice test');
+    expect(output).toContain('Cluster test was dissolved');
   });
 });

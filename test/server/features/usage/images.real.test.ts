@@ -80,7 +80,10 @@ describe(`pulled images on ${enginesLabel}${missing === null ? '' : ` (${missing
     const { ApiVersion } = await engine.get('/version');
     const knowsSharedSizes = ApiVersion !== '1.41' && (await engine.get('/info')).Driver !== 'overlayfs';
     expect(preview.err).toContain(knowsSharedSizes ? 'frees about' : 'frees at most');
-    expect(await skep(`host prune ${host.hostname} --force`)).toMatchObject({ code: 0, err: '' });
+    expect(await skep(`host prune ${host.hostname} --force`)).toMatchObject({
+      code: 0,
+      err: expect.stringMatching(/^\S+: removed [^\n]+\n$/),
+    });
     const left = JSON.stringify(await engine.get('/images/json'));
     expect(digests.map((digest) => left.includes(digest))).toEqual([false, true, true]);
   });

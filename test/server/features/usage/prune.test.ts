@@ -98,6 +98,8 @@ describe('host prune, on simulated engines', () => {
   it('with --all removes unused images with a tag too, but those of services and of Skep stay', async () => {
     expect(await skep(`host prune ${at(system.members, 1).host.hostname} --all --force`)).toMatchObject({
       code: 0,
+      out: `${at(system.members, 1).host.hostname}\n`,
+      err: expect.stringMatching(/^\S+: removed \d+ images? \(images and cache: about [^\n]+\)\n$/),
     });
     expect(await names(1)).toEqual(
       expect.arrayContaining([`registry.example/shop@${digest}`, 'skep-agent:latest']),

@@ -103,7 +103,7 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
     expect(preview.err).toContain('1 stopped container: left');
     expect(preview.err).toContain('Unused volumes stay: data');
     const done = await skep(`host prune ${host.hostname} --all --volumes old-data --force`);
-    expect(done).toMatchObject({ code: 0, err: '' });
+    expect(done).toMatchObject({ code: 0, err: expect.stringMatching(/^\S+: removed [^\n]+\n$/) });
     expect((await names()).toSorted()).toEqual(['bb:1', 'kept:1']);
     const { Volumes } = await callDocker<{ Volumes: { Name: string }[] }>(host, 'GET', '/volumes');
     expect(Volumes.map(({ Name }) => Name)).toEqual(['data']);

@@ -2,14 +2,21 @@
 // which hosts are paired.
 import { describe, expect, it } from 'vitest';
 import type { HostReport } from '../../../../protocol/report.ts';
+import { detectDataPathProblems } from '../../../../server/features/problems/detect-network-paths.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import { checkBlockedPorts } from '../../../../server/hosts/preflight/blocked-ports.ts';
+import {
+  createCheckDataPaths,
+  type DataPathDeps,
+} from '../../../../server/hosts/preflight/check-data-paths.ts';
 import {
   checkHostnames,
   checkHosts,
   resolveHostAddresses,
 } from '../../../../server/hosts/preflight/check-hosts.ts';
+import type { DataPathFault } from '../../../../server/hosts/preflight/data-path-faults.ts';
 import { hasEngineFault, isEngineTooOld } from '../../../../server/hosts/preflight/engine-faults.ts';
+import { selectMemberLinks } from '../../../../server/hosts/preflight/member-links.ts';
 import { planProbeLinks } from '../../../../server/hosts/preflight/pairs.ts';
 import type { ProbedLink, ProbeEnd } from '../../../../server/hosts/preflight/probe-ports.ts';
 import type { ReadyHost } from '../../../../server/hosts/preflight/readiness.ts';
@@ -285,5 +292,63 @@ describe('pairs', () => {
       expect(new Set(others).size).toBeGreaterThanOrEqual(11);
       expect(others).toContain(0);
     }
+  });
+});
+
+describe('a data path on which all packets to and from w2 are lost', () => {
+  const names = ['m1', 'w1', 'w2'];
+  const hosts = names.map((name) => ({
+    id: name,
+    name,
+    revokedAt: null,
+    membership: { clusterId: 'c', nodeId: name },
+    report: { allow: ['CountDatagrams', 'SendDatagrams'], swarm: { localState: 'ACTIVE', clusterId: 'c' } },
+  })) as unknown as Host[];
+  const directions = [0, 1].flatMap((other) => [
+    { from: 2, to: other },
+    { from: other, to: 2 },
+  ]);
+  const listStoredFaults = async (managerPort: 'OPEN' | 'FILTERED', isDown: boolean) => {
+    const stored: DataPathFault[] = [];
+    const deps = {
+      clock: { now: () => new Date(0) },
+      commands: { read: async () => ({ count: 0, atMs: 0, error: 'EPERM' }) },
+      dataPathFaults: { update: async (_: unknown, found: DataPathFault[]) => void stored.push(...found) },
+    } as unknown as DataPathDeps;
+    const links = await selectMemberLinks(
+      {
+        ...deps,
+        dataPathPortOf: () => 4_789,
+        overlayMtuOf: async () => 1_500,
+        isNodeDown: ({ name }) => isDown && name === 'w2',
+      },
+      hosts.map((host) => ({ host, isNamed: true, swarmDataPath: '10.0.0.1', isDataPathGuessed: false })),
+      hosts.map(() => ({ dataPathAddress: '10.0.0.1', mtu: 1_500 }) as ReadyHost),
+      [
+        { from: 1, to: 0, port: 2_377, protocol: 'tcp', result: 'OPEN' },
+        { from: 2, to: 0, port: 2_377, protocol: 'tcp', result: managerPort },
+        ...directions.flatMap((direction) => [
+          { ...direction, port: 7_946, protocol: 'tcp', result: 'FILTERED' },
+          { ...direction, port: 4_789, protocol: 'udp', result: 'UNTESTABLE', isData: true },
+        ]),
+      ] as ProbedLink[],
+    );
+    const { signal } = new AbortController();
+    const checked = await createCheckDataPaths(deps)([...links.values()], { signal, cancel: signal });
+    expect(checked.map(({ result }) => result.state)).toEqual(Array(4).fill('BLOCKED'));
+    return stored;
+  };
+
+  it('is not stored as a fault while w2 is down or cut off', async () => {
+    expect(await listStoredFaults('OPEN', true)).toEqual([]);
+    expect(await listStoredFaults('FILTERED', false)).toEqual([]);
+  });
+
+  it('is a problem otherwise, whose step names w2', async () => {
+    const faults = await listStoredFaults('OPEN', false);
+    const find = (id: string) => hosts.find((host) => host.id === id) ?? null;
+    expect(detectDataPathProblems({ id: 'c', name: 'prod' } as never, faults, { find })).toMatchObject([
+      { kind: 'DATA_PATH_BLOCKED', next: { command: 'skep preflight --cluster prod w2' } },
+    ]);
   });
 });
