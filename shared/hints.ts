@@ -16,6 +16,7 @@ export const hints = {
     api: 'name the cluster, or use the full id',
     cli: 'Choose one with --cluster NAME, or use the full id',
   },
+  nameOwnClusters: { api: 'name those in input.clusters', cli: 'Name them with --for-cluster CLUSTER' },
   giveUnlockKey: {
     api: 'give unlockKey, from where you saved it',
     cli: 'give it with --unlock-key-file, from where you saved it',

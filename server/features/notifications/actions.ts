@@ -6,8 +6,11 @@ import type { Requester } from '../../audit/actor.ts';
 import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
+import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
 import {
   checkClusters,
   checkCount,
@@ -33,7 +36,7 @@ import {
   urlSchema,
 } from './input.ts';
 
-export type ChannelDeps = WebhookDeps & { consoleUrl: () => string };
+export type ChannelDeps = WebhookDeps & { consoleUrl: () => string; state: Pick<SwarmState, 'services'> };
 
 /** `secret` signs the messages of a JSON channel. */
 export type CreatedChannel = { id: string; secret: string | null };
@@ -59,6 +62,24 @@ const getUrlRules = ({ linkLocalAllowed, scopeOf }: ChannelDeps, requester: Requ
   linkLocalAllowed,
   isLimited: scopeOf(requester) !== null,
 });
+
+/** A mistyped name would silence the channel. It is no error, because the stack may be deployed later. */
+const warnOfUnknownStacks = (
+  { clusters, state }: ChannelDeps,
+  stacks: readonly string[] | null,
+  clusterIds: readonly string[] | null,
+): Warning[] => {
+  if (stacks === null) return [];
+  const ids = clusterIds ?? clusters.list().map(({ id }) => id);
+  const known = new Set(ids.flatMap((id) => state.services(id).map(getStackName)));
+  return stacks
+    .filter((stack) => !known.has(stack))
+    .map((stack) => ({
+      code: 'STACK_UNKNOWN',
+      message: `no stack ${stack} is known, so nothing is sent for it until one is deployed; check the name`,
+      target: null,
+    }));
+};
 
 export const createChannelAction = (deps: ChannelDeps) =>
   defineAction({
@@ -99,9 +120,11 @@ export const createChannelAction = (deps: ChannelDeps) =>
         locks: [nameLock],
       };
     },
-    validate: async ({ name, id }) => {
+    validate: async ({ name, id, clusters, sealed }) => {
       checkCount(deps);
       checkName(deps, name, id);
+      const { channel }: { channel: ChannelSettings } = JSON.parse(unseal(deps, sealed, id));
+      return { warnings: warnOfUnknownStacks(deps, channel.stacks, clusters) };
     },
     execute: (run, { sealed, ...plan }) =>
       runSingleTarget<CreatedChannel>(run, async () => {
@@ -201,7 +224,10 @@ export const updateChannelAction = (deps: ChannelDeps) => {
     validate: async ({ id, sealed }) => {
       const update = readUpdate(sealed, id);
       checkName(deps, update.name, id);
-      applyUpdate(findChannel(deps, id, null), update);
+      const current = findChannel(deps, id, null);
+      applyUpdate(current, update);
+      const clusters = update.allClusters ? null : (update.clusters ?? current.clusters);
+      return { warnings: warnOfUnknownStacks(deps, update.stacks, clusters) };
     },
     execute: (run, { id, host, hostBefore, sealed }) =>
       run.forEachTarget(async () => {

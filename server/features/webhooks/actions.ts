@@ -77,7 +77,7 @@ export const checkClusters = (
 ): void => {
   const scope = scopeOf(requester);
   if (clusterIds === null && scope !== null)
-    throw new Failure('FORBIDDEN', 'your key is limited to some clusters', 'name those in input.clusters');
+    throw new Failure('FORBIDDEN', 'your key is limited to some clusters', hints.nameOwnClusters.api);
   const missing = clusterIds?.find((id) => !clusters.find(id) || (scope !== null && !scope.includes(id)));
   if (missing !== undefined) throw new Failure('NOT_FOUND', `no cluster ${missing}`, hints.listClusters.api);
 };

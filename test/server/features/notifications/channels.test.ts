@@ -324,3 +324,10 @@ it.skipIf(postgresLacks('a database file'))(
       expect(texts.includes(secret), secret).toBe(false);
   },
 );
+
+it('warns of a stack that it does not know', async () => {
+  const input = { name: 'typo', type: 'JSON', url: json.url, stacks: ['shpo'], dryRun: true };
+  expect((await perform('createNotificationChannel', input)).warnings).toMatchObject([
+    { code: 'STACK_UNKNOWN', message: expect.stringContaining('no stack shpo') },
+  ]);
+});
