@@ -140,20 +140,6 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
     expect(changes).toEqual(['ADDED', 'REMOVED']);
   });
 
-  it('a check of a node that is cut off leaves no problem behind', async () => {
-    const reopen = await drop(
-      w2,
-      ...[m1, w1].flatMap(({ address }) => [`INPUT -s ${address}`, `OUTPUT -d ${address}`]),
-    );
-    expect((await preflight(w2.hostname)).code).toBe(7);
-    const { nextStep } = await problems.waitFor('NODE_DOWN', 60_000);
-    expect((await problems.runStep(nextStep)).out).toContain('4789/udp');
-    expect(await problems.find('DATA_PATH_BLOCKED')).toBeFalsy();
-    await reopen();
-    await problems.waitForNone(120_000);
-    await until(() => pingFromTask(w1, w2, 56), 'tasks reach each other again', 120_000);
-  }, 400_000);
-
   it('an inconclusive check prints a manual test that works', async () => {
     const { code, out } = await skep(`preflight ${w2.hostname} --data-path-addr ${w2.hostname}=10.88.0.77`);
     expect(code).toBe(7);
@@ -181,7 +167,8 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
     ]);
     const { nextStep } = await problems.waitFor('DATA_PATH_BLOCKED');
     await reopen();
-    expect(await problems.runStep(nextStep)).toMatchObject({ code: 0 });
+    const step = await problems.runStep(nextStep);
+    expect(step.code, step.out + step.err).toBe(0);
     await problems.waitForNone();
   });
 
@@ -283,4 +270,18 @@ describe.skipIf(getSystemdSkipReason() !== null)('a broken overlay network, on r
     );
     expect(changes.map(({ change }) => change)).toEqual(['ADDED', 'REMOVED']);
   }, 600_000);
+
+  it('a check of a node that is cut off leaves no problem behind', async () => {
+    const reopen = await drop(
+      w2,
+      ...[m1, w1].flatMap(({ address }) => [`INPUT -s ${address}`, `OUTPUT -d ${address}`]),
+    );
+    expect((await preflight(w2.hostname)).code).toBe(7);
+    const { nextStep } = await problems.waitFor('NODE_DOWN', 60_000);
+    expect((await problems.runStep(nextStep)).out).toContain('4789/udp');
+    expect(await problems.find('DATA_PATH_BLOCKED')).toBeFalsy();
+    await reopen();
+    await problems.waitForNone(120_000);
+    await until(() => pingFromTask(w1, w2, 56), 'tasks reach each other again', 120_000);
+  }, 400_000);
 });
