@@ -1,4 +1,5 @@
 // docs/api.md, on SIMULATED engines: a key, a query by curl, a mutation, and the three jobs.
+import { parse, print } from 'graphql';
 import { type Client, type ClientOptions, createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
@@ -41,6 +42,7 @@ describe('docs/api.md, on SIMULATED engines', () => {
       snippet('docs/api.md', 'WatchStatus'),
       snippet('docs/api.md', 'WhoChanged'),
     ] as const;
+    expect(print(parse(snippet('README.md', 'WatchStatus')))).toBe(print(parse(jobs[1])));
     const snippets = readSnippets('docs/api.md');
     expect(snippets.slice(0, 3).map(({ text }) => text)).toEqual(jobs);
     for (const text of jobs) expect(text.trim().split('\n').length).toBeLessThanOrEqual(10);
