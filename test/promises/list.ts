@@ -130,7 +130,7 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/server/swarm/nodes/drain.test.ts',
+        test: 'test/server/swarm/nodes/drain.slow.test.ts',
         name: 'ends when the node is empty, not when drain is set, and reports progress',
         broken: {
           file: 'server/swarm/nodes/empty.ts',
@@ -173,7 +173,7 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/server/swarm/nodes/drain.test.ts',
+        test: 'test/server/swarm/nodes/drain.slow.test.ts',
         name: 'executes only one of several concurrent drains',
         broken: {
           file: 'server/swarm/nodes/drain-guards.ts',
@@ -293,7 +293,7 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/server/audit/witness.test.ts',
+        test: 'test/server/audit/witness.slow.test.ts',
         name: 'their heads reveal a log that was rebuilt and signed again with the server’s key',
         broken: {
           file: 'server/audit/compare-heads.ts',
@@ -404,7 +404,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/server/access/cluster-scope.test.ts',
+        test: 'test/server/access/cluster-scope.slow.test.ts',
         name: 'a key for no cluster has no permissions anywhere, but may query its own identity',
         broken: {
           file: 'server/access/principals.ts',
@@ -446,7 +446,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/server/access/oidc.test.ts',
+        test: 'test/server/access/oidc.slow.test.ts',
         name: 'ends immediately when revoked, with its connections, but the user’s other sessions do not',
         broken: {
           file: 'server/access/sessions.ts',
@@ -507,7 +507,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/server/swarm/clusters/split.test.ts',
+        test: 'test/server/swarm/clusters/split.slow.test.ts',
         name: 'finds two when two hosts claim to be the same node',
         broken: {
           file: 'server/swarm/clusters/health/split-brain.ts',

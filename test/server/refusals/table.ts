@@ -735,7 +735,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
 
 /** The codes that other files test, such as quorum.test.ts, operations/ and access/. */
 export const codesTestedElsewhere: Record<string, readonly string[]> = {
-  // stacks/deploy.test.ts; STACK_FILE and CHANGED_BY_OTHERS are warnings.
+  // stacks/deploy.slow.test.ts; STACK_FILE and CHANGED_BY_OTHERS are warnings.
   deployStack: [
     'BAD_USER_INPUT',
     'INVALID_ARGUMENT',
@@ -762,7 +762,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'NOTHING_CHANGED',
     'LOCAL_DATA',
   ],
-  // fleet/apply.test.ts
+  // fleet/apply.slow.test.ts
   applyFleet: ['FORBIDDEN', 'NOT_FOUND', 'FLEET_UNCHANGEABLE', 'NOT_BEGUN', 'NOT_OBSERVED', 'BAD_USER_INPUT'],
   forgetFleet: ['NOT_FOUND'],
   // networks/networks.test.ts
@@ -772,7 +772,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   createConfig: ['NAME_TAKEN'],
   removeSecret: ['IN_USE'],
   removeConfig: ['IN_USE'],
-  // secrets/rotation.test.ts; STILL_USED is a warning.
+  // secrets/rotation.slow.test.ts; STILL_USED is a warning.
   ...Object.fromEntries(
     ['rotateSecret', 'rotateConfig'].map((mutation) => [
       mutation,
@@ -802,7 +802,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'SUBNET_OF_HOSTS',
     'MTU_LOW',
   ],
-  // membership/recover.test.ts
+  // membership/recover.slow.test.ts
   recoverCluster: ['NO_LEADER', 'MAJORITY_RECOVERABLE', 'AUTOLOCK_ON'],
   // nodes/promotion-stuck.slow.test.ts
   promoteNodes: ['PROMOTION_STUCK', 'JOIN_ADDRESS_GONE', 'NO_LEADER'],
@@ -830,17 +830,17 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   updateWebhook: ['NAME_TAKEN', 'FORBIDDEN'],
   testWebhook: ['DELIVERY_FAILED'],
   redeliver: ['WEBHOOK_DISABLED'],
-  // notifications/ and access/cluster-scope.test.ts. The limit of channels is that of webhooks.
+  // notifications/ and access/cluster-scope.slow.test.ts. The limit of channels is that of webhooks.
   createNotificationChannel: ['NAME_TAKEN', 'TOO_MANY', 'NOT_FOUND', 'FORBIDDEN'],
   updateNotificationChannel: ['NAME_TAKEN', 'NOT_FOUND', 'FORBIDDEN'],
   testNotificationChannel: ['DELIVERY_FAILED'],
-  // access/accounts.test.ts
+  // access/accounts.slow.test.ts
   createAccount: ['NAME_TAKEN'],
   // FORBIDDEN: access/keys.test.ts.
   createApiKey: [],
   // Like createEnrolment.
   createSignInLink: [],
-  // clusters/unlock.test.ts; NOT_LOCKED is a warning.
+  // clusters/unlock.slow.test.ts; NOT_LOCKED is a warning.
   unlockHosts: ['UNLOCK_KEY_NEEDED', 'UNLOCK_KEY_INVALID', 'NOT_LOCKED'],
   // clusters/rotate-ca.test.ts
   rotateCA: ['CA_ROTATION_BLOCKED'],
@@ -896,10 +896,10 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'CLOCK_DIFFERENCE',
     'PREVIOUS_NODE',
   ],
-  // nodes/drain.test.ts
+  // nodes/drain.slow.test.ts
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
-  // Those of a graceful drain and of the wait for services: drain/graceful.test.ts, maintenance/workload.test.ts.
+  // Those of a graceful drain and of the wait for services: drain/graceful.slow.test.ts, maintenance/workload.slow.test.ts.
   rollMaintenance: [
     'LOCAL_DATA',
     'REPLACEMENT_FAILED',
