@@ -26,6 +26,12 @@ export const describeOutage = (
   return unreachableManagers > 0 ? `${plural(unreachableManagers, 'manager')} unreachable` : null;
 };
 
+/** The sentence below the heading. It never denies an outage that is not a problem yet. */
+export const describeRest = (cluster: string, hasProblems: boolean, outage: string | null): string => {
+  if (outage === null) return hasProblems ? `No other problems in ${cluster}` : `All is well in ${cluster}`;
+  return hasProblems ? outage : 'The cause is not known yet';
+};
+
 /** Returns text such as `Saturday 03:12`. */
 export const formatCurrentTime = (): string => {
   const now = new Date();

@@ -15,7 +15,7 @@ import { Page, Section } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { ClustersOverview } from './clusters.tsx';
 import { FirstStackBanner, FirstStart } from './first-start.tsx';
-import { describeOutage, formatCurrentTime, formatProblemCounts } from './heading.ts';
+import { describeOutage, describeRest, formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ClusterHealth } from './health.tsx';
 import { ProblemList, ProblemsSection } from './problems.tsx';
 
@@ -38,7 +38,7 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
     <Page
       documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
       title={problemSummary || outage || 'No problems'}
-      text={`${formatCurrentTime()}. ${problemSummary ? `No other problems in ${name}` : outage ? 'The cause is not known yet' : `All is well in ${name}`}.`}
+      text={`${formatCurrentTime()}. ${describeRest(name, problemSummary !== '', outage)}.`}
       actions={<ClusterMenu cluster={cluster} />}
     >
       {state === 'DISCOVERED' && (
