@@ -79,7 +79,6 @@ const text = fc.oneof(
 );
 const byName: Record<string, fc.Arbitrary<unknown>> = {
   address: probed,
-  source: fc.option(probed),
   // One that is ours: a random one may be somebody else's.
   port: fc.constantFrom(ownPort, -1, 0, 65_536, 2 ** 31),
   timeoutMs: fc.integer({ min: -10, max: 100 }),
@@ -151,7 +150,7 @@ const fitting = (shape: $ZodType, name = ''): fc.Arbitrary<unknown> => {
     case 'number':
       return fc.oneof(fc.integer(), fc.constantFrom(0, 1, -1, 2_377));
     case 'string':
-      return text;
+      return name === 'source' ? probed : text;
     default:
       throw new Error(`no values for ${def.type} ${name}`);
   }

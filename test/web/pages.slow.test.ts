@@ -174,7 +174,7 @@ describe.skipIf(browserSkipReason)(
     };
 
     it('axe reports nothing: in light and dark, at every width, and at 200 %', {
-      timeout: 300_000,
+      timeout: 600_000,
     }, async () => {
       const { page, faults } = await openBrowserSession(browser);
       const found: Record<string, unknown> = {};

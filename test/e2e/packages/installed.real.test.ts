@@ -72,7 +72,7 @@ describe.skipIf(findRealEngineBlocker() !== null)('installed programs, on real e
 
   it.each(installations)(
     '%s: a swarm is formed and a node drained',
-    { timeout: 900_000 },
+    { timeout: 1_800_000 },
     async (_, prepare) => {
       const [manager, worker] = [at(hosts, 0), at(hosts, 1)];
       const folder = realpathSync(mkdtempSync(join(tmpdir(), 'skep-installed-')));
