@@ -17,8 +17,10 @@ function* simulateScript(script: string): Generator<{ ms: number; stream: 1 | 2;
   for (const statement of splitStatements(loop ? script.slice(0, loop.index) : script)) {
     yield* runStatement(statement);
   }
-  while (loop && ms < 1e9)
-    for (const statement of splitStatements(loop[1] ?? '')) yield* runStatement(statement);
+  const body = splitStatements(loop?.[1] ?? '');
+  // Searching a silent loop for its next line would block the process for seconds.
+  const isSilent = !body.some((statement) => /^(?:echo|seq)\b/.test(statement));
+  while (!isSilent && ms < 1e9) for (const statement of body) yield* runStatement(statement);
 
   function* runStatement(statement: string): Generator<{ ms: number; stream: 1 | 2; text: string }> {
     const [command = '', ...rest] = statement.split(' ');
