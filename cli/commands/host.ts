@@ -68,7 +68,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       for (const { name, quarantine } of hosts)
         if (quarantine)
           session.err(
-            `Host ${name} is in quarantine: ${quarantine.message}. If this is the right machine, run: skep host release ${name}`,
+            `Host ${name} is in quarantine: ${quarantine.message}. If this is the right machine, run: skep host release ${name}${quarantine.reason === 'ENGINE_CHANGED' ? ', with --engine ID if you reinstalled Docker' : ''}`,
           );
       // Older servers do not support this query.
       const rejected = await session
@@ -188,12 +188,6 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       'Disconnect the agent of a host and refuse it from now on',
       "host revoke cloud04 --reason 'its key was copied'",
     ],
-    [
-      'release',
-      ReleaseHostDocument,
-      'Release a host from quarantine',
-      "host release cloud04 --reason 'a new disk'",
-    ],
   ] as const)
     addSubcommand(
       runtime,
@@ -206,5 +200,24 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
         return runAction(session, document, { id }, options, () => [name]);
       },
     );
+
+  addSubcommand<{ engine?: string }>(
+    runtime,
+    host,
+    'release <host>',
+    {
+      summary: 'Release a host from quarantine',
+      isAction: true,
+      examples: [
+        "host release cloud04 --reason 'the copy is stopped'",
+        "host release cloud04 --engine 7f3c… --reason 'Docker was reinstalled'",
+      ],
+    },
+    (command) => command.option('--engine <id>', 'accept this new engine id, after Docker was reinstalled'),
+    async (session, [ref = ''], { engine, ...options }) => {
+      const { id, name } = await resolveHost(session, ref);
+      return runAction(session, ReleaseHostDocument, { id, engine }, options, () => [name]);
+    },
+  );
   addHostDisk(runtime, host);
 };

@@ -13,6 +13,7 @@ import {
 } from '../support/fake-agent.ts';
 import { startIdleStopwatch } from '../support/idle-time.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
+import { createCliRunner } from '../support/skep.ts';
 import { until } from '../support/until.ts';
 
 let folder: string;
@@ -179,6 +180,20 @@ describe('the same key on two connections', () => {
     expect(await release(key, 'engine-2')).toMatchObject({ state: 'SUCCEEDED' });
     await (await connect(key)).attach({ engineId: 'engine-2' });
     await expect((await connect(key)).attach({ engineId: 'engine-1' })).rejects.toThrow('HOST_QUARANTINED');
+  });
+
+  test('skep host release --engine accepts the new engine', async () => {
+    const key = await enrol();
+    await expect((await connect(key)).attach({ engineId: 'engine-2' })).rejects.toThrow('HOST_QUARANTINED');
+    const skep = createCliRunner(folder, {
+      SKEP_SERVER: server.app.url,
+      SKEP_SERVER_PIN: join(folder, 'data/tls-certificate.pem'),
+      SKEP_KEY: server.adminKey,
+    });
+    expect((await skep('host ls')).err).toContain('with --engine ID');
+    expect(await skep(`host release ${key.host} --engine engine-2`)).toMatchObject({ code: 0 });
+    await (await connect(key)).attach({ engineId: 'engine-2' });
+    expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', quarantine: null });
   });
 });
 
