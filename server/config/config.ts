@@ -56,7 +56,7 @@ const parseHooks = (list: string, context: z.RefinementCtx): ReadonlyMap<string,
 };
 
 const environment = z.object({
-  /** Data folder: database, keys, sealed history. */
+  /** Data folder: database, keys, sealed audit log. */
   SKEP_DATA_DIR: z.string().min(1).default('data'),
   /** PostgreSQL for [two servers](operating.md#two-servers): `postgres://skep@db1,db2/skep`; default: SQLite. */
   SKEP_DATABASE: z
@@ -90,9 +90,9 @@ const environment = z.object({
   SKEP_EVENTS_KEPT: z.coerce.number().int().min(1_000).default(100_000),
   /** Versions to keep of each stack and service; `0` stores none and deletes the stored ones. */
   SKEP_MAX_VERSIONS: z.coerce.number().int().min(0).max(1_000).default(20),
-  /** Days until history moves from the database to sealed files; unset: never. */
+  /** Days until audit records move from the database to sealed files; unset: never. */
   SKEP_AUDIT_RETENTION_DAYS: z.coerce.number().int().min(1).optional(),
-  /** Address for agents, `wss://…/agent`; default: the address it listens on. With two servers, list both, separated by a comma. A server’s own is the one with the host of `SKEP_CONSOLE_URL`, otherwise the first. */
+  /** Address for agents, `wss://…/agent`; default: its own or the proxy’s. For two servers, list both with a comma; each takes the one with the host of its `SKEP_CONSOLE_URL`, or the first. */
   SKEP_AGENT_URL: agentUrlListSchema.optional(),
   /** Address of the console; default: the address it listens on. */
   SKEP_CONSOLE_URL: z
@@ -127,7 +127,7 @@ const environment = z.object({
   SKEP_SOCKETS: limitSchema.default(1_000),
   /** Maximum open WebSockets from one address. */
   SKEP_SOCKETS_PER_ADDRESS: limitSchema.default(200),
-  /** Maximum wrong API keys per address or key id. */
+  /** Maximum wrong keys or passwords per address, key id or name. */
   SKEP_WRONG_KEYS_PER_MINUTE: limitSchema.default(20),
   /** Maximum mutations per API key or user. */
   SKEP_MUTATIONS_PER_MINUTE: limitSchema.default(600),

@@ -6,7 +6,7 @@ import { counter, gauge, type MetricSource, toEpochSeconds } from './family.ts';
 export const createAuditMetrics = () => {
   const records = counter({
     name: 'skep_audit_records_total',
-    help: 'Records added to the history.',
+    help: 'Records added to the audit log.',
     labels: ['phase'],
   });
   let lastVerification: { ok: boolean; at: Date } | null = null;

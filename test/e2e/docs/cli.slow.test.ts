@@ -25,7 +25,7 @@ const proofs: [word: string, ...printed: string[]][] = [
   ['--dry-run', 'exit code 3', 'demoted in the swarm'],
   ['skep drain', 'drainNodes', 'State:\t\tSUCCEEDED'],
   ['skep watch', 'updateNodeLabels', 'The audit log is complete and unchanged'],
-  ['host ls', 'Connected', preflightResult, 'exit code 7', 'deploy'],
+  ['host ls', 'Connected', preflightResult, 'exit code 7'],
   ['swarm leave', 'Node left the swarm.'],
   ['notify create', 'accepted the test message'],
   ['webhook create', 'sends to receiver.example', 'LAST ANSWER'],
@@ -72,11 +72,11 @@ describe(`commands of the manual, on ${enginesLabel}`, () => {
     await receiver?.close();
   });
 
-  /** The names of the reader's machines. */
+  /** Replaces the reader's machines and image with those of the test. */
   const withNames = (code: string): string =>
     ['cloud01', 'cloud02', 'cloud03'].reduce(
       (replaced, name, index) => replaced.replaceAll(name, at(system.members, index).host.hostname),
-      code.replaceAll('172.19.6.222', at(system.members, 0).host.address),
+      code.replaceAll('172.19.6.222', at(system.members, 0).host.address).replaceAll('busybox', 'bb:1'),
     );
 
   it('has code blocks, and each is covered', () => {

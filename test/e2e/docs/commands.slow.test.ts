@@ -106,7 +106,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
   });
 
   it('docs/operating.md: the audit log is exported and verified', async () => {
-    const [box = ''] = readShellBlocks('docs/operating.md', '## History');
+    const [box = ''] = readShellBlocks('docs/operating.md', '## Audit log');
     const data = join(system.dir, 'data');
     const newest = async () =>
       (await system.graphql('{ verifyAudit { head { seq } } }')).verifyAudit.head.seq;

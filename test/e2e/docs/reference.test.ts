@@ -7,6 +7,7 @@ import { readSettings } from '../../support/settings.ts';
 
 const settingsIn = (path: string): string =>
   readSettings(fileURLToPath(new URL(`../../../${path}`, import.meta.url)))
+    .filter(({ meaning }) => !meaning.startsWith('For tests:'))
     .map(
       ({ name, value, meaning }) =>
         `| \`${name}\` | ${value && `\`${value}\``} | ${meaning.replace(/\.$/, '')} |`,
@@ -26,7 +27,7 @@ const codes = Object.entries(failureCodes)
 it('docs/reference.md is up to date; otherwise run: npm run docs', async () => {
   await expect(`# Reference
 
-All settings and error codes. \`npm run docs\` writes this page from the code.
+The settings and error codes. \`npm run docs\` writes this page from the code.
 
 ## Server settings
 
