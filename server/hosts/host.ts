@@ -51,6 +51,17 @@ export const getHostClusterId = ({ membership, report }: Host): string | null =>
     ? null
     : (membership?.clusterId ?? report?.swarm?.clusterId ?? null);
 
+/**
+ * Returns the id of the node that the host is now. An engine that is down, locked or broken reports none, but has
+ * not left its swarm.
+ */
+export const getHostNodeId = ({ membership, report, revokedAt }: Host): string | null => {
+  const swarm = report?.swarm;
+  if (swarm?.nodeId) return swarm.nodeId;
+  const isSilent = !swarm || swarm.localState === 'LOCKED' || swarm.localState === 'ERROR';
+  return isSilent && revokedAt === null ? (membership?.nodeId ?? null) : null;
+};
+
 /** Returns the fields of a host that events and filters use. */
 export const toHostScalars = (host: Host) => ({
   id: host.id,

@@ -5,6 +5,7 @@ import { browserSkipReason, findViolations } from '../support/browser.ts';
 import { chooseAction, confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
+import { gracefulCommand } from '../support/services.ts';
 import { until } from '../support/until.ts';
 
 describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipReason ?? ''}`, () => {
@@ -59,11 +60,38 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     await dialog.getByRole('button', { name: 'Edit' }).click();
     await dialog.getByText('Restarts the tasks of db.').waitFor();
     await dialog.getByLabel('Content').fill('a = 1\nb = 3\n');
+    await dialog.getByText('Line breaks are part of it. 14 B').waitFor();
     await confirmAction(dialog, 'Save', '');
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
     const engine = createEngineApi(at(system.members, 0).host);
     const [{ ConfigID }] = (await engine.get('/services/db')).Spec.TaskTemplate.ContainerSpec.Configs;
     expect(atob((await engine.get(`/configs/${ConfigID}`)).Spec.Data)).toBe('a = 1\r\nb = 3\r\n');
+  });
+
+  it('leads to the service that fails with an edited config', async () => {
+    const { page, goto } = fixture;
+    await perform('createConfig', { name: 'picky', value: 'first' });
+    const command = ['sh', '-c', `grep -q spoilt /picky && exit 1; ${gracefulCommand[2]}`];
+    await perform('createService', { name: 'solo', image: 'bb:1', command, configs: [{ ref: 'picky' }] });
+    await goto('/secrets');
+    const dialog = await chooseAction(page, 'Actions for picky', 'Edit');
+    await dialog.getByLabel('Content').fill('spoilt');
+    await confirmAction(dialog, 'Save', '');
+    const toast = page.locator('.toast [data-operation=FAILED]');
+    expect(await toast.innerText()).toMatch(/^Could not switch to the config picky-v2: the update of solo/);
+    await toast.getByRole('link', { name: 'Open solo' }).click();
+    await page.getByRole('heading', { name: 'solo', level: 1 }).waitFor();
+    await perform('removeService', { service: 'solo' });
+  });
+
+  it('says in the history of a stack that changes were saved before a deployment', async () => {
+    const { page, goto, cluster } = fixture;
+    const files = [{ name: 'shop.yml', content: 'services: {api: {image: "bb:1"}}' }];
+    await perform('deployStack', { stack: 'shop', files });
+    await perform('scaleService', { services: [{ service: 'shop_api', replicas: 2 }] });
+    await perform('deployStack', { stack: 'shop', files });
+    await goto(`/stacks/${cluster}/shop?tab=history`);
+    await page.getByRole('row', { name: /^2 .*Saved the changes since the last deployment/ }).waitFor();
   });
 
   it('names a rollback, and shows an undo as one row that cannot be imitated', async () => {

@@ -102,6 +102,7 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await page.getByRole('link', { name: 'Edit shop' }).click();
     await setReplicas(2);
     await findStep('shop_web').getByText('No running task is affected.').waitFor();
+    expect(await editor.locator('.changed').allTextContents()).toEqual(['      replicas: 2']);
     expect(await page.getByRole('textbox', { name: 'MODE' }).inputValue()).toBe('live');
     for (const path of ['key.txt', 'conf/app.conf', 'web.env'])
       await page.locator(`[data-reference="${path}"]`).getByText('Unchanged').waitFor();

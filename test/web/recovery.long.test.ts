@@ -101,15 +101,45 @@ describe.skipIf(browserSkipReason)(
       expect(page.url()).toContain((await engine.nodes())[hostname].ID);
     });
 
-    it('lists a machine once while its engine is down', async () => {
+    it('counts the running tasks of each node, also after a change', async () => {
+      const { page, goto, system, perform, cluster } = fixture;
+      const { hostname } = at(system.members, 1).host;
+      const constraints = [`node.hostname==${hostname}`];
+      const findCount = (name: string, count: string) =>
+        page.getByRole('row', { name }).getByRole('cell', { name: count, exact: true });
+      await perform('createService', { cluster, name: 'web', image: 'bb:1', replicas: 3, constraints });
+      await goto('/nodes');
+      await findCount(hostname, '3').waitFor();
+      await findCount(at(system.members, 0).host.hostname, '0').waitFor();
+      expect(await findViolations(page)).toEqual([]);
+      await perform('removeService', { cluster, service: 'web' });
+      await goto('/nodes');
+      await findCount(hostname, '0').waitFor();
+    });
+
+    it('begins a message of the server with a capital', async () => {
+      const { page, goto, perform, cluster } = fixture;
+      await perform('createService', { cluster, name: 'db', image: 'bb:1', mode: 'GLOBAL' });
+      const refused = await perform('createService', { cluster, name: 'db', image: 'bb:1' });
+      await goto(`/activity/${refused.id}`);
+      expect(refused.failure.message).toMatch(/^[a-z]/);
+      expect(await page.locator('[data-code=NAME_TAKEN] b').innerText()).toMatch(/^[A-Z]/);
+    });
+
+    it('lists a machine once, and shows its agent, while its engine is down', async () => {
       const { page, goto, system } = fixture;
-      const { host } = at(system.members, 1);
+      const { host, hostId } = at(system.members, 1);
       await host.kill9();
       await goto('/nodes');
       const rows = page.getByRole('row').filter({ hasText: host.hostname });
       await rows.getByText('Down', { exact: true }).waitFor();
       await page.waitForLoadState('networkidle');
       expect(await rows.count()).toBe(1);
+      const { ID } = (await createEngineApi(at(system.members, 0).host).nodes())[host.hostname];
+      await goto(`/nodes/${hostId}`);
+      await until(() => page.url().endsWith(ID), 'the host’s address leads to its node');
+      await page.getByRole('region', { name: 'Agent' }).getByText(hostId).waitFor();
+      await findHeading('Restart Docker on it').waitFor();
     });
   },
 );

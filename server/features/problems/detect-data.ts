@@ -6,7 +6,7 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import { matchesConstraint } from '../../swarm/nodes/constraints.ts';
 import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
-import type { DataHome } from '../../swarm/services/data-homes.ts';
+import { type DataHome, findHomeNode } from '../../swarm/services/data-homes.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import type { Finding } from './problem.ts';
 
@@ -14,16 +14,6 @@ import type { Finding } from './problem.ts';
 const swapGraceMs = 30_000;
 
 const listNames = (names: readonly string[]): string => formatNames([...new Set(names)], 3);
-
-/** A host that has joined again is another node with the same name. */
-const findHomeNode = ({ nodes }: Cluster, { nodeId, hostname }: DataHome): NodeObservation | undefined => {
-  const original = nodes.get(nodeId);
-  if (original?.status.state === 'READY') return original;
-  return (
-    [...nodes.values()].find((node) => node.hostname === hostname && node.status.state === 'READY') ??
-    original
-  );
-};
 
 /** Ties the service to the nodes with its data: by name if there is one, by a new label if there are several. */
 const suggestWayBack = (cluster: Cluster, service: CachedService, homes: readonly DataHome[]): NextStep => {

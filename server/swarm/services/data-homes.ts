@@ -70,6 +70,19 @@ export const isSamePlace = (home: DataHome, place: DataHome, nodes: HomeContext[
   (home.nodeId === place.nodeId ||
     (home.hostname === place.hostname && nodes.get(home.nodeId)?.status.state !== 'READY'));
 
+/** A host that has joined again is another node with the same name. */
+export const findHomeNode = (
+  { nodes }: Pick<HomeContext, 'nodes'>,
+  { nodeId, hostname }: DataHome,
+): NodeObservation | undefined => {
+  const original = nodes.get(nodeId);
+  if (original?.status.state === 'READY') return original;
+  return (
+    [...nodes.values()].find((node) => node.hostname === hostname && node.status.state === 'READY') ??
+    original
+  );
+};
+
 const dedupe = (homes: readonly DataHome[]): DataHome[] => [
   ...new Map(homes.map((home) => [`${home.nodeId} ${home.source}`, home])).values(),
 ];

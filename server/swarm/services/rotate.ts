@@ -121,7 +121,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
         ...warnOfMixedEngines(cluster),
         ...stacks.map((stack) => ({
           code: 'STACK_FILE_OUTDATED',
-          message: `the next deployment of ${stack} reverts this rotation, unless its stack file has the new ${singular}`,
+          message: `deploying ${stack} from files with the old ${singular} reverts this rotation; update your files too`,
           target: null,
         })),
         ...(notUpdated.length > 0 ? [{ code: 'STILL_USED', message, target: old.id }] : []),

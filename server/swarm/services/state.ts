@@ -26,6 +26,8 @@ export type SwarmState = {
    * new.
    */
   knowsTasks(clusterId: string, serviceId: string): boolean;
+  /** Returns null before the first read of the tasks, and after a failed one. */
+  countRunningTasks(clusterId: string, nodeId: string): number | null;
   /** Returns the swarm's networks, or null before their first read. */
   networks(clusterId: string): readonly Network[] | null;
   /** When all of them were last read. Null before the first read, or if no agent may read them. */
@@ -68,10 +70,20 @@ type ClusterCache = {
   sorted: readonly CachedService[] | null;
   /** The tasks by service id. */
   tasks: Map<string, { tasks: readonly Task[]; at: Date }>;
+  /** The number of running tasks by node id. Null if they must be counted again. */
+  runningByNode: Map<string | null, number> | null;
   networks: readonly Network[] | null;
   servicesAt: Date | null;
   tasksAt: Date | null;
   hasFailed: boolean;
+};
+
+const countRunningByNode = (cache: ClusterCache): Map<string | null, number> => {
+  const counts = new Map<string | null, number>();
+  for (const { tasks } of cache.tasks.values())
+    for (const { nodeId, state } of tasks)
+      if (state === 'RUNNING') counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
+  return counts;
 };
 
 export const createSwarmState = (): WritableSwarmState => {
@@ -87,6 +99,7 @@ export const createSwarmState = (): WritableSwarmState => {
       services: new Map(),
       sorted: null,
       tasks: new Map(),
+      runningByNode: null,
       networks: null,
       servicesAt: null,
       tasksAt: null,
@@ -134,6 +147,12 @@ export const createSwarmState = (): WritableSwarmState => {
       if (tasksAt === null || !service || !serviceTasks) return false;
       return serviceTasks.tasks.length > 0 || serviceTasks.at >= service.at;
     },
+    countRunningTasks: (clusterId, nodeId) => {
+      const known = clusters.get(clusterId);
+      if (!known || known.tasksAt === null || known.hasFailed) return null;
+      known.runningByNode ??= countRunningByNode(known);
+      return known.runningByNode.get(nodeId) ?? 0;
+    },
     networks: (clusterId) => clusters.get(clusterId)?.networks ?? null,
     readAt: (clusterId) => {
       const { servicesAt = null, tasksAt = null } = clusters.get(clusterId) ?? {};
@@ -151,6 +170,7 @@ export const createSwarmState = (): WritableSwarmState => {
         if ((known.services.get(id)?.at ?? at) > at) continue;
         known.services.delete(id);
         known.tasks.delete(id);
+        known.runningByNode = null;
       }
       for (const service of found) {
         const before = known.services.get(service.id);
@@ -177,6 +197,7 @@ export const createSwarmState = (): WritableSwarmState => {
           if (current) tasks.push(current);
         }
         known.tasks.set(serviceId, { tasks, at });
+        known.runningByNode = null;
         updatedIds.push(serviceId);
       }
       if (updatedIds.length > 0) notifyListeners(clusterId);

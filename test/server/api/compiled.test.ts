@@ -137,6 +137,7 @@ const contextOf = (nodes: readonly object[], services: readonly object[]): Conte
       services: (id: string) => (id === 'one' ? known : []),
       readAt: () => ({ services: new Date(4), tasks: new Date(4) }),
       knowsTasks: () => true,
+      countRunningTasks: () => null,
       tasks: (_: string, id: string) =>
         known
           .find((each) => each.id === id)

@@ -158,7 +158,7 @@ export const ActionDialog = ({
       {dataWarning && (
         <Checkbox
           label="Leave the data behind"
-          text="The tasks start on another node without it."
+          text="Docker does not copy it when a task moves."
           isOn={dataWarning === acceptedDataWarning}
           onChange={(isOn) => setAcceptedDataWarning(isOn ? dataWarning : null)}
         />

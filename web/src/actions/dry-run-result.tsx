@@ -1,10 +1,12 @@
 // Shows the result of an action's dry run: impact figures, affected services, warnings, and guards that can
 // be overridden.
+
 import type { Guard } from '../../generated/documents.ts';
 import { ImpactTable } from '../impact/impact-table.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { Checkbox } from '../ui/field.tsx';
 import { plural } from '../ui/format.ts';
+import { toSentenceCase } from '../ui/sentence.ts';
 
 type Impact = NonNullable<LiveOperation['impact']>;
 type Figure = { value: string | number; text: string; isBad?: boolean };
@@ -75,7 +77,7 @@ export const DryRunResult = ({
       {/* Refusals come first, because the impact can be longer than the window. */}
       {guards.map(({ guard, message }) => (
         <div key={guard} className="warning bad" data-code={guard}>
-          <b>{message}</b>
+          <b>{toSentenceCase(message)}</b>
           <Checkbox
             label="Do it anyway"
             text="The audit log will show that you overrode this warning."
@@ -88,8 +90,8 @@ export const DryRunResult = ({
       ))}
       {state !== 'SUCCEEDED' && guards.length === 0 && (
         <div className="warning bad" role="alert" data-code={failure?.code}>
-          <b>{failure?.message ?? 'This is not possible now.'}</b>
-          {[failure?.hint, ...targetErrors].map((line) => line && <p key={line}>{line}</p>)}
+          <b>{toSentenceCase(failure?.message ?? 'This is not possible now.')}</b>
+          {[failure?.hint, ...targetErrors].map((line) => line && <p key={line}>{toSentenceCase(line)}</p>)}
         </div>
       )}
       {figures.length > 0 && (
@@ -105,7 +107,7 @@ export const DryRunResult = ({
       {impact && <ImpactDetails impact={impact} />}
       {warnings.map(({ code, message, target }) => (
         <div key={`${code} ${target} ${message}`} className="warning" data-code={code}>
-          {message}
+          {toSentenceCase(message)}
         </div>
       ))}
     </>

@@ -1,8 +1,10 @@
 // A row on the Activity page. It expands to show what changed and offers to undo it.
+
 import { Fragment, type ReactNode, useState } from 'react';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { formatDateTime, formatDuration } from '../ui/format.ts';
+import { toSentenceCase } from '../ui/sentence.ts';
 import { State, type StateName } from '../ui/state.tsx';
 import { BeforeAfter } from './before-after.tsx';
 import { formatActor } from './describe-changes.ts';
@@ -81,7 +83,7 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
     >
       {failure && (
         <p>
-          {failure.message}. {failure.hint}
+          {toSentenceCase(failure.message)}. {failure.hint && toSentenceCase(failure.hint)}
         </p>
       )}
       {[record, ...steps].map((done) => (

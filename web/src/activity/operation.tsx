@@ -1,4 +1,5 @@
 // The page of an operation: its progress, its changes, and buttons to stop or undo it.
+
 import { Link } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
 import {
@@ -13,6 +14,7 @@ import { formatDuration, formatEnum, formatStepName, parseTargetName } from '../
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 import { State, type StateName } from '../ui/state.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import { BeforeAfter } from './before-after.tsx';
@@ -168,20 +170,20 @@ export const OperationPage = ({ id }: { id: string }) => {
         <Progress progress={progress} isRunning={!isFinal(state)} />
         {failure && (
           <div className="warning bad" role="alert" data-code={failure.code}>
-            <b>{failure.message}</b>
-            {failure.hint && <p>{failure.hint}</p>}
+            <b>{toSentenceCase(failure.message)}</b>
+            {failure.hint && <p>{toSentenceCase(failure.hint)}</p>}
           </div>
         )}
         {state === 'FAILED' && <FailedTaskLogs operationId={id} />}
         {guards.map(({ guard, message }) => (
           <div key={guard} className="warning" data-code={guard}>
-            <b>{message}</b>
+            <b>{toSentenceCase(message)}</b>
             {overrides.includes(guard) && <p>{formatActor(actor)} overrode this warning.</p>}
           </div>
         ))}
         {warnings.map(({ code, message, target }) => (
           <div key={`${code} ${target}`} className="warning" data-code={code}>
-            {message}
+            {toSentenceCase(message)}
           </div>
         ))}
       </div>
@@ -194,7 +196,7 @@ export const OperationPage = ({ id }: { id: string }) => {
                   <i className="mark bad" aria-hidden="true" />
                   <div>
                     <h3>{name}</h3>
-                    <p>{targetFailure.message}</p>
+                    <p>{toSentenceCase(targetFailure.message)}</p>
                   </div>
                 </li>
               ) : (

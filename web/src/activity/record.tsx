@@ -1,4 +1,5 @@
 // The page of an audit record, with all of its fields.
+
 import { Link } from 'wouter';
 import { RecordPageDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -6,6 +7,7 @@ import { LinkButton } from '../ui/button.tsx';
 import { formatDateTime, formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { DescriptionList, Page, Section } from '../ui/page.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 import { BeforeAfter } from './before-after.tsx';
 import { formatActor } from './describe-changes.ts';
 import { describeRecord } from './rows.tsx';
@@ -45,8 +47,8 @@ export const RecordPage = ({ seq }: { seq: number }) => {
     >
       {failure && (
         <div className="warning bad">
-          <b>{failure.message}</b>
-          {failure.hint && <p>{failure.hint}</p>}
+          <b>{toSentenceCase(failure.message)}</b>
+          {failure.hint && <p>{toSentenceCase(failure.hint)}</p>}
         </div>
       )}
       {record.changes.length > 0 && (

@@ -1,4 +1,5 @@
 // The Fleet page: each cluster's declared state and its current drift from that state.
+
 import { useState } from 'react';
 import { Link } from 'wouter';
 import {
@@ -18,6 +19,7 @@ import { useDialog } from '../ui/dialog.tsx';
 import { formatEnum, plural } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 import { State } from '../ui/state.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { FleetDifferences } from './differences.tsx';
@@ -88,7 +90,7 @@ const ClusterSection = ({
       {failure && (
         <div className="warning bad">
           <b>The last check failed, so this may be old</b>
-          <p>{failure.message}</p>
+          <p>{toSentenceCase(failure.message)}</p>
         </div>
       )}
       {drift.length > 0 && <FleetDifferences differences={drift} label={`Differences of ${name}`} />}

@@ -1,5 +1,6 @@
 // Shows the logs of all tasks in one list, with following, search, pause, wrapping, a task filter and
 // download.
+import { toSentenceCase } from '../ui/sentence.ts';
 import '../style/logs.css';
 import { useMemo, useState } from 'react';
 import { usePermission } from '../session/viewer.tsx';
@@ -98,7 +99,7 @@ const LogViewer = ({ source }: { source: LogSource }) => {
       </search>
       {[...notices.map(({ message }) => message), ...(failure ? [failure] : [])].map((message) => (
         <div key={message} className="warning" role="status">
-          {message}
+          {toSentenceCase(message)}
         </div>
       ))}
       <LogLineList

@@ -78,6 +78,13 @@ export const columns: readonly Column<MachineRow>[] = [
     breakpoint: 'm',
   },
   {
+    title: 'Tasks',
+    cell: ({ runningTaskCount }) => runningTaskCount ?? '–',
+    sortValue: ({ runningTaskCount }) => runningTaskCount ?? -1,
+    isNumber: true,
+    breakpoint: 'w',
+  },
+  {
     title: 'CPU',
     cell: ({ usage }) => <UsageBar used={usage?.cpuPercent} />,
     sortValue: ({ usage }) => usage?.cpuPercent ?? -1,

@@ -1,5 +1,6 @@
 // The page of a machine: its health, resource usage, tasks, agent and history. The URL has the id of its node,
 // or of its host while it is in no swarm.
+
 import { useRef } from 'react';
 import { Link, Redirect, useSearch } from 'wouter';
 import { HostPageDocument, NodePageDocument } from '../../generated/documents.ts';
@@ -16,6 +17,7 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 import { State } from '../ui/state.tsx';
 import { TimeSpan } from '../ui/time.tsx';
 import { LabelsDialog } from './labels-dialog.tsx';
@@ -111,7 +113,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       <ProblemsSection problems={problems} isOnSubjectPage />
       {host?.quarantine && problems.length === 0 && (
         <div className="warning bad" role="alert">
-          <b>{host.quarantine.message}</b>
+          <b>{toSentenceCase(host.quarantine.message)}</b>
           <p>Skep ignores its agent until you release it.</p>
         </div>
       )}

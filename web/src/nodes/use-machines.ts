@@ -9,7 +9,7 @@ import { urgencyRanks } from '../ui/state.tsx';
 import { type Machine, toHostMachine, toNodeMachine } from './machine.ts';
 
 /** `reason` is why the node was drained or paused. */
-export type MachineRow = Machine & { reason?: string | null | undefined };
+export type MachineRow = Machine & { reason?: string | null | undefined; runningTaskCount?: number | null };
 
 export const getUrgencyRank = ({ state: [is] }: Machine): number => urgencyRanks[is];
 
@@ -41,10 +41,6 @@ export const useMachines = (
   });
   const machines = useMemo(() => {
     const hostsByNode = new Map(hosts.map((host) => [host.node?.id ?? host.swarm?.nodeId, host]));
-    // A host whose engine does not answer has no node id, so it is matched by its hostname.
-    const silentHosts = new Map(
-      hosts.filter(({ swarm }) => swarm === null).map((host) => [host.hostname ?? host.name, host]),
-    );
     const changes = new Map(
       reasonData?.nodes.edges.map(({ node }) => [node.id, node.lastAvailabilityChange]),
     );
@@ -53,8 +49,9 @@ export const useMachines = (
       const reason =
         node.availability !== 'ACTIVE' && change?.new === node.availability ? change.reason : null;
       return {
-        ...toNodeMachine(node, hostsByNode.get(node.id) ?? silentHosts.get(node.hostname) ?? null),
+        ...toNodeMachine(node, hostsByNode.get(node.id) ?? null),
         reason,
+        runningTaskCount: node.runningTaskCount,
       };
     });
     const memberHosts = new Set(members.map(({ host }) => host));

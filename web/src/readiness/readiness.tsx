@@ -1,5 +1,6 @@
 // The Readiness page: whether hosts can form or join a swarm. It shows the check named in the URL, or else
 // the latest one.
+
 import { Link, useSearchParams } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationReadinessDocument, PreflightsDocument } from '../../generated/documents.ts';
@@ -13,6 +14,7 @@ import { useDialog } from '../ui/dialog.tsx';
 import { formatDuration, formatEnum, formatNames } from '../ui/format.ts';
 import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { PreflightDialog } from './check-dialog.tsx';
@@ -58,8 +60,8 @@ const Findings = ({ findings }: { findings: Readiness['findings'] }) => (
           label={severity === 'BLOCKS' ? 'Problem' : 'Warning'}
         />
         <div>
-          <h3>{message}</h3>
-          {remedy && <p>{remedy}</p>}
+          <h3>{toSentenceCase(message)}</h3>
+          {remedy && <p>{toSentenceCase(remedy)}</p>}
         </div>
       </li>
     ))}
@@ -85,7 +87,7 @@ const PreflightResult = ({ id }: { id: string }) => {
   const { readiness, failure, state } = operation;
   if (!readiness)
     return isFinal(state) ? (
-      <p>{failure?.message ?? 'The check did not finish. There are no results.'}</p>
+      <p>{toSentenceCase(failure?.message ?? 'The check did not finish. There are no results.')}</p>
     ) : (
       <State is="busy">Checking</State>
     );

@@ -12,6 +12,7 @@ import {
   type SecretOrConfig,
   type SecretOrConfigKind,
 } from './kinds.ts';
+import { restoreLineBreaks } from './line-breaks.ts';
 import { getByteLength, type ValueDraft } from './value-action.ts';
 
 const emptyValue: ValueDraft = { value: '', edits: 0 };
@@ -20,15 +21,17 @@ const ValueField = ({
   label,
   kind,
   draft,
+  size = getByteLength(draft.value),
   onChange,
 }: {
   label: string;
   kind: SecretOrConfigKind;
   draft: ValueDraft;
+  /** The number of bytes that are sent. */
+  size?: number;
   onChange: (draft: ValueDraft) => void;
 }) => {
   const [isRevealed, setRevealed] = useState(kind === 'config');
-  const size = getByteLength(draft.value);
   const maxBytes = kindSettings[kind].maxBytes;
   return (
     <>
@@ -142,9 +145,7 @@ export const RotateSecretOrConfigDialog = ({
   const [removeOld, setRemoveOld] = useState(false);
   const isEditing = currentValue !== undefined;
   const [draft, setDraft] = useState({ ...emptyValue, value: currentValue ?? '' });
-  // A textarea turns every line break into LF.
-  const hasCrlf = isEditing && currentValue.includes('\r\n') && !/(?<!\r)\n/.test(currentValue);
-  const value = hasCrlf ? draft.value.replace(/\r?\n/g, '\r\n') : draft.value;
+  const value = restoreLineBreaks(currentValue ?? '', draft.value);
   // Naming the services makes the server refuse an edit if somebody else has rotated the config meanwhile.
   const selected = services.length === 0 && isEditing ? target.services.map(({ id }) => id) : [...services];
   const rotation = { name: name.trim() || null, services: selected.length > 0 ? selected : null, removeOld };
@@ -160,7 +161,13 @@ export const RotateSecretOrConfigDialog = ({
       incompleteReason={value === currentValue ? 'Nothing was changed yet.' : undefined}
       onClose={onClose}
     >
-      <ValueField label={isEditing ? 'Content' : 'New value'} kind={kind} draft={draft} onChange={setDraft} />
+      <ValueField
+        label={isEditing ? 'Content' : 'New value'}
+        kind={kind}
+        draft={draft}
+        size={getByteLength(value)}
+        onChange={setDraft}
+      />
       <p className={users.length === 0 ? 'warning' : undefined}>
         {users.length === 0
           ? `No service uses ${target.name}, so none gets the new version.`

@@ -1,5 +1,6 @@
 // A banner with the progress of a service's current update or operation. It also reports an update that has
 // paused.
+
 import { ServiceProgressDocument } from '../../generated/documents.ts';
 import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx';
 import { capitalize, describeAction } from '../activity/verbs.ts';
@@ -10,6 +11,7 @@ import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Banner } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceSummary } from './service-actions.ts';
 import { isCurrentTask } from './task-state.ts';
@@ -89,7 +91,7 @@ export const ServiceProgress = ({
       }
       below={<Progress progress={displayedProgress} isRunning={!isStopped} />}
     >
-      {isStopped ? message : operation && formatStartedBy(operation)}
+      {isStopped ? message && toSentenceCase(message) : operation && formatStartedBy(operation)}
     </Banner>
   );
 };

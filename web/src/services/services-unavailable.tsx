@@ -1,8 +1,10 @@
 // Explains why services cannot be loaded and how to fix it. An agent runs service commands only if it is
 // configured to allow them.
+
 import type { ApiError } from '../live/transport.ts';
 import { CopyField } from '../ui/copy-field.tsx';
 import { EmptyState, ErrorList } from '../ui/notice.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 
 export const ServicesUnavailable = ({
   errors,
@@ -22,7 +24,7 @@ export const ServicesUnavailable = ({
       <CopyField label="setting" text="SKEP_AGENT_ALLOW=default,services" />
       {errors.map(({ message }) => (
         <p key={message} className="small quiet">
-          {message}
+          {toSentenceCase(message)}
         </p>
       ))}
     </EmptyState>

@@ -1,10 +1,12 @@
 // The sign-in page. It keeps the URL, so the user lands on the requested page afterwards.
+
 import { type ReactNode, useEffect, useState } from 'react';
 import { toggleTheme } from '../frame/theme.ts';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { TextField } from '../ui/field.tsx';
 import { Logo } from '../ui/icon.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 import '../style/door.css';
 import { fetchSignInMethods, getProviderSignInUrl, type SignInMethods } from './provider.ts';
 import { type SignInError, signIn } from './session.ts';
@@ -106,8 +108,8 @@ export default ({ refusal: initialError, onDone }: { refusal: SignInError | null
         {refusal && (
           <div className="strip warn" role="alert" data-code={refusal.code}>
             <div>
-              <b>{refusal.message}</b>
-              {refusal.hint && <p>{refusal.hint}</p>}
+              <b>{toSentenceCase(refusal.message)}</b>
+              {refusal.hint && <p>{toSentenceCase(refusal.hint)}</p>}
             </div>
           </div>
         )}

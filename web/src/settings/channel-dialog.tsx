@@ -1,4 +1,5 @@
 // The dialogs that add and change a notification channel, and its test message.
+
 import { useState } from 'react';
 import {
   CreateChannelDocument,
@@ -17,6 +18,7 @@ import { useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
 import { Checkbox, Choice, TextField } from '../ui/field.tsx';
+import { toSentenceCase } from '../ui/sentence.ts';
 
 export type Channel = NotificationsQuery['notificationChannels'][number];
 
@@ -181,7 +183,9 @@ export const sendTestMessage = async (
     const { state, failure } = (await request(TestChannelDocument, { input: { id } }))
       .testNotificationChannel;
     if (state === 'SUCCEEDED') return `${name} accepted the test message.`;
-    return failure ? `The test of ${name} failed. ${failure.message}` : `${name} has not answered yet.`;
+    return failure
+      ? `The test of ${name} failed. ${toSentenceCase(failure.message)}`
+      : `${name} has not answered yet.`;
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     return error.message;

@@ -1,4 +1,5 @@
 // Dialogs that save and remove a registry's credentials in one or more clusters.
+import { toSentenceCase } from '../ui/sentence.ts';
 import '../style/form.css';
 import '../style/guide.css';
 import { useState } from 'react';
@@ -106,7 +107,10 @@ export const SaveRegistryDialog = ({ saved, onClose }: { saved: Registry | null;
       isComplete={login.username !== '' && passwordDraft.password !== '' && clusters.length > 0}
       onStart={({ warnings }) => {
         if (warnings.length > 0)
-          showMessage(`Saved. ${warnings.map(({ message }) => `${message}.`).join(' ')}`, null);
+          showMessage(
+            `Saved. ${warnings.map(({ message }) => `${toSentenceCase(message)}.`).join(' ')}`,
+            null,
+          );
       }}
       onClose={onClose}
     >

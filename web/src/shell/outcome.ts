@@ -1,4 +1,5 @@
 // Explains why a shell ended and what the user can do about it.
+import { toSentenceCase } from '../ui/sentence.ts';
 import type { ShellOutcome } from './connection.ts';
 
 export type OutcomeMessage = {
@@ -49,7 +50,12 @@ export const describeShellOutcome = (
     };
   if ('error' in outcome) {
     const { message, hint } = outcome.error;
-    return { is: 'bad', title: toSentence(message), text: hint, isRefused: output === '' };
+    return {
+      is: 'bad',
+      title: toSentence(message),
+      text: hint && toSentenceCase(hint),
+      isRefused: output === '',
+    };
   }
   const { exitCode } = outcome;
   const [user] = missingUserPattern.exec(output) ?? [];

@@ -2,21 +2,39 @@
 import { yaml } from '@codemirror/lang-yaml';
 import { syntaxHighlighting } from '@codemirror/language';
 import { lintGutter, setDiagnostics } from '@codemirror/lint';
-import { EditorState } from '@codemirror/state';
-import { EditorView } from '@codemirror/view';
+import { Compartment, EditorState, type Extension } from '@codemirror/state';
+import { Decoration, EditorView } from '@codemirror/view';
 import { classHighlighter } from '@lezer/highlight';
 import { basicSetup } from 'codemirror';
 import { useEffect, useRef } from 'react';
+import { diffLines } from '../../../shared/line-diff.ts';
 import '../style/codemirror.css';
 
 export type LineDiagnostic = { line: number; message: string; isError: boolean };
 
+const changedLine = Decoration.line({ class: 'changed' });
+const changeMarks = new Compartment();
+
+const markChangedLines = (originalText: string): Extension =>
+  EditorView.decorations.compute(['doc'], ({ doc }) =>
+    Decoration.set(
+      diffLines(originalText.replace(/\r\n?/g, '\n'), doc.toString())
+        .filter(({ kind }) => kind !== 'REMOVED')
+        .flatMap(({ kind }, index) =>
+          kind === 'ADDED' ? [changedLine.range(doc.line(index + 1).from)] : [],
+        ),
+    ),
+  );
+
 export default ({
   text,
+  originalText,
   diagnostics,
   onChange,
 }: {
   text: string;
+  /** Lines that differ from it are marked. Null for a new file. */
+  originalText: string | null;
   diagnostics: readonly LineDiagnostic[];
   onChange: (text: string) => void;
 }) => {
@@ -35,6 +53,7 @@ export default ({
           syntaxHighlighting(classHighlighter),
           yaml(),
           lintGutter(),
+          changeMarks.of([]),
           EditorView.contentAttributes.of({ 'aria-label': 'Stack file' }),
           EditorView.updateListener.of(({ docChanged, state }) => {
             if (docChanged) latest.current.onChange(state.doc.toString());
@@ -51,6 +70,11 @@ export default ({
     if (view && view.state.doc.toString() !== text)
       view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });
   }, [text]);
+  useEffect(() => {
+    editorRef.current?.dispatch({
+      effects: changeMarks.reconfigure(originalText === null ? [] : markChangedLines(originalText)),
+    });
+  }, [originalText]);
   useEffect(() => {
     const view = editorRef.current;
     if (!view) return;

@@ -204,7 +204,13 @@ export const StackEditor = ({
               />
             )}
             <Suspense fallback={<Loading what="the editor" />}>
-              <ComposeEditor key={fileIndex} text={content} diagnostics={diagnostics} onChange={setContent} />
+              <ComposeEditor
+                key={fileIndex}
+                text={content}
+                originalText={(isExisting && opened.source.files[fileIndex]?.content) || null}
+                diagnostics={diagnostics}
+                onChange={setContent}
+              />
             </Suspense>
           </Section>
           {variableDefaults.size > 0 && (

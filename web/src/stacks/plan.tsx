@@ -1,8 +1,10 @@
 // Shows a deployment's plan: the changes to each service, network, secret and config, what it overwrites, and
 // what would fail to start.
+
 import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
 import { formatEnum, plural } from '../ui/format.ts';
+import { toSentenceCase } from '../ui/sentence.ts';
 import { FieldDiff } from '../versions/diff.tsx';
 
 export type StackPlan = NonNullable<PlanStackQuery['planStack']>;
@@ -117,7 +119,7 @@ export const StackPlanView = ({
         .filter(({ code }) => code !== 'OVERWRITES_CHANGES')
         .map(({ code, message }) => (
           <div key={message} className="warning" data-code={code}>
-            {message}
+            {toSentenceCase(message)}
           </div>
         ))}
       {warnings.map(({ file, line, path, message }) => (

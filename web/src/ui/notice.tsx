@@ -1,7 +1,9 @@
 // Page-level notices: a banner, and the loading, empty and error states.
+
 import type { ReactNode } from 'react';
 import type { ApiError } from '../live/transport.ts';
 import { Button } from './button.tsx';
+import { toSentenceCase } from './sentence.ts';
 
 /**
  * A page should have at most one banner. `busy` means that something is in progress, and `off` that it has
@@ -51,8 +53,8 @@ export const ErrorList = ({ errors, onRetry }: { errors: readonly ApiError[]; on
     <div className="warning bad" role="alert">
       {errors.map(({ code, message, hint }) => (
         <div key={`${code} ${message}`} data-code={code}>
-          <b>{message}</b>
-          {hint && <p>{hint}</p>}
+          <b>{toSentenceCase(message)}</b>
+          {hint && <p>{toSentenceCase(hint)}</p>}
         </div>
       ))}
       {onRetry && errors.some(({ code }) => code !== 'FORBIDDEN') && (

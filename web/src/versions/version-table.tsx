@@ -34,8 +34,11 @@ const causeLabels: Readonly<Record<string, string>> = {
   OBSERVED: 'Found in the cluster',
 };
 
-const describeCause = ({ cause, restoredFrom }: Version): string =>
-  `${causeLabels[cause] ?? formatEnum(cause)}${restoredFrom === null ? '' : ` to version ${restoredFrom}`}`;
+/** Skep saves a stack that was changed service by service only before it overwrites it. */
+const describeCause = ({ cause, restoredFrom, previous }: Row, { kind }: VersionSubject): string =>
+  cause === 'OBSERVED' && kind === 'STACK' && previous
+    ? 'Saved the changes since the last deployment'
+    : `${causeLabels[cause] ?? formatEnum(cause)}${restoredFrom === null ? '' : ` to version ${restoredFrom}`}`;
 
 /** Names the images that the previous version did not have. */
 const describeNewImages = ({ images, previous }: Row): string => {
@@ -74,7 +77,7 @@ export const VersionTable = ({
       title: 'Change',
       cell: (row) => (
         <>
-          <Link href={`/activity/${row.operationId}`}>{describeCause(row)}</Link>
+          <Link href={`/activity/${row.operationId}`}>{describeCause(row, subject)}</Link>
           {row.cause !== 'OBSERVED' && (
             <span className="note">
               {formatActor(row.actor)}

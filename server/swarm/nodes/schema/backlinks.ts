@@ -3,6 +3,7 @@
 import { builder, pageArgs, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
+import { getHostNodeId } from '../../../hosts/host.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { OperationTargetRef } from '../../../operations/schema/operation.ts';
 import { listClustersInScope } from '../../clusters/find.ts';
@@ -42,12 +43,11 @@ builder.objectField(OperationTargetRef, 'node', (t) =>
     type: NodeRef,
     nullable: true,
     ...nodeFieldOptions,
-    resolve: ({ kind, id }, _, context) =>
-      kind === 'NODE'
-        ? findVisibleNode(id, context)
-        : kind === 'HOST' && id
-          ? findVisibleNode(context.hosts.find(id)?.report?.swarm?.nodeId ?? null, context)
-          : null,
+    resolve: ({ kind, id }, _, context) => {
+      if (kind === 'NODE') return findVisibleNode(id, context);
+      const host = kind === 'HOST' && id ? context.hosts.find(id) : null;
+      return host && findVisibleNode(getHostNodeId(host), context);
+    },
   }),
 );
 builder.objectField(HostRef, 'node', (t) =>
@@ -55,7 +55,7 @@ builder.objectField(HostRef, 'node', (t) =>
     type: NodeRef,
     nullable: true,
     ...nodeFieldOptions,
-    resolve: ({ report }, _, context) => findVisibleNode(report?.swarm?.nodeId ?? null, context),
+    resolve: (host, _, context) => findVisibleNode(getHostNodeId(host), context),
   }),
 );
 // A task exposes only the hostname, because the full node would link back to its tasks.

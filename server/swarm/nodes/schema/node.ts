@@ -4,6 +4,7 @@ import { AuditRecordRef, readTargetAuditRecords } from '../../../audit/schema/re
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { eventCursorField, totalCountField } from '../../../graphql/pagination.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
+import { getHostNodeId } from '../../../hosts/host.ts';
 import { findVisibleHost, HostRef } from '../../../hosts/schema/host.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
@@ -107,8 +108,14 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
     host: t.field({
       type: HostRef,
       nullable: true,
-      ...withPermission('host:read', 'The node’s host. Null if it has no agent.'),
-      resolve: ({ id }, _, context) => findVisibleHost(context.hosts.findByNode(id)?.id ?? null, context),
+      ...withPermission(
+        'host:read',
+        'The node’s host, also while its engine is down. Null if it has no agent or has left.',
+      ),
+      resolve: ({ id }, _, context) => {
+        const host = context.hosts.findByMember(id);
+        return host && getHostNodeId(host) === id ? findVisibleHost(host.id, context) : null;
+      },
     }),
     role: t.expose('role', { type: NodeRoleEnum, description: 'The desired role (Spec.Role).' }),
     observedRole: t.expose('observedRole', {
@@ -164,6 +171,13 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
       extensions: { cost: 500 },
       resolve: ({ clusterId, id }, _, { clusters, workload }) =>
         clusters.find(clusterId) ? workload.ofNode(clusterId, id) : null,
+    }),
+    runningTaskCount: t.int({
+      nullable: true,
+      description:
+        'As Skep last saw them, so it is cheap in lists. Null if the node is not Ready or the tasks could not be read.',
+      resolve: ({ clusterId, id, status }, _, { state }) =>
+        status.state === 'READY' ? state.countRunningTasks(clusterId, id) : null,
     }),
     history: t.field({
       type: [AuditRecordRef],

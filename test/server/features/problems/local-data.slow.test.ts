@@ -37,12 +37,18 @@ describe(`a service with local data (${enginesLabel})`, () => {
     return problems.find(({ kind }: any) => kind === 'DATA_LEFT_BEHIND') ?? null;
   };
   const problemEnds = () => until(async () => (await findProblem()) === null, 'the problem ends', 60_000);
-  /** Runs the command that `skep problems` prints below this text. */
-  const paste = async (text: string): Promise<void> => {
+  /** Runs the command that `skep problems` prints below this text, and returns its warnings. */
+  const paste = async (text: string): Promise<string> => {
     const lines = (await skep('problems')).out.split('\n').map((line) => line.trim());
     expect(lines).toContain(text);
-    for (const command of at(lines, lines.indexOf(text) + 1).split(' && '))
-      expect(await skep(command.replace(/^skep /, '')), command).toMatchObject({ code: 0 });
+    let warnings = '';
+    for (const command of at(lines, lines.indexOf(text) + 1).split(' && ')) {
+      const result = await skep(command.replace(/^skep /, ''));
+      expect(result, command).toMatchObject({ code: 0 });
+      warnings += result.err;
+    }
+    expect(warnings).not.toContain('without its data');
+    return warnings;
   };
   const setAvailability = ({ host }: Member, availability: string) =>
     perform('setNodeAvailability', { cluster, nodes: [host.hostname], availability });
@@ -103,7 +109,9 @@ describe(`a service with local data (${enginesLabel})`, () => {
         `moved to ${other.host.hostname}, away from the volume dbdata on ${home.host.hostname}`,
       ),
     });
-    await paste('Move it back:');
+    expect(await paste('Move it back:')).toContain(
+      `db returns to the volume dbdata on ${home.host.hostname}. What it wrote since it moved stays in the volume dbdata on ${other.host.hostname}`,
+    );
     await runsOn(home);
     await problemEnds();
   });

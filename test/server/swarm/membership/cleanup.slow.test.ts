@@ -98,6 +98,7 @@ describe('clean-up, on SIMULATED engines', () => {
     await isDown(id);
     const [, advice] = await advised(2);
     expect(advice).toMatchObject({ kind: 'NODE_LEFT', node: { id }, host: { id: member(2).hostId } });
+    expect(await system.graphql(`{ node(ref: "${id}") { host { id } } }`)).toEqual({ node: { host: null } });
   });
 
   it('a missing machine is reported after the requested duration, which a restart does not reset', async () => {
