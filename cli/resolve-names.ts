@@ -98,6 +98,12 @@ export const resolveClusterOrNull = async (session: Session): Promise<NamedClust
   return only && !second ? only : null;
 };
 
+export const resolveClusterIds = async (
+  session: Session,
+  refs: readonly string[] | undefined,
+): Promise<string[] | undefined> =>
+  refs && (await Promise.all(refs.map(async (ref) => (await resolveCluster(session, ref)).id)));
+
 export const resolveWebhook = async (session: Session, name: string): Promise<WebhookFieldsFragment> =>
   pickByName(
     (await session.request(WebhooksDocument, {})).webhooks,

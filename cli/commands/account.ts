@@ -20,9 +20,8 @@ import {
 } from '../generated/documents.ts';
 import { resolvePermissions } from '../permissions.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
-import { resolveCluster } from '../resolve-names.ts';
+import { resolveClusterIds } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
-import type { Session } from '../session.ts';
 import { parseEnum, readOrPromptPassword } from '../values.ts';
 
 const columns: Column<AccountFieldsFragment>[] = [
@@ -54,9 +53,6 @@ const passwordFileOption = [
   '--password-file <file>',
   'file with the password; default: standard input',
 ] as const;
-
-const resolveClusterIds = (session: Session, names: string[] | undefined): Promise<string[]> | undefined =>
-  names && Promise.all(names.map(async (ref) => (await resolveCluster(session, ref)).id));
 
 export const addAccount = (runtime: CliRuntime, program: Command): void => {
   const account = addGroup(program, 'account', 'Manage accounts that sign in with a password');

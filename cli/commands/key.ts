@@ -18,7 +18,7 @@ import {
 } from '../generated/documents.ts';
 import { resolvePermissions } from '../permissions.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
-import { resolveCluster } from '../resolve-names.ts';
+import { resolveClusterIds } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import { parseDuration, parseEnum } from '../values.ts';
@@ -94,9 +94,7 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
     async (session, [name = ''], options) => {
       const { role = 'VIEWER', permission, expires, forCluster, forStack: stacks } = options;
       checkSecretOutput(session, options.output);
-      const clusters =
-        forCluster &&
-        (await Promise.all(forCluster.map(async (ref) => (await resolveCluster(session, ref)).id)));
+      const clusters = await resolveClusterIds(session, forCluster);
       const permissions = await resolvePermissions(session, permission);
       const expiresAt =
         expires === undefined ? undefined : new Date(Date.now() + expires * 1_000).toISOString();

@@ -21,13 +21,13 @@ import {
   UpdateChannelDocument,
 } from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
-import { resolveChannel } from '../resolve-names.ts';
+import { resolveChannel, resolveClusterIds } from '../resolve-names.ts';
 import { performAction, reportResult, runAction, runForEach } from '../run-action.ts';
 import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import type { Session } from '../session.ts';
 import { parseEnum, readKey, readOrPromptPassword } from '../values.ts';
-import { addOutputOption, addRotateSecret, readUrl, resolveClusterIds } from './webhook.ts';
-import { addDeliveryOptions, type DeliveryOptions, deliveryColumns } from './webhook-deliveries.ts';
+import { addListDeliveries } from './webhook-deliveries.ts';
+import { addOutputOption, addRotateSecret, readUrl, requireChanges } from './webhook-shared.ts';
 
 const formatState = ({ disabledReason, failingSince }: ChannelFieldsFragment): string => {
   if (disabledReason) return `Disabled (${capitalize(disabledReason)})`;
@@ -206,8 +206,7 @@ export const addNotify = (runtime: CliRuntime, program: Command): void => {
         allStacks,
         enabled: enable || (disable ? false : undefined),
       };
-      if (Object.values(changes).every((value) => value === undefined))
-        throw usageError('Nothing to change.', 'List the options: skep notify update --help');
+      requireChanges(notify, changes);
       const found = await resolveChannel(session, ref);
       return runAction(session, UpdateChannelDocument, { id: found.id, ...changes }, options, () => [
         name ?? found.name,
@@ -233,24 +232,17 @@ export const addNotify = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand<DeliveryOptions>(
+  addListDeliveries(
     runtime,
     notify,
-    'deliveries <channel>',
+    'channel',
     {
       summary: 'List the deliveries of a notification channel, newest first',
       examples: ['notify deliveries ops --state failed'],
     },
-    addDeliveryOptions,
-    async (session, [ref = ''], { state, last = 20 }) => {
+    async (session, ref, filter) => {
       const { id } = await resolveChannel(session, ref);
-      const { notificationChannel: found } = await session.request(ChannelDeliveriesDocument, {
-        id,
-        first: last,
-        state,
-      });
-      printList(session, found?.deliveries.edges.map(({ node }) => node) ?? [], deliveryColumns);
-      return 'succeeded';
+      return (await session.request(ChannelDeliveriesDocument, { id, ...filter })).notificationChannel;
     },
   );
 

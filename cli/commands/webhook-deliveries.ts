@@ -17,6 +17,7 @@ import {
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
 import { resolveWebhook } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
+import type { Session } from '../session.ts';
 import { parseEnum, parsePositiveCount } from '../values.ts';
 
 type Attempt = DeliveryFieldsFragment['attempts'][number];
@@ -25,7 +26,7 @@ type Attempt = DeliveryFieldsFragment['attempts'][number];
 const formatAttemptResult = (attempt: Attempt | undefined): string =>
   attempt ? String(attempt.status ?? capitalize(attempt.error ?? '')) : '';
 
-export const deliveryColumns: Column<DeliveryFieldsFragment>[] = [
+const deliveryColumns: Column<DeliveryFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['TYPE', ({ type }) => type],
   ['STATE', ({ state }) => capitalize(state)],
@@ -35,9 +36,9 @@ export const deliveryColumns: Column<DeliveryFieldsFragment>[] = [
   ['NEXT', ({ nextAttemptAt }) => nextAttemptAt ?? ''],
 ];
 
-export type DeliveryOptions = { state?: WebhookDeliveryState[]; last?: number };
+type DeliveryOptions = { state?: WebhookDeliveryState[]; last?: number };
 
-export const addDeliveryOptions = (command: Command): Command =>
+const addDeliveryOptions = (command: Command): Command =>
   command
     .addOption(
       repeatableParsedOption(
@@ -49,6 +50,34 @@ export const addDeliveryOptions = (command: Command): Command =>
     .addOption(
       parsedOption('-n, --last <count>', 'number of deliveries, at most 100; default 20', parsePositiveCount),
     );
+
+type FetchDeliveries = (
+  session: Session,
+  ref: string,
+  filter: { first: number; state: WebhookDeliveryState[] | undefined },
+) => Promise<{ deliveries: { edges: { node: DeliveryFieldsFragment }[] } } | null>;
+
+/** Adds the subcommand `deliveries` to `skep webhook` or `skep notify`. */
+export const addListDeliveries = (
+  runtime: CliRuntime,
+  group: Command,
+  argument: 'webhook' | 'channel',
+  info: { summary: string; examples: string[] },
+  fetchDeliveries: FetchDeliveries,
+): void => {
+  addSubcommand<DeliveryOptions>(
+    runtime,
+    group,
+    `deliveries <${argument}>`,
+    info,
+    addDeliveryOptions,
+    async (session, [ref = ''], { state, last = 20 }) => {
+      const found = await fetchDeliveries(session, ref, { first: last, state });
+      printList(session, found?.deliveries.edges.map(({ node }) => node) ?? [], deliveryColumns);
+      return 'succeeded';
+    },
+  );
+};
 
 /** @param webhook the `skep webhook` command group */
 export const addWebhookDeliveries = (runtime: CliRuntime, webhook: Command): void => {
@@ -73,20 +102,17 @@ export const addWebhookDeliveries = (runtime: CliRuntime, webhook: Command): voi
     },
   );
 
-  addSubcommand<DeliveryOptions>(
+  addListDeliveries(
     runtime,
     webhook,
-    'deliveries <webhook>',
+    'webhook',
     {
       summary: 'List the deliveries of a webhook, newest first',
       examples: ['webhook deliveries pager', 'webhook deliveries pager --state failed -q'],
     },
-    addDeliveryOptions,
-    async (session, [ref = ''], { state, last = 20 }) => {
+    async (session, ref, filter) => {
       const { id } = await resolveWebhook(session, ref);
-      const { webhook: found } = await session.request(DeliveriesDocument, { id, first: last, state });
-      printList(session, found?.deliveries.edges.map(({ node }) => node) ?? [], deliveryColumns);
-      return 'succeeded';
+      return (await session.request(DeliveriesDocument, { id, ...filter })).webhook;
     },
   );
 

@@ -2,31 +2,23 @@
 // standard input.
 import { type Command, Option } from 'commander';
 import { usageError } from '../cli-error.ts';
-import {
-  addGroup,
-  addSubcommand,
-  type CliRuntime,
-  noOptions,
-  parsedOption,
-  repeatableOption,
-} from '../command.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
 import { toKebabCase } from '../format-operation.ts';
 import {
   type AlarmKind,
   CreateWebhookDocument,
   DeleteWebhookDocument,
-  RotateWebhookSecretDocument,
   UpdateWebhookDocument,
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
-import { resolveCluster, resolveWebhook } from '../resolve-names.ts';
+import { resolveClusterIds, resolveWebhook } from '../resolve-names.ts';
 import { performAction, reportResult, runAction, runForEach } from '../run-action.ts';
 import { checkSecretOutput, outputSecret } from '../secret-output.ts';
-import type { Session } from '../session.ts';
-import { parseDuration, parseEnum, readKey } from '../values.ts';
+import { parseEnum } from '../values.ts';
 import { addWebhookDeliveries } from './webhook-deliveries.ts';
+import { addOutputOption, addRotateSecret, readUrl, requireChanges } from './webhook-shared.ts';
 
 /** The values that --alarm accepts. */
 export const alarmKinds = [
@@ -74,68 +66,6 @@ const addWebhookOptions = (command: Command): Command =>
     .addOption(
       repeatableOption('--for-cluster <cluster>', 'send only alarms of this cluster; may be repeated'),
     );
-
-export const addOutputOption = (command: Command): Command =>
-  command.option('-o, --output <file>', 'write the secret to a new file that only you can read');
-
-export const readUrl = (path: string): string => {
-  // The error does not repeat the URL, which may contain a secret, because error output may be logged.
-  if (/^\w+:\/\//.test(path))
-    throw usageError(
-      '--url-file takes a file, not a URL. Other users of this machine can see URLs in arguments.',
-      'Save the URL in a file that only you can read, or pipe it: --url-file -',
-    );
-  return readKey(path, 'URL');
-};
-
-export const resolveClusterIds = async (session: Session, refs: readonly string[] | undefined) =>
-  refs && (await Promise.all(refs.map(async (ref) => (await resolveCluster(session, ref)).id)));
-
-export const addRotateSecret = (
-  runtime: CliRuntime,
-  group: Command,
-  argument: 'webhook' | 'channel',
-  resolve: (session: Session, ref: string) => Promise<{ id: string; name: string }>,
-): void => {
-  addSubcommand<{ overlap?: number; output?: string }>(
-    runtime,
-    group,
-    `rotate <${argument}>`,
-    {
-      summary: 'Rotate the signing secret; both secrets work during the overlap',
-      isAction: true,
-      examples: [
-        `${group.name()} rotate pager --overlap 48h --output pager.secret`,
-        `${group.name()} rotate pager --overlap 0 -q --reason 'it was in a log'`,
-      ],
-    },
-    (command) =>
-      addOutputOption(
-        command.addOption(
-          parsedOption(
-            '--overlap <duration>',
-            'how long the old secret stays valid; default 24h',
-            parseDuration,
-          ),
-        ),
-      ),
-    async (session, [ref = ''], options) => {
-      checkSecretOutput(session, options.output);
-      const { id, name } = await resolve(session, ref);
-      const overlapHours = options.overlap === undefined ? undefined : options.overlap / 3_600;
-      const input = { id, overlapHours };
-      const result = await performAction(session, RotateWebhookSecretDocument, input, options, {
-        secret: true,
-      });
-      return reportResult(session, result, (_, { secret, webhook: saved }) =>
-        outputSecret(session, secret, options.output, [
-          `${capitalize(argument)} ${name} has a new secret. It is not shown again.`,
-          ...(saved?.secretsUntil ?? []).map((until) => `An old secret stays valid until ${until}.`),
-        ]),
-      );
-    },
-  );
-};
 
 export const addWebhook = (runtime: CliRuntime, program: Command): void => {
   const webhook = addGroup(program, 'webhook', 'Manage webhooks for alarms');
@@ -218,8 +148,7 @@ export const addWebhook = (runtime: CliRuntime, program: Command): void => {
         enabled: enable || (disable ? false : undefined),
         clusters: await resolveClusterIds(session, options.forCluster),
       };
-      if (Object.values(changes).every((value) => value === undefined))
-        throw usageError('Nothing to change.', 'List the options: skep webhook update --help');
+      requireChanges(webhook, changes);
       const found = await resolveWebhook(session, ref);
       return runAction(session, UpdateWebhookDocument, { id: found.id, ...changes }, options, () => [
         name ?? found.name,

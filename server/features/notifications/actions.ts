@@ -24,6 +24,7 @@ import { testMessageType } from '../webhooks/alarms.ts';
 import { type ChannelSettings, type Credentials, channelTypes } from '../webhooks/channel.ts';
 import { createDeliveryId } from '../webhooks/deliveries.ts';
 import { webhookNameSchema } from '../webhooks/input.ts';
+import { saveWebhookUpdate } from '../webhooks/save-update.ts';
 import { sendTestMessage } from '../webhooks/send-actions.ts';
 import { type Channel, generateWebhookSecret, isChannel } from '../webhooks/webhook.ts';
 import { formatNotification } from './formats.ts';
@@ -232,24 +233,8 @@ export const updateChannelAction = (deps: ChannelDeps) => {
     execute: (run, { id, host, hostBefore, sealed }) =>
       run.forEachTarget(async () => {
         const update = readUpdate(sealed, id);
-        const { name, url, clusters, allClusters, enabled } = update;
         const channel = applyUpdate(findChannel(deps, id, null), update);
-        const now = deps.clock.now();
-        await deps.webhooks.change(
-          id,
-          ({ disabled }) => ({
-            channel,
-            ...(name !== null && { name }),
-            ...(url !== null && host !== null && { url, host }),
-            ...((clusters || allClusters) && { clusters }),
-            ...(enabled === true && { disabled: null, failingSince: null }),
-            ...(enabled === false && { disabled: disabled ?? { at: now, reason: 'BY_OPERATOR' as const } }),
-          }),
-          async (tx, _, after) => {
-            if (after.disabled) deps.deliveries.failPending(tx, id, now);
-            else if (clusters) deps.deliveries.failPendingOutside(tx, id, clusters, now);
-          },
-        );
+        await saveWebhookUpdate(deps, id, { ...update, host }, { channel });
         if (host !== null) run.changed(id, [{ path: 'host', old: hostBefore, new: host }]);
       }),
   });

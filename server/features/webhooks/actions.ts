@@ -20,6 +20,7 @@ import {
   webhookNameSchema,
 } from './input.ts';
 import type { Webhooks } from './registry.ts';
+import { saveWebhookUpdate } from './save-update.ts';
 import { generateWebhookSecret, toWebhookTarget, type Webhook } from './webhook.ts';
 
 export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
@@ -232,28 +233,11 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
       checkName(deps, plan.name, plan.id);
       plan.hostBefore = deps.webhooks.find(plan.id)?.host ?? plan.hostBefore;
     },
-    execute: (run, { id, name, sealed, host, hostBefore, alarms, clusters, allClusters, enabled }) =>
+    execute: (run, { id, sealed, host, hostBefore, alarms, ...update }) =>
       run.forEachTarget(async () => {
         const url = sealed === null ? null : unseal(deps, sealed, id);
         if (!deps.webhooks.find(id)) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
-        const now = deps.clock.now();
-        await deps.webhooks.change(
-          id,
-          ({ disabled }) => ({
-            ...(name !== null && { name }),
-            ...(url !== null && host !== null && { url, host }),
-            ...(alarms && { alarms }),
-            ...((clusters || allClusters) && { clusters }),
-            ...(enabled === true && { disabled: null, failingSince: null }),
-            ...(enabled === false && { disabled: disabled ?? { at: now, reason: 'BY_OPERATOR' as const } }),
-          }),
-          async (tx, _, after) => {
-            if (after.disabled) deps.deliveries.failPending(tx, id, now);
-            // From now on, a caller who is limited to these clusters may change the URL, so deliveries about
-            // other clusters are dropped.
-            else if (clusters) deps.deliveries.failPendingOutside(tx, id, clusters, now);
-          },
-        );
+        await saveWebhookUpdate(deps, id, { ...update, url, host }, alarms ? { alarms } : {});
         if (host !== null) run.changed(id, [{ path: 'host', old: hostBefore, new: host }]);
       }),
   });
