@@ -60,7 +60,7 @@ const withReplicas = (spec: Json, Replicas: number): Json => ({
   Mode: { Replicated: { ...Object(getAtPath(spec, 'Mode.Replicated')), Replicas } },
 });
 
-/** False if someone has removed the constraint or scaled the service, so that only the label is left. */
+/** False if a user has removed the constraint or scaled the service, so that only the label is left. */
 export const isInEffect = (spec: Json, change: TemporaryChange): boolean =>
   change.kind === 'REPLICA'
     ? getAtPath(spec, replicasPath) === change.replicas + 1
@@ -77,7 +77,7 @@ export const addTemporaryChange = (spec: Json, change: TemporaryChange): Json =>
     : withConstraints(labelled, [...getConstraints(spec), toConstraint(change)]);
 };
 
-/** A replica count that someone has changed meanwhile stays. */
+/** A replica count that a user has changed meanwhile stays. */
 export const removeTemporaryChange = (spec: Json, change: TemporaryChange): Json => {
   const { [toTemporaryLabel(change)]: _, ...Labels } = getLabels(spec);
   const unlabelled = { ...spec, Labels };

@@ -1,5 +1,5 @@
 // Estimates the size of a json-file log through the Engine API, because the agent cannot read Docker's folders.
-// The engine finds the line that `tail` asks for without decoding the lines after it, so short reads with
+// The engine finds the line that `tail` selects without decoding the lines after it, so short reads with
 // different values count the lines and show how long they are in each part of the log.
 import type { LogLine } from '../../protocol/streams.ts';
 import type { Engine } from '../engine/engine.ts';

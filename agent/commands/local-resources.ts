@@ -39,7 +39,7 @@ const seesHostFiles = (hostRoot: string): boolean =>
     : existsSync(join(hostRoot, 'usr'));
 
 /**
- * Returns null if the agent cannot tell. Symbolic links are followed here, because the kernel would resolve
+ * Returns null if the agent cannot determine it. Symbolic links are followed here, because the kernel would resolve
  * absolute ones outside `hostRoot`.
  */
 async function inspectPath(

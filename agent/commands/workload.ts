@@ -58,7 +58,7 @@ async function readTaskExit(
     // Viewers and notifications get this output, which can quote a variable such as a database URL.
     const values = findQuotedValues(output, { ContainerSpec: { Env: container.Config?.Env ?? [] } });
     const health = redactText(output, values).slice(0, maxHealthCharacters) || null;
-    // The engine calls every stopped container unhealthy, so only the failed checks tell.
+    // The engine calls every stopped container unhealthy, so only failed checks are evidence.
     const retries = container.Config?.Healthcheck?.Retries || defaultHealthRetries;
     const isUnhealthy = (container.State.Health?.FailingStreak ?? 0) >= retries;
     return { outOfMemory: container.State.OOMKilled === true, isUnhealthy, health };

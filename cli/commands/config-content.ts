@@ -74,7 +74,7 @@ export const addConfigContent = (runtime: CliRuntime, parent: Command): void => 
         }
         hasUnsavedEdits = true;
         if (config.services.length === 0) session.err(`Warning: No service uses ${config.name}.`);
-        // Naming the services makes the server refuse if somebody else has rotated it in the meantime.
+        // Naming the services makes the server refuse if the config was rotated during the edit.
         const services = config.services.length > 0 ? config.services.map(({ name }) => name) : null;
         const value = edited.toString('base64');
         const input = { cluster, config: config.id, value, encoding: 'BASE64', services, removeOld } as const;

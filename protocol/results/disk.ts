@@ -89,6 +89,6 @@ export const readLocalResourcesResult = z.object({
   volumes: z.array(z.object({ name: z.string(), isShared: z.boolean() })),
   /** SHARED: on a network file system. SPECIAL: a socket, device or pipe. */
   paths: z.array(z.object({ path: z.string(), state: z.enum(['MISSING', 'LOCAL', 'SHARED', 'SPECIAL']) })),
-  /** `isFromRegistry`: it was pulled or pushed. Null if the engine does not tell. */
+  /** `isFromRegistry`: it was pulled or pushed. Null if the engine does not report it. */
   images: z.array(z.object({ name: z.string(), isFromRegistry: z.nullable(z.boolean()) })),
 });

@@ -29,13 +29,13 @@ type Values = Record<string, unknown>;
 type Request = { context: Context; isStrict: boolean };
 type Resolve<Value> = (value: Value, request: Request) => Value;
 
-/** References by the name of an argument or input field, or by `owner.name` where the name does not tell. */
+/** References by the name of an argument or input field, or by `owner.name` where the name is ambiguous. */
 const referenceKinds: ReadonlyMap<string, 'cluster' | 'host'> = new Map([
   ...['cluster', 'clusters', 'cluster.id', 'ClusterFilter.ids'].map((key) => [key, 'cluster'] as const),
   ...['host', 'hosts', 'host.id', 'HostFilter.ids'].map((key) => [key, 'host'] as const),
   ...['Rename', 'Revoke', 'Release', 'Forget'].map((verb) => [`${verb}HostInput.id`, 'host'] as const),
 ]);
-/** These destroy state, so the caller must say which cluster is meant. */
+/** These destroy state, so the caller must name the cluster. */
 const explicitInputs: ReadonlySet<string> = new Set([
   'DissolveClusterInput',
   'ForgetClusterInput',

@@ -62,7 +62,7 @@ export const createResolveAuditFilter = ({
     );
   };
 
-  /** The time tells a key from its replacement, and a removed node from the one that joined later. */
+  /** The time distinguishes a key from its replacement, and a removed node from the one that joined later. */
   const describe = async ({ kind, id }: NamedObject, field: Field, scope: Scope): Promise<string> => {
     const range = { above: null, below: null, order: 'desc', take: 1 } as const;
     const [last] = await readRecords(db.sql, { filter: { [field]: id }, scope, ...range });

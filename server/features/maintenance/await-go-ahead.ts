@@ -93,7 +93,7 @@ const callHook = async (
   }
 };
 
-/** A node that someone has activated meanwhile is not safe to restart, so it must not be reported as drained. */
+/** A node that was activated meanwhile is not safe to restart, so it must not be reported as drained. */
 const describeWait = (
   { clusters }: MaintenanceDeps,
   run: Run,

@@ -17,7 +17,7 @@ import { waitForServices } from './await-services.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintainedNode, MaintenancePhase, MaintenancePlan } from './plan.ts';
 
-/** @returns the state that a cancelled graceful drain has restored, in words, or else null. */
+/** @returns a description of the state that a cancelled graceful drain has restored, or else null. */
 const drain = (
   deps: MaintenanceDeps,
   run: Run,

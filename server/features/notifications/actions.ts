@@ -184,7 +184,7 @@ const applyUpdate = ({ channel, url }: Channel, update: ChannelUpdate): ChannelS
   const merge = (field: keyof Credentials): string | null =>
     (update[field] ?? channel.credentials[field]) || null;
   const credentials = { username: merge('username'), password: merge('password'), token: merge('token') };
-  // Otherwise whoever may change the channel could have the stored secret sent to their own server.
+  // Otherwise a caller with webhook:write could redirect the stored secret to their own server.
   if (update.url !== null && getOrigin(update.url) !== getOrigin(url))
     for (const field of ['password', 'token'] as const)
       if (credentials[field] !== null && update[field] === null)

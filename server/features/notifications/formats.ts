@@ -49,11 +49,11 @@ const discordColors = { ERROR: 0xd92d20, WARNING: 0xdc8a00, OK: 0x2e9e5b } as co
 const toDiscord = ({ level, title, details, steps, url }: MessageText) => {
   const code = (command: string): string =>
     command.includes('`') ? escapeDiscord(command) : `\`\`\`\n${command}\n\`\`\``;
-  const ending = [
+  const footer = [
     ...steps.flatMap(({ text, command }) => [escapeDiscord(text), ...(command ? [code(command)] : [])]),
     `[Open in Skep](${url})`,
   ].join('\n');
-  const description = `${escapeAndTruncate(details, 4_096 - 2 - ending.length, escapeDiscord)}\n\n${ending}`;
+  const description = `${escapeAndTruncate(details, 4_096 - 2 - footer.length, escapeDiscord)}\n\n${footer}`;
   return {
     embeds: [
       { title: escapeAndTruncate(title, 256, escapeDiscord), description, color: discordColors[level] },
@@ -74,10 +74,10 @@ const toNtfy = (text: MessageText) => {
   const steps = formatSteps(text)
     .map((step) => `\n${step}`)
     .join('');
-  const ending = measureJson(steps) <= 3_000 ? steps : '';
+  const footer = measureJson(steps) <= 3_000 ? steps : '';
   return {
     title: truncate(text.title, 250, measureJson),
-    message: `${truncate(text.details, 4_000 - measureJson(ending), measureJson)}${ending}`,
+    message: `${truncate(text.details, 4_000 - measureJson(footer), measureJson)}${footer}`,
     click: text.url,
     ...ntfyLevels[text.level],
   };

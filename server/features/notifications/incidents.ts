@@ -6,9 +6,9 @@ import type { ProblemNotification } from './notification.ts';
 
 export type Incident = {
   id: string;
-  /** As of its last message. */
+  /** The problem at the time of the last message. */
   problem: Problem;
-  /** What each channel was last told, by channel id. */
+  /** The severity and title of the last message to each channel, by channel id. */
   sent: Readonly<Record<string, { severity: Severity; what: string }>>;
   /** Since when the problem is no longer listed. */
   clearedAt: Date | null;
@@ -70,7 +70,7 @@ export const listStartMessages = (
     return [{ channel, type: before ? 'problem.escalated' : 'problem.started', problem, symptoms }];
   });
 
-/** Only channels that were told of the start are told of the end, in the same words. */
+/** Only channels that received the start message get the resolved message, with the same title. */
 export const listEndMessages = ({ problem, sent }: Incident, channels: readonly Channel[]): DueMessage[] =>
   channels.flatMap((channel): DueMessage[] =>
     sent[channel.id] && coversCluster(channel, problem)

@@ -1,4 +1,4 @@
-// What a notification says, independent of the service that receives it.
+// The content of a notification, independent of the service that receives it.
 import { formatNextStep, type NextStep } from '../../operations/next-step.ts';
 import type { Problem, Symptom } from '../problems/problem.ts';
 

@@ -22,7 +22,7 @@ import { isMoreEven } from './spread.ts';
 export type RebalanceOptions = { clusterId: string; deadlineSeconds: number };
 type ServiceRef = { id: string; name: string };
 
-/** Its holder is the only one who adds replicas, so any that it finds were left by an interruption or a failure. */
+/** Only the lock's holder adds replicas, so any that it finds were left by an interruption or a failure. */
 export const getRebalanceLock = (clusterId: string): string => `rebalance:${clusterId}`;
 
 const findExtraReplica = ({ labels }: Pick<Service, 'labels'>): TemporaryReplica | undefined =>

@@ -21,7 +21,7 @@ import type { UndoStep, UndoSteps } from './undo-steps.ts';
 
 const permission = 'operation:undo';
 
-/** The warnings with which a step says that it leaves something as it is. */
+/** The warnings that report that a step leaves something unchanged. */
 const notRestoredCodes: ReadonlySet<string> = new Set(['NOT_RESTORED', 'JOB_NOT_ROLLED_BACK']);
 
 export type UndoPlan = UndoSteps & {

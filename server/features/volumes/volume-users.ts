@@ -1,5 +1,5 @@
 // Finds the services whose data a volume holds: from its containers, from Swarm's tasks, and from the
-// locations that Skep remembers after Docker has forgotten them.
+// locations that Skep retains after Docker has deleted those tasks.
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';

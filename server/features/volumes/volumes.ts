@@ -1,4 +1,4 @@
-// Lists the volumes on a cluster's nodes. Each agent is asked, because Swarm knows nothing about them.
+// Lists the volumes on a cluster's nodes. It queries each agent, because Swarm does not track volumes.
 import type { ResultOf } from '../../../protocol/results.ts';
 import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -19,7 +19,7 @@ export type Volume = {
   bytes: number | null;
   isUsed: boolean;
   services: VolumeUser[];
-  /** Those that belong to no service of the cluster. */
+  /** The containers that belong to no service of the cluster. */
   containers: string[];
 };
 /** `isListed` means that only the sizes are missing. */
@@ -69,7 +69,7 @@ const readHostVolumes = async (deps: VolumeDeps, host: Host): Promise<ReportedVo
   return volumes.map((volume) => ({ ...volume, isUsed: volume.containers.length > 0 }));
 };
 
-/** Returns null if the volume has nothing to do with these stacks. */
+/** Returns null unless one of these stacks created or mounts the volume. */
 const restrictToStacks = (volume: Volume, stacks: readonly string[] | null): Volume | null => {
   if (stacks === null) return volume;
   const isVisible = (stack: string | null): boolean => stack !== null && stacks.includes(stack);

@@ -7,7 +7,7 @@ import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 /**
  * As in a constraint, the key may start with `node.labels.` or `engine.labels.`, and the value's case is
  * ignored. An empty value matches any.
- * @throws Failure NOT_FOUND, because an answer for no nodes would look like a safe one.
+ * @throws Failure NOT_FOUND, because a result for no nodes would look like a safe one.
  */
 export const findNodesByLabel = (
   cluster: Cluster,

@@ -1,4 +1,4 @@
-// Answers what the loss of nodes would do to a cluster. It changes nothing.
+// Predicts what the loss of nodes would do to a cluster. It changes nothing.
 import type { ServiceFate } from '../../operations/service-impact.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';

@@ -116,7 +116,7 @@ const storeResults = (
 };
 
 export const createCheckDataPaths = (deps: DataPathDeps) => {
-  // A receiver cannot tell two senders apart, so checks take turns, and so do the senders within one.
+  // A receiver cannot distinguish two senders, so checks take turns, and so do the senders within one.
   const limitChecks = createConcurrencyLimit(1);
 
   const checkLink = async (link: DataPathLink, isOverdue: () => boolean): Promise<DataPathResult> => {

@@ -52,9 +52,9 @@ export const listParticipants = (
   { hosts, agentConnections }: Pick<HostDeps, 'hosts' | 'agentConnections'>,
   plan: HostSelection,
 ): { participants: Participant[]; unreachableFindings: Finding[] } => {
-  const named = plan.hosts.flatMap((wanted) => {
-    const host = hosts.find(wanted.host);
-    return host ? [{ host, requested: wanted }] : [];
+  const named = plan.hosts.flatMap((requested) => {
+    const host = hosts.find(requested.host);
+    return host ? [{ host, requested }] : [];
   });
   const members =
     plan.cluster === null

@@ -128,7 +128,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       (step) => step.name === name && step.state !== 'SKIPPED' && ids.includes(step.target ?? ''),
     )?.startedAt ?? null;
 
-  /** @returns null, or after a cancellation the state that the node was restored to, in words. */
+  /** @returns null, or after a cancellation a description of the node's restored state. */
   const drain = async (
     run: Run,
     plan: Plan,

@@ -29,7 +29,7 @@ export type GracefulPlan = BaselinePlan & {
   graceful?: boolean;
   /** Why a node's move failed, by node id. It is stored first, so that a restart continues to restore the node. */
   moveFailures?: Record<string, FailureInfo>;
-  /** The ids of the services that are pinned to a node, by node id. It reveals a pin that someone else removed. */
+  /** The ids of the services that are pinned to a node, by node id. It reveals a pin that another client removed. */
   pins?: Record<string, string[]>;
 };
 
@@ -120,7 +120,7 @@ const selectServicesToMove = async (
 
 /**
  * Removes the exclusions before it activates the node, because Swarm would otherwise stop the remaining tasks at once.
- * @returns the state that the node is left in, in words.
+ * @returns a description of the node's resulting state.
  */
 const restoreNodeAndServices = async (
   deps: GracefulDeps,
@@ -163,7 +163,7 @@ export const failAndRestore = async (
 
 /**
  * Records the node's baseline and sets it to drain, gracefully if the plan says so. Pins stay for the caller to remove.
- * @returns null if the node is in drain. After a cancellation, the state that it was restored to, in words.
+ * @returns null if the node is in drain. After a cancellation, a description of its restored state.
  * @throws Failure REPLACEMENT_FAILED, a guard, or that of a write. After a graceful attempt, the node is restored.
  */
 export const startDrain = async (

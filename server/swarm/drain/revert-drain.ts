@@ -8,7 +8,7 @@ import { type EmptyDeps, restoreAvailability } from '../nodes/empty.ts';
 export type RevertDeps = EmptyDeps & { nodeChanges: NodeChangeHistory };
 type DrainedNode = { clusterId: string; id: string; hostname: string; earlier: Availability };
 
-/** Returns the last change of the availability if someone else has ended this drain, even to drain the node again. */
+/** Returns the last change of the availability if another actor has ended this drain, even to drain the node again. */
 const findLaterChange = async (
   { read, nodeChanges }: RevertDeps,
   { operation }: Run,
@@ -24,7 +24,7 @@ const findLaterChange = async (
   return last && wasEnded && last.operationId !== operation.id ? last : null;
 };
 
-/** @returns the state that the node is left in, in words. */
+/** @returns a description of the node's resulting state. */
 export const revertDrain = async (deps: RevertDeps, run: Run, node: DrainedNode): Promise<string> => {
   const { clusterId, id, hostname, earlier } = node;
   if (earlier === 'DRAIN') return `${hostname} is DRAIN again`;

@@ -60,7 +60,7 @@ export const unresolvedWarning = (image: string, reason: string): string =>
     ? `the platforms of ${image} are unknown, so its tasks may start on nodes that cannot run it: ${reason}`
     : `no digest of ${image}, so nodes may run different versions: ${reason}`;
 
-/** `reason` has the next step. `isMissing` means that the registry answered that it has no such image. */
+/** `reason` has the next step. `isMissing` means that the registry responded that it has no such image. */
 export type UnresolvedImage = { reason: string; isMissing: boolean };
 
 /** Returns an image's digest and platforms, or why they are unknown. */

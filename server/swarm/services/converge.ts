@@ -78,7 +78,7 @@ export const hasConverged = (clock: Clock, read: ServiceRead): boolean => {
   return getRolloutStatus(read).isReached && (isJob(read.service) || areTasksStable(read, ages, false));
 };
 
-/** Returns a function that tells for how many milliseconds a condition has held without interruption. */
+/** Returns a function that measures for how many milliseconds a condition has held without interruption. */
 const createConditionTimer = ({ clock }: Run): ((holds: boolean) => number) => {
   let sinceMs: number | null = null;
   return (holds) => {

@@ -100,7 +100,7 @@ export const findHomesInHistory = (context: HomeContext, now: Date): DataHome[] 
 };
 
 /**
- * A slot that has moved gets no second home, so that moving back ends the matter. Slots may swap nodes as long
+ * A slot that has moved gets no second home, so that moving back resolves the move. Slots may swap nodes as long
  * as every home stays in use.
  */
 export const updateHomes = (context: HomeContext, homes: readonly DataHome[], now: Date): DataHome[] => {

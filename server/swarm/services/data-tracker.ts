@@ -23,7 +23,7 @@ import type { CachedService, SwarmState } from './state.ts';
 export type DataTracker = Awaited<ReturnType<typeof createDataTracker>>;
 
 const minIntervalMs = 200;
-/** The hosts of data that was left behind are asked this often whether it still exists. */
+/** The interval for checking whether data that was left behind still exists. */
 const recheckMs = 30_000;
 
 const wasDeleted = ({ kind, source, isShared }: DataHome, resources: HostResources | undefined): boolean =>
@@ -80,7 +80,7 @@ export const createDataTracker = async ({
     return { service: toCachedImpactService(service, tasks), tasks, nodes, resources: new Map() };
   };
 
-  /** Asks only the hosts of new places and of data that was left behind. */
+  /** Queries only the hosts of new places and of data that was left behind. */
   const readResources = (
     cluster: Cluster,
     items: readonly { context: HomeContext; homes: readonly DataHome[] }[],
@@ -127,7 +127,7 @@ export const createDataTracker = async ({
     const resources = await readResources(cluster, items);
     const next = new Map<string, readonly DataHome[]>();
     await mapInSlices(items, ({ service, context, homes }) => {
-      // Only tasks tell the mounts' options, so a service that is scaled to zero keeps its homes as they are.
+      // Only tasks have the mounts' options, so a service that is scaled to zero keeps its homes as they are.
       if (context.tasks.length === 0)
         return next.set(
           service.id,

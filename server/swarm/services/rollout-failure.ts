@@ -5,7 +5,7 @@ import type { ServiceRead } from './read.ts';
 import { getRolloutStatus, getUpdateState, isComplete, isJob } from './rollout-status.ts';
 import { type DescribeFullSubnet, findFailedTask, summarizeTaskErrors } from './task-errors.ts';
 
-/** `tasks` are those of `read` that say something about the change. */
+/** `tasks` are those of `read` that are relevant to the change. */
 export type RolloutEvidence = {
   read: ServiceRead;
   tasks: readonly Task[];
@@ -46,7 +46,7 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
         : (['UPDATE_PAUSED', `the rollback of ${name} is paused`, 'update it again'] as const);
   const isCausedByCompletion =
     !findFailedTask(service, evidence.tasks) && evidence.tasks.some((task) => isComplete(service, task));
-  // Docker's message only names the id of the task, so it is left out if the tasks tell the cause.
+  // Docker's message only names the id of the task, so it is left out if the tasks show the cause.
   const hasCause = summarizeTaskErrors(service, evidence.tasks, evidence.isOverdue).length > 0;
   return isCausedByCompletion
     ? new Failure(

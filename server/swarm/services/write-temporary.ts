@@ -94,7 +94,7 @@ export const findUnfinishedUpdate = (read: ServiceRead): Failure | null => {
   );
 };
 
-/** Whether the removal replaces no task that someone else's update left behind. */
+/** Whether the removal replaces no task that another client's update left behind. */
 export const canRemoveNow = (read: ServiceRead, change: TemporaryChange): boolean => {
   const { spec, previous } = read.stored;
   const outdated = listOutdatedTasks(read);
@@ -242,7 +242,7 @@ export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite
 /**
  * Removes the change, also from Docker's PreviousSpec, to which `docker service rollback` would return. It runs to
  * its end after a cancellation.
- * @throws Failure BUSY or UPDATE_PAUSED if someone else's update of the service has not finished.
+ * @throws Failure BUSY or UPDATE_PAUSED if another client's update of the service has not finished.
  */
 export const removeTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite): Promise<void> =>
   repeatUntilDone(
@@ -253,7 +253,7 @@ export const removeTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWr
       const { clusterId, change } = write;
       const { spec, previous } = read.stored;
       if (!hasLabel(spec, change)) {
-        // Otherwise someone else wrote last, and a rollback has to return to the spec before that write.
+        // Otherwise another client wrote last, and a rollback has to return to the spec before that write.
         const isOwnWriteLast =
           previous !== null &&
           hasLabel(previous, change) &&

@@ -114,7 +114,7 @@ export const testReleaseData = (
     expect(await readAudit(graphql, { action: 'restored' })).toEqual([]);
   });
 
-  it('tells who changed the nodes, from its audit log and its open maintenance', async () => {
+  it('reports who changed the nodes, from its audit log and its open maintenance', async () => {
     const { nodes } = await graphql(`{ nodes { edges { node {
       id hostname availability
       lastAvailabilityChange { new action actor { name } operation { id } }

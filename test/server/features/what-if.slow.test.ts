@@ -110,7 +110,7 @@ describe('a cluster whose services all started on one worker', () => {
     await expect(ask('nodes: []')).rejects.toThrow('needs 1 to');
   });
 
-  it('tells who left a node drained, when and why', async () => {
+  it('reports who left a node drained, when and why', async () => {
     const note = await awaitProblem('NODE_DRAINED');
     expect(note).toMatchObject({
       severity: 'NOTE',

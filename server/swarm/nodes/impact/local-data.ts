@@ -81,7 +81,7 @@ export const classifyMounts = (mounts: readonly Json[], disposable: string | und
     return [{ kind: 'VOLUME', source, holdsData: isPersistent, isDeclaredShared, mustExist: false }];
   });
 
-/** Whether the spec alone says that the service has local data. `findLocalData` also asks the hosts. */
+/** Whether the spec alone shows that the service has local data. `findLocalData` also uses host reports. */
 export const hasLocalData = ({ mounts }: WithMounts): boolean =>
   mounts.some(({ holdsData, isDeclaredShared }) => holdsData && !isDeclaredShared);
 

@@ -1,4 +1,4 @@
-// Asks the agents which of the services' volumes, bind sources and images their hosts have.
+// Queries the agents for the services' volumes, bind sources and images on their hosts.
 import { maxLocalResources } from '../../../../protocol/commands.ts';
 import type { HostDeps } from '../../../hosts/deps.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';

@@ -1,4 +1,4 @@
-// The fields that tell who changed a node, when and why.
+// The fields that report who changed a node, when and why.
 
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, keysetArgs, toEnumValues, withPermission } from '../../../graphql/builder.ts';

@@ -134,7 +134,7 @@ builder.queryFields((t) => ({
         if (!allowStale) return readLive();
         return readAllowingStale<ServiceView | null>(context, clusterId, readLive, (staleState) => {
           const cached = staleState.service(clusterId, String(id));
-          // The error must not tell a key for stacks which other services exist.
+          // The error must not reveal to a key for stacks which other services exist.
           return cached && canSeeService(context, cached) ? { ...cached, staleState } : readLive();
         });
       };

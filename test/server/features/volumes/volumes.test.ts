@@ -1,5 +1,5 @@
 // Volumes and the contents of configs, through the API and `skep`. Simulated containers mount nothing, so
-// test/web/full-disk.long.real.test.ts covers what only containers tell.
+// test/web/full-disk.long.real.test.ts covers what needs real containers.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
@@ -142,7 +142,7 @@ describe('volumes', () => {
     });
   });
 
-  it('name a node that does not answer, and its outage is listed', async () => {
+  it('name a node that does not respond, and its outage is listed', async () => {
     const { host, agent } = at(swarm.system.members, 1);
     await agent.stop();
     await host.powerOff();
