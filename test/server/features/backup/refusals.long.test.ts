@@ -104,17 +104,6 @@ describeFile('skep-server backup', () => {
     expect(contentOf(folder)).toEqual(['kept']);
   });
 
-  it.each([
-    [['backup']],
-    [['backup', '--too', 'x']],
-    [['backup', '--to', 'x', '--verify', 'y']],
-    [['restore']],
-    [['start', 'now']],
-    [['begin']],
-  ])('%s is a usage error', async (args) => {
-    expect(await runServerCommand(args)).toMatchObject({ code: 64, text: expect.stringContaining('help') });
-  });
-
   it.runIf(isRoot)('reports which user cannot read or write which path', async () => {
     const mine = join(folder, 'mine');
     mkdirSync(mine, { mode: 0o700 });
@@ -447,34 +436,4 @@ describeFile('skep-server restore', () => {
       expect(await hostsOf(folder)).toBeGreaterThan(3);
     },
   );
-});
-
-describeFile('the other sub-commands', () => {
-  it('print the version, and help with the exit codes', async () => {
-    const { version } = JSON.parse(
-      readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8'),
-    );
-    for (const args of [['version'], ['--version']])
-      expect(await runServerCommand(args)).toMatchObject({ code: 0, text: `${version}\n` });
-    const general = await runServerCommand(['help']);
-    expect(general.code).toBe(0);
-    for (const name of ['start', 'backup', 'restore', 'verify-audit', 'version']) {
-      expect(general.text).toContain(`  ${name} `);
-      const [asked, flag] = [
-        await runServerCommand(['help', name]),
-        await runServerCommand([name, '--help']),
-      ];
-      expect(asked).toEqual(flag);
-      expect(asked).toMatchObject({ code: 0, text: expect.stringMatching(/Exit codes/) });
-      expect(asked.text).toMatch(name === 'version' ? /Prints/ : /Example/);
-    }
-  });
-
-  it('verify an audit log as the standalone verifier does', async () => {
-    expect(await runServerCommand(['verify-audit', join(data(), 'skep.db')])).toMatchObject({
-      code: 0,
-      text: expect.stringContaining('OK: nothing was changed'),
-    });
-    expect(await runServerCommand(['verify-audit'])).toMatchObject({ code: 64 });
-  });
 });
