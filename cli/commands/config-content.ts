@@ -7,7 +7,8 @@ import { basename, join } from 'node:path';
 import type { Command } from 'commander';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
-import { ConfigContentDocument, RotateConfigDocument } from '../generated/documents.ts';
+import { ConfigContentDocument, ConfigsDocument, RotateConfigDocument } from '../generated/documents.ts';
+import { fetchAllPages } from '../pagination.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
@@ -17,6 +18,27 @@ const readConfig = async (session: Session, config: string) => {
   const { configContent } = await session.request(ConfigContentDocument, { cluster, config });
   if (!configContent) throw notFoundError(`There is no cluster ${name}.`, 'See: skep cluster ls');
   return { cluster, config: configContent.config, content: Buffer.from(configContent.base64, 'base64') };
+};
+
+/**
+ * A rotation keeps the old config, so a second edit under the same name would succeed without reaching any service.
+ * @throws CliError if services use a later version of this config.
+ */
+const checkNotReplaced = async (session: Session, cluster: string, name: string): Promise<void> => {
+  const configs = await fetchAllPages(
+    async (after) => (await session.request(ConfigsDocument, { cluster, after })).configs,
+  );
+  // The loop also visits the names that it adds.
+  const versions = new Set([name]);
+  for (const version of versions)
+    for (const later of configs.filter(({ rotationOf }) => rotationOf === version)) {
+      if (later.services.length > 0)
+        throw usageError(
+          `No service uses ${name}, because it was rotated to ${later.name}.`,
+          `Edit the current version: skep config edit ${later.name}`,
+        );
+      versions.add(later.name);
+    }
 };
 
 /** @throws CliError if the editor fails, which is how users cancel. */
@@ -61,6 +83,7 @@ export const addConfigContent = (runtime: CliRuntime, parent: Command): void => 
     (command) => command.option('--remove-old', 'remove the old version; services cannot roll back to it'),
     async (session, [ref = ''], { removeOld, ...options }) => {
       const { cluster, config, content } = await readConfig(session, ref);
+      if (config.services.length === 0) await checkNotReplaced(session, cluster, config.name);
       const folder = mkdtempSync(join(tmpdir(), 'skep-config-'));
       const path = join(folder, basename(config.name));
       let hasUnsavedEdits = false;

@@ -81,6 +81,15 @@ describe('the content of a config', () => {
     });
   });
 
+  it('is not edited under its old name after a rotation', async () => {
+    const env = { EDITOR: 'sed -i s/shop/store/' };
+    expect(await skep('config edit shop_site', { env })).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('skep config edit shop_site-v2'),
+    });
+    expect(await inspectMounted('shop_db')).toMatchObject({ Data: btoa('page of shop') });
+  });
+
   it('is not overwritten if it was rotated during the edit, and the edits are kept', async () => {
     const rotate = `echo other | ${process.execPath} ${skepFile} config rotate bank_site >/dev/null`;
     const { code, err } = await skep('config edit bank_site', { env: { EDITOR: `${rotate}; echo mine >` } });
