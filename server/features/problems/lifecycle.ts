@@ -27,8 +27,8 @@ type TrackOptions = {
 
 export const createProblemTracker = () => {
   const firstObservedAt = new Map<string, Date>();
-  /** When each problem was last covered by another one. */
-  const coveredAt = new Map<string, number>();
+  /** When each problem stops being covered. It is infinite while the covering problem lasts. */
+  const coveredUntil = new Map<string, number>();
 
   return async (
     findings: readonly LinkedFinding[],
@@ -70,12 +70,15 @@ export const createProblemTracker = () => {
     // because an agent reports its engine later than the managers notice it.
     for (const { id, by, graceMs } of covers) {
       const problem = found.get(id);
-      if (found.has(by)) coveredAt.set(id, now.getTime());
-      const coveredForMs = (coveredAt.get(id) ?? Number.NEGATIVE_INFINITY) + graceMs - now.getTime();
-      if (problem && (found.has(by) || coveredForMs > 0)) found.set(id, { ...problem, isCovered: true });
-      if (coveredForMs > 0) nextMs = Math.min(nextMs, coveredForMs);
+      const untilMs = found.has(by)
+        ? Number.POSITIVE_INFINITY
+        : Math.min(coveredUntil.get(id) ?? 0, now.getTime() + graceMs);
+      coveredUntil.set(id, untilMs);
+      if (untilMs <= now.getTime()) continue;
+      if (problem) found.set(id, { ...problem, isCovered: true });
+      nextMs = Math.min(nextMs, untilMs - now.getTime());
     }
-    for (const id of coveredAt.keys()) if (!found.has(id)) coveredAt.delete(id);
+    for (const id of coveredUntil.keys()) if (!found.has(id)) coveredUntil.delete(id);
     const coveredBy = new Map(covers.map(({ id, by }) => [id, by]));
     return { problems: found, pending, coveredBy, transientIds, nextMs };
   };

@@ -1,5 +1,9 @@
 // A machine that fails is listed once, and no longer when it is back, though its agent sees that a moment after the managers.
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createProblemTracker } from '../../../../server/features/problems/lifecycle.ts';
+import type { LinkedFinding } from '../../../../server/features/problems/link-causes.ts';
+import { getProblemId, type Problem } from '../../../../server/features/problems/problem.ts';
+import { nextStep } from '../../../../server/operations/next-step.ts';
 import { at } from '../../../support/at.ts';
 import { type EngineInterceptor, startEngineInterceptor } from '../../../support/engine-interceptor.ts';
 import { engines } from '../../../support/engines.ts';
@@ -50,11 +54,55 @@ it('reports that a node is down, but not that its engine is down once the node i
       return isSeen;
     });
   hold();
-  await host.start();
-  const after = await until(async () => {
-    const kinds = await listed();
-    return kinds.includes('NODE_DOWN') ? null : kinds;
-  }, 'the node is back');
+  // The agent is held for an unknown time, which must not use up the grace period.
+  const after = await system.withFrozenClock(async () => {
+    await host.start();
+    return until(async () => {
+      const kinds = await listed();
+      return kinds.includes('NODE_DOWN') ? null : kinds;
+    }, 'the node is back');
+  });
   goOn();
   expect(after).toEqual([]);
 }, 240_000);
+
+it('covers a problem for a whole grace period after its cover ends, however long ago the last refresh was', async () => {
+  const track = createProblemTracker();
+  const base = {
+    clusterId: null,
+    since: null,
+    severity: 'ERROR',
+    what: '',
+    cause: '',
+    next: nextStep('', ''),
+  } as const;
+  const nodeDown = {
+    ...base,
+    kind: 'NODE_DOWN',
+    subject: { kind: 'NODE', id: 'n', name: 'n' },
+    graceMs: 0,
+  } as const;
+  const engineDown = {
+    ...base,
+    kind: 'ENGINE_DOWN',
+    subject: { kind: 'HOST', id: 'h', name: 'h' },
+    graceMs: 10_000,
+    coveredBy: getProblemId(nodeDown),
+  } as const;
+  let open = new Map<string, Problem>();
+  const listAt = async (seconds: number, findings: LinkedFinding[]): Promise<string[]> => {
+    const now = new Date(seconds * 1000);
+    ({ problems: open } = await track(findings, {
+      open,
+      now,
+      startedAt: new Date(0),
+      isUnknown: () => false,
+    }));
+    return [...open.values()].filter(({ isCovered }) => !isCovered).map(({ kind }) => kind);
+  };
+  await listAt(0, [nodeDown, engineDown]);
+  expect(await listAt(20, [nodeDown, engineDown])).toEqual(['NODE_DOWN']);
+  expect(await listAt(30, [engineDown])).toEqual([]);
+  expect(await listAt(39, [engineDown])).toEqual([]);
+  expect(await listAt(40, [engineDown])).toEqual(['ENGINE_DOWN']);
+});
