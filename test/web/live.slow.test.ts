@@ -11,6 +11,7 @@ import {
 } from '../support/browser.ts';
 import { changeNode, listNodes } from '../support/docker.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
+import { runConcurrently } from '../support/labels.ts';
 import { createPerform } from '../support/perform.ts';
 import { type Relay, startRelay } from '../support/relay.ts';
 import { subscribeSse } from '../support/sse.ts';
@@ -161,30 +162,26 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('link', { name: 'Nodes', exact: true }).click();
       await page.getByRole('row').nth(2).waitFor();
       relay.cut();
-      let turn = 0;
-      // Until the cursor of before is refused: the oldest events are deleted when a thousand more have come.
-      await until(
-        async () => {
-          await Promise.all(Array.from({ length: 50 }, () => label(String(turn++))));
-          const stream = subscribeSse(
-            system.server.url,
-            system.server.adminKey,
-            'subscription($after: String) { nodeChanged(after: $after) { cursor } }',
-            { after: eventCursor },
-          );
-          await until(() => stream.received.length + stream.errors.length > 0, 'an answer');
-          stream.stop();
-          return JSON.stringify(stream.errors).includes('CURSOR_TOO_OLD');
-        },
-        'the events of before are forgotten',
-        180_000,
+      await label('first');
+      // Each refusal causes three events, and the server prunes after every thousand.
+      await runConcurrently(8, 700, async () => {
+        await system.graphql('mutation { cancelOperation(input: { id: "none" }) { state } }');
+      });
+      const stream = subscribeSse(
+        system.server.url,
+        system.server.adminKey,
+        'subscription($after: String) { nodeChanged(after: $after) { cursor } }',
+        { after: eventCursor },
       );
+      await until(() => stream.received.length + stream.errors.length > 0, 'an answer');
+      stream.stop();
+      expect(JSON.stringify(stream.errors)).toContain('CURSOR_TOO_OLD');
       await label('last');
       relay.heal();
       await page.getByText('turn=last').waitFor();
       await label('after');
       await page.getByText('turn=after').waitFor();
-    }, 240_000);
+    });
 
     it('shows the age of the data if no agent responds', async () => {
       await Promise.all(system.members.map(({ agent }) => agent.stop()));
