@@ -1,4 +1,4 @@
-// Runs a suite of test/suites.config.ts (`--quick` by default, `--slow`, `--real`, `--all`), or Vitest with any other
+// Runs a suite of test/suites.config.ts (`--quick` by default, or another such as `--slow`), or Vitest with any other
 // arguments. It adds what Vitest cannot do: it prepares real engines, reports those that are unavailable, and ends with
 // the line `N passed, N failed`.
 import { fileURLToPath } from 'node:url';

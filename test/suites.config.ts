@@ -35,7 +35,7 @@ const containerdStore = {
 /** See test/support/repetitions.ts. */
 const fewRepetitions = { SKEP_TEST_REPETITIONS: 'few' };
 
-/** CI runs this suite in parallel with the others, so it gets fewer workers. */
+/** Each file starts several engines, so this suite gets fewer workers. */
 const realSuite = (
   [
     {
@@ -52,9 +52,12 @@ const realSuite = (
     },
     { name: 'real:containerd', ...containerdStore },
   ] satisfies SuiteProject[]
-).map((project) => ({ ...project, maxWorkers: 3 }));
+).map((project) => ({ ...project, maxWorkers: 4 }));
 
-/** `npm test` runs the suite `quick`, CI adds `slow` and `real`, and `npm run test:all` runs `all`. */
+/**
+ * `npm test` runs the suite `quick`, and CI adds `slow` and `real`. `long` and `long-real` have the files that do not fit
+ * into CI. `npm run test:all` runs `all`.
+ */
 export const suiteProjects: readonly SuiteProject[] = [
   { name: 'quick:stable', engines: stableVersion, include: [mainJob] },
   {
@@ -79,6 +82,9 @@ export const suiteProjects: readonly SuiteProject[] = [
   },
 
   ...realSuite,
+
+  { name: 'long:simulated', engines: 'simulated', include: [longFiles] },
+  { name: 'long-real:oldest', engines: oldestVersion, include: [longRealFiles], maxWorkers: 1 },
 
   { name: 'all:simulated', engines: 'simulated', include: [allFiles], exclude: [realFiles] },
   { name: 'all:oldest', engines: oldestVersion, include: [allFiles] },

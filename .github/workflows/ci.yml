@@ -4,12 +4,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  # The weekly run has the simulated tests that are too long for every change.
+  schedule:
+    - cron: '17 3 * * 0'
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -26,4 +29,4 @@ jobs:
           persist-credentials: false
       - name: Trust the checkout, which belongs to another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ github.event_name == 'schedule' && '--long' || '' }}

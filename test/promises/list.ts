@@ -82,7 +82,7 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/e2e/restart/server-killed.slow.test.ts',
+        test: 'test/e2e/restart/server-killed.long.test.ts',
         name: 'leaves a consistent audit log: no command started twice, nothing EXTERNAL, one outcome each',
         broken: {
           file: 'server/operations/operations.ts',
@@ -207,7 +207,7 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/server/api/live/without-engines.slow.test.ts',
+        test: 'test/server/api/live/without-engines.long.test.ts',
         name: 'refuse a cursor that is too old, or of another server, over both transports',
         broken: {
           file: 'server/platform/events/event-reader.ts',
@@ -225,7 +225,7 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/server/api/slow-connections.slow.test.ts',
+        test: 'test/server/api/slow-connections.long.test.ts',
         name: 'has its connection closed, over a WebSocket and SSE, while reading clients receive everything',
         broken: {
           file: 'server/api/live/slow-readers.ts',
@@ -293,7 +293,7 @@ export const corePromises: readonly ProductPromise[] = [
         },
       },
       {
-        test: 'test/server/audit/witness.slow.test.ts',
+        test: 'test/server/audit/witness.long.test.ts',
         name: 'their heads reveal a log that was rebuilt and signed again with the server’s key',
         broken: {
           file: 'server/audit/compare-heads.ts',
@@ -428,7 +428,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
       'Forged answers of an OpenID provider are refused. A person gets the rights of one group until the session ends.',
     tests: [
       {
-        test: 'test/server/access/oidc-protocol.slow.test.ts',
+        test: 'test/server/access/oidc-protocol.long.test.ts',
         name: 'an ID token whose groups were added after signing',
         broken: {
           file: 'server/access/oidc-provider.ts',
@@ -437,7 +437,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/server/access/oidc-protocol.slow.test.ts',
+        test: 'test/server/access/oidc-protocol.long.test.ts',
         name: 'fails with another state, without one, in another browser, or a second time',
         broken: {
           file: 'server/access/oidc-endpoint.ts',
@@ -460,7 +460,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
     statement: 'After a restore, old cursors are refused and no command is sent again.',
     tests: [
       {
-        test: 'test/e2e/restart/restore.slow.test.ts',
+        test: 'test/e2e/restart/restore.long.test.ts',
         name: 'starts a new generation when the database is older than the data directory indicates',
         broken: {
           file: 'server/operations/operations.ts',
@@ -474,7 +474,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
     statement: 'An alarm is delivered with the same id, even if the server is killed in between.',
     tests: [
       {
-        test: 'test/server/features/webhooks/killed.slow.test.ts',
+        test: 'test/server/features/webhooks/killed.long.test.ts',
         name: 'an alarm is still delivered if only its event was stored',
         broken: {
           file: 'server/features/webhooks/watch.ts',
@@ -507,7 +507,7 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         },
       },
       {
-        test: 'test/server/swarm/clusters/split.slow.test.ts',
+        test: 'test/server/swarm/clusters/split.long.test.ts',
         name: 'finds two when two hosts claim to be the same node',
         broken: {
           file: 'server/swarm/clusters/health/split-brain.ts',

@@ -8,8 +8,8 @@ import type { Clients } from './clients.ts';
 
 /**
  * Mutations do not reach these failpoints, which belong to migration, enrolment
- * (test/e2e/restart/enrolment-killed.slow.test.ts) and alarm delivery
- * (test/server/features/webhooks/killed.slow.test.ts).
+ * (test/e2e/restart/enrolment-killed.long.test.ts) and alarm delivery
+ * (test/server/features/webhooks/killed.long.test.ts).
  */
 const excludedFailpoints = /^(migration|enrolment|webhook)\.|^link\.(beforeEnrol|enrolled|identityKept)/;
 export const serverKillpoints = serverFailpoints.filter((name) => !excludedFailpoints.test(name));

@@ -30,7 +30,7 @@ const schemaText = read('schema.graphql');
 const source = ['server', 'agent', 'cli', 'lab', 'demo'].flatMap((folder) => filesIn(folder, '.ts'));
 
 describe('snippets', () => {
-  // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by nginx.slow.test.ts; text is a drawing.
+  // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by nginx.long.test.ts; text is a drawing.
   it('are in a language that is checked', () => {
     expect([...new Set(snippets.map(({ language }) => language))].sort()).toEqual(
       expect.arrayContaining(['bash', 'graphql']),
@@ -72,7 +72,7 @@ describe('snippets', () => {
   /** Typed by those who run the tests, and by the machine that does. */
   const typedOutside = [
     'CONTRIBUTING.md ## Working',
-    // packages/systemd.real.test.ts packs elsewhere.
+    // packages/systemd.long.real.test.ts packs elsewhere.
     'docs/install.md # Install',
     'README.md ## Try it',
   ];

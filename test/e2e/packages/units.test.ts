@@ -1,5 +1,5 @@
 // Checks the units with systemd's own tools, if installed: whether they are valid, and how much of the host
-// they expose. systemd.real.test.ts runs them.
+// they expose. systemd.long.real.test.ts runs them.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

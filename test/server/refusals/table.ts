@@ -804,9 +804,9 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   ],
   // membership/recover.slow.test.ts
   recoverCluster: ['NO_LEADER', 'MAJORITY_RECOVERABLE', 'AUTOLOCK_ON'],
-  // nodes/promotion-stuck.slow.test.ts
+  // nodes/promotion-stuck.long.test.ts
   promoteNodes: ['PROMOTION_STUCK', 'JOIN_ADDRESS_GONE', 'NO_LEADER'],
-  // The last three: nodes/roles-steps.slow.test.ts, nodes/quorum-rule.test.ts.
+  // The last three: nodes/roles-steps.long.test.ts, nodes/quorum-rule.test.ts.
   demoteNodes: [
     'NO_FAULT_TOLERANCE',
     'UNREACHABLE_MANAGER',
@@ -815,7 +815,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'NO_OTHER_AGENT',
     'DEMOTION_PUT_OFF',
   ],
-  // agent/install.slow.test.ts
+  // agent/install.long.test.ts
   updateAgents: ['HOST_OFFLINE'],
   // undo/undo.test.ts
   undoOperation: ['CHANGED_SINCE', 'NOT_FOUND', 'NOT_UNDOABLE'],
@@ -840,7 +840,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   createApiKey: [],
   // Like createEnrolment.
   createSignInLink: [],
-  // clusters/unlock.slow.test.ts; NOT_LOCKED is a warning.
+  // clusters/unlock.long.test.ts; NOT_LOCKED is a warning.
   unlockHosts: ['UNLOCK_KEY_NEEDED', 'UNLOCK_KEY_INVALID', 'NOT_LOCKED'],
   // clusters/rotate-ca.test.ts
   rotateCA: ['CA_ROTATION_BLOCKED'],
@@ -899,7 +899,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // nodes/drain.slow.test.ts
   setNodeAvailability: ['CONCURRENT_DRAIN', 'HOSTS_SKEP'],
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
-  // Those of a graceful drain and of the wait for services: drain/graceful.slow.test.ts, maintenance/workload.slow.test.ts.
+  // Those of a graceful drain and of the wait for services: drain/graceful.test.ts, maintenance/workload.slow.test.ts.
   rollMaintenance: [
     'LOCAL_DATA',
     'REPLACEMENT_FAILED',

@@ -170,7 +170,7 @@ it('backup, restore and moving', async () => {
     expect.arrayContaining([expect.stringMatching(/^before-restore-/), 'server-key.pem', 'sealed']),
   );
 
-  // With a real engine: test/e2e/packages/containers.real.test.ts.
+  // With a real engine: test/e2e/packages/containers.long.real.test.ts.
   const [backUp = '', restore = ''] = snippets('### In containers');
   await runAll(backUp);
   expect(statSync(join(dir, 'backup/skep.tar.gz')).mode & 0o777).toBe(0o600);
