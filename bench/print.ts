@@ -9,20 +9,23 @@ const formatNumber = (value: number): string =>
     Math.abs(value) >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 },
   );
 
-const signs = { ratio: '×', difference: '+', ours: '' } as const;
+/** Formats the figure that the goal applies to, without its unit. */
+const formatCompared = (value: number, compare: RowResult['compare']): string =>
+  `${compare === 'difference' && value > 0 ? '+' : ''}${formatNumber(value)}`;
 
-const toCells = ({ id, what, ours, reference, ratio, spread, goal, holds, unit, compare }: RowResult) => {
-  const compared = { ratio, difference: ours - reference, ours }[compare];
-  const formatValue = (value: number) =>
-    compare === 'ratio' ? `${formatNumber(value)} ×` : formatNumber(value);
+const toCells = (row: RowResult) => {
+  const { id, what, ours, reference, ratio, spread, goal, holds, unit, compare } = row;
+  const withUnit = (value: number): string =>
+    `${formatCompared(value, compare)} ${compare === 'ratio' ? '×' : unit}`;
   return {
     id,
     what,
     ours: `${formatNumber(ours)} ${unit}`,
-    reference: compare === 'ours' && reference === 0 ? '' : formatNumber(reference),
-    compared: `${compare === 'difference' ? signs.difference : ''}${formatValue(compared)}`,
-    spread: `${formatNumber(spread[0])} – ${formatNumber(spread[1])}`,
-    goal: `≤ ${formatValue(goal)}`,
+    reference: compare === 'ours' && reference === 0 ? '' : `${formatNumber(reference)} ${unit}`,
+    compared: compare === 'ours' ? '' : withUnit(compare === 'ratio' ? ratio : ours - reference),
+    spread:
+      row.rounds === 1 ? 'one round' : spread.map((value) => formatCompared(value, compare)).join(' to '),
+    goal: `≤ ${withUnit(goal)}`,
     holds: holds ? 'yes' : 'no',
   };
 };

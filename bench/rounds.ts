@@ -21,13 +21,17 @@ export type RowResult = {
   compare: MeasureRow['compare'];
 };
 
-/** Runs both sides in each round and alternates which one goes first: ours, reference, reference, ours, … */
+/**
+ * Runs both sides in each round and alternates which one goes first: ours, reference, reference, ours, …
+ * @param firstRound if it is odd, the reference begins.
+ */
 export const runAlternating = async <Ours, Reference>(
   rounds: number,
   { ours, reference }: { ours: () => Promise<Ours>; reference: () => Promise<Reference> },
+  firstRound = 0,
 ): Promise<{ ours: Ours; reference: Reference }[]> => {
   const samples: { ours: Ours; reference: Reference }[] = [];
-  for (let round = 0; round < rounds; round += 1) {
+  for (let round = firstRound; round < firstRound + rounds; round += 1) {
     if (round % 2 === 0) {
       const first = await ours();
       samples.push({ ours: first, reference: await reference() });

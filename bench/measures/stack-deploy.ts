@@ -10,6 +10,7 @@ import { getPassword, getRegistrySkipReason, startRegistry } from '../../test/su
 import { createAdminCli } from '../../test/support/skep.ts';
 import { until } from '../../test/support/until.ts';
 import type { Measure, Sample } from '../measure.ts';
+import { runAlternating } from '../rounds.ts';
 import { startThreeEngines } from '../three-engines.ts';
 
 const dockerPath = join(getLabFolder(), 'roots/20.10/usr/bin/docker');
@@ -32,7 +33,8 @@ const createStackFile = (registry: string): string =>
   });
 
 export const stackDeploy: Measure = {
-  maxRounds: 5,
+  // An even number, so that each side goes first equally often.
+  maxRounds: 6,
   rows: [
     {
       id: 'stackDeploy',
@@ -94,24 +96,30 @@ export const stackDeploy: Measure = {
     };
     const firstDeploys: Sample[] = [];
     const redeploys: Sample[] = [];
-    /** The sides alternate, because the speed of the machine varies. */
-    const runRound = async (name: string, firstDeploys: Sample[], redeploys: Sample[]): Promise<void> => {
-      const [dockerStack, skepStack] = [`docker-${name}`, `skep-${name}`];
-      const takeSample = async (): Promise<Sample> => ({
-        reference: await timeDeploy(deployWithDocker, dockerStack),
-        ours: await timeDeploy(deployWithSkep, skepStack),
-      });
-      firstDeploys.push(await takeSample());
-      for (let index = 0; index < (context.short ? 1 : 5); index += 1) redeploys.push(await takeSample());
+    /** The side that goes second also pays for the work that the first one left, so the order alternates. */
+    const runRound = async (round: number): Promise<Sample[]> => {
+      const [dockerStack, skepStack] = [`docker-${round}`, `skep-${round}`];
+      const samples = await runAlternating(
+        context.short ? 2 : 5,
+        {
+          ours: () => timeDeploy(deployWithSkep, skepStack),
+          reference: () => timeDeploy(deployWithDocker, dockerStack),
+        },
+        round,
+      );
       for (const stack of [dockerStack, skepStack]) {
         await skep(`stack rm ${stack}`);
         await until(async () => (await countServices(stack)) === 0, 'the stack is gone');
       }
+      return samples;
     };
     // Warm up first: a server runs for months, and only its first deployments are slow.
-    if (!context.short) await runRound('first', [], []);
-    for (let count = 0; count < context.rounds; count += 1)
-      await runRound(String(count), firstDeploys, redeploys);
+    if (!context.short) await runRound(0);
+    for (let round = 1; round <= context.rounds; round += 1) {
+      const samples = await runRound(round);
+      firstDeploys.push(...samples.slice(0, 1));
+      redeploys.push(...samples.slice(1));
+    }
     return { stackDeploy: firstDeploys, stackAgain: redeploys };
   },
 };

@@ -99,7 +99,7 @@ describe('bench/README.md', () => {
       measures: [summarizeSamples(row('ratio', 2), [{ ours: 1, reference: 2 }])],
     };
     expect(replaceResultsTable(readme, results)).toContain(
-      '| x | 1 ms | 2 | 0.5 × | 0.5 – 0.5 | ≤ 2 × | yes |',
+      '| x | 1 ms | 2 ms | 0.5 × | one round | ≤ 2 × | yes |',
     );
   });
 
