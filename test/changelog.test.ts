@@ -17,8 +17,9 @@ const changelog = read('CHANGELOG.md');
 const sections = [...changelog.matchAll(/^## \[(.+?)\](?: - (\S+))?\n(.*?)(?=^## \[|^\[|(?![\s\S]))/gms)].map(
   ([, version = '', date = '', text = '']) => ({ version, date, text }),
 );
-const [unreleased, last] = sections;
-const lines = (unreleased?.text ?? '').split('\n');
+const versions = sections.map(({ version }) => version);
+/** The lines above the newest release that has a fixture. A release gets its fixture after it is tagged. */
+const lines = sections.slice(0, versions.indexOf(newestRelease)).flatMap(({ text }) => text.split('\n'));
 const namesIn = (line: string): string[] => [...line.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name);
 
 /** `Type.field.argument` is named by itself, by `Type.field` or by `Type`. */
@@ -33,14 +34,14 @@ const missingLines = (changes: readonly SchemaChange[]): string[] => {
 };
 
 describe('CHANGELOG.md', () => {
-  it('starts with the unreleased changes, then the last release', () => {
-    expect(unreleased).toMatchObject({ version: 'Unreleased', date: '' });
-    expect(last?.version).toBe(newestRelease);
+  it('starts with the unreleased changes, then the releases', () => {
+    expect(sections[0]).toMatchObject({ version: 'Unreleased', date: '' });
+    // Only the newest release may still lack its fixture.
+    expect(versions.slice(1, 3)).toContain(newestRelease);
     for (const { version, date } of sections.slice(1)) {
       expect(version).toMatch(/^(\d+\.\d+\.\d+|[0-9a-f]{7})$/);
       expect(date).toMatch(/^\d{4}-\d\d-\d\d$/);
     }
-    const versions = sections.map(({ version }) => version);
     expect(versions.find((version) => version.includes('.'))).toBe(JSON.parse(read('package.json')).version);
     expect(versions).toEqual(expect.arrayContaining([...releases]));
   });

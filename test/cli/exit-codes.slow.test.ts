@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import packageJson from '../../package.json' with { type: 'json' };
 import { exitCodes } from '../../cli/exit-codes.ts';
 import { reservePort } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
@@ -58,7 +59,7 @@ describe('exit codes, on SIMULATED engines', () => {
       out: `${worker}\n`,
     });
     expect((await skep('node ls -q')).out).toMatch(/^(\w{25}\n){3}$/);
-    expect(await skep('--version')).toMatchObject({ code: 0, out: '0.1.0\n' });
+    expect(await skep('--version')).toMatchObject({ code: 0, out: `${packageJson.version}\n` });
   });
 
   it('0: a dry run that would succeed, which changes nothing', async () => {
