@@ -191,6 +191,10 @@ describe('the same key on two connections', () => {
       SKEP_KEY: server.adminKey,
     });
     expect((await skep('host ls')).err).toContain('with --engine ID');
+    await until(
+      async () => (await skep('problems')).out.includes('--engine engine-2'),
+      'the problem offers it',
+    );
     expect(await skep(`host release ${key.host} --engine engine-2`)).toMatchObject({ code: 0 });
     await (await connect(key)).attach({ engineId: 'engine-2' });
     expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', quarantine: null });

@@ -226,10 +226,17 @@ export const detectHostProblems = (
         what: `${name} is in quarantine`,
         since: quarantine?.at ?? null,
         cause: quarantine?.message ?? 'another machine may have the key of its agent',
-        next: nextStep('If you know why, release it', sh`skep host release ${name}`, {
+        next: nextStep('If its key was copied, stop the copy and release it', sh`skep host release ${name}`, {
           name: 'releaseHost',
           input: { id },
         }),
+        ...(quarantine?.reason === 'ENGINE_CHANGED' &&
+          quarantine.engineId && {
+            alternative: nextStep(
+              'If you reinstalled Docker, accept the new engine',
+              sh`skep host release ${name} --engine ${quarantine.engineId}`,
+            ),
+          }),
         graceMs: 0,
       },
     ];
