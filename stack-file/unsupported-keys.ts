@@ -60,7 +60,7 @@ export const checkUnsupportedKeys = (
             : 'use deploy.restart_policy, which says more',
         );
       else if (unsupportedKeys.includes(key)) warn(path, 'docker ignores it in a swarm');
-      else if (silentlyDroppedKeys.includes(key)) warn(path, 'docker drops it without a word');
+      else if (silentlyDroppedKeys.includes(key)) warn(path, 'docker ignores it silently');
       else if (Object.hasOwn(deprecatedKeys, key)) warn(path, deprecatedKeys[key] ?? '');
     }
   }

@@ -360,7 +360,7 @@ describe('a warning names what docker ignores', () => {
   it.each([
     ['ports: ["127.0.0.1:80:80"]', 'open on all addresses'],
     ['restart: "no"', 'restarts tasks all the same'],
-    ['oom_score_adj: 5', 'without a word'],
+    ['oom_score_adj: 5', 'ignores it silently'],
     ['container_name: x', 'names of their own'],
     ['hostname: $U', 'the variable U is not set'],
     ['labels: {a: "${U?msg} $A"}', 'docker ignores this error'],
