@@ -53,7 +53,7 @@ operationMutation('createService', {
 });
 operationMutation('updateService', {
   permission: 'service:write',
-  description: `Changes a service. Fields you leave out stay as they are, including ones that Skep does not know. A list replaces the whole list; warning REMOVES_FROM_LIST names what this removes. Warning LOCAL_DATA: a task can move away from data that it wrote. Waits until Docker has updated the tasks. If the update fails, updateConfig.failureAction decides: ROLLED_BACK or UPDATE_PAUSED. ${hostAccessNote} This also applies if the service is already privileged and its tasks change. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
+  description: `Changes a service. Fields you leave out stay as they are, including ones that Skep does not know. A list replaces the whole list; warning REMOVES_FROM_LIST names what this removes. Waits until Docker has updated the tasks. If the update fails, updateConfig.failureAction decides: ROLLED_BACK or UPDATE_PAUSED. ${hostAccessNote} This also applies if the service is already privileged and its tasks change. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     ...serviceTargetFields(t),
     image: t.string(),
