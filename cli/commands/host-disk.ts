@@ -52,7 +52,9 @@ const formatPruneResult = (host: HostPrune, name: string, hasRetained: boolean):
 
 /** Lists what will be removed, and the unused volumes that could be removed too. */
 const formatPrunePreview = (host: HostPrune, name: string): string[] => {
-  const images = host.images.map((image) => `${image.name} (${formatBytes(image.bytes)})`);
+  const images = host.images.map(
+    (image) => `${image.tags.join(' and ') || image.name} (${formatBytes(image.bytes)})`,
+  );
   const { buildCacheBytes: cache, unusedVolumes: unused } = host;
   const removals = [
     ...formatNameList('stopped container', host.containers),
@@ -206,7 +208,9 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         session.err('Nothing was removed.');
         return 'succeeded';
       }
-      const result = await performAction(session, PruneHostsDocument, input, options);
+      // What became unused while the question was open was not confirmed.
+      const onlyItems = force ? undefined : hostPreviews.flatMap(({ itemIds }) => itemIds);
+      const result = await performAction(session, PruneHostsDocument, { ...input, onlyItems }, options);
       const status = await reportResult(session, result, ({ targets }) => targets.map(({ name }) => name));
       const { operation, payload } = result;
       // Scripts read the host names from stdout, so the summary goes to stderr.

@@ -8,6 +8,8 @@ import { createEngineApi } from '../support/engine-api.ts';
 import { gracefulCommand } from '../support/services.ts';
 import { until } from '../support/until.ts';
 
+const untaggedImage = `sha256:${'1'.repeat(64)}`;
+
 describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipReason ?? ''}`, () => {
   let fixture: ConsoleFixture;
   const hostname = (index: number): string => at(fixture.system.members, index).host.hostname;
@@ -39,6 +41,7 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
 
   it('lists volumes and removes only the chosen one', async () => {
     const { page, goto } = fixture;
+    getDisk(1).images.set(untaggedImage, { tags: [], digests: [], bytes: 1 });
     await goto('/volumes');
     await page.getByRole('row', { name: `data ${hostname(1)} 5.0 MiB db` }).waitFor();
     const dialog = await chooseAction(page, `Actions for dump on ${hostname(1)}`, 'Remove');
@@ -49,6 +52,34 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
     await page.getByRole('row', { name: /^dump/ }).waitFor({ state: 'detached' });
     expect([...getDisk(1).volumes.keys()]).toEqual(['data']);
+    expect(getDisk(1).images.has(untaggedImage)).toBe(true);
+    await goto('/activity?text=dump');
+    await findRows(`Removed the volume dump from ${hostname(1)}`).waitFor();
+  });
+
+  it('asks before it deletes the volume of a service, and stays open if that is refused', async () => {
+    const { page, goto } = fixture;
+    getDisk(2).volumes.set('data', 1);
+    await goto('/volumes');
+    const dialog = await chooseAction(page, `Actions for data on ${hostname(2)}`, 'Remove');
+    await dialog.getByRole('checkbox', { name: /^Delete this data/ }).check();
+    await dialog.getByLabel('Type data to confirm').fill('data');
+    getDisk(2).volumes.delete('data');
+    await confirmAction(dialog, 'Remove', '');
+    await dialog.getByText(`No unused volume data on ${hostname(2)}`).waitFor();
+  });
+
+  it('prunes only what its dialog lists', async () => {
+    const { page, goto, system } = fixture;
+    const lateImage = `sha256:${'2'.repeat(64)}`;
+    await goto(`/nodes/${at(system.members, 1).hostId}?do=disk`);
+    await page.getByRole('region', { name: 'Disk usage' }).getByRole('button', { name: 'Prune…' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('1 image').waitFor();
+    getDisk(1).images.set(lateImage, { tags: [], digests: [], bytes: 1 });
+    await confirmAction(dialog, 'Prune', '');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+    expect([untaggedImage, lateImage].map((id) => getDisk(1).images.has(id))).toEqual([false, true]);
   });
 
   it('edits a config without a reason, and keeps its line breaks', async () => {
@@ -66,6 +97,35 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     const engine = createEngineApi(at(system.members, 0).host);
     const [{ ConfigID }] = (await engine.get('/services/db')).Spec.TaskTemplate.ContainerSpec.Configs;
     expect(atob((await engine.get(`/configs/${ConfigID}`)).Spec.Data)).toBe('a = 1\r\nb = 3\r\n');
+    await goto('/activity');
+    await findRows('Switched db to the new config site-v2').waitFor();
+  });
+
+  it('keeps the text of an edit that another one has overtaken', async () => {
+    const { page, goto } = fixture;
+    await goto('/secrets');
+    const dialog = await chooseAction(page, 'Actions for site-v2', 'Edit');
+    await dialog.getByLabel('Content').fill('mine');
+    await dialog.getByRole('button', { name: 'Save', exact: true }).click({ trial: true });
+    await perform('rotateConfig', { config: 'site-v2', value: 'theirs' });
+    await confirmAction(dialog, 'Save', '');
+    await dialog.getByText('It was switched to site-v3').waitFor();
+    expect(await dialog.getByLabel('Content').inputValue()).toBe('mine');
+  });
+
+  it('names a service that began to use a config while it was edited', async () => {
+    const { page, goto } = fixture;
+    await goto('/secrets');
+    const dialog = await chooseAction(page, 'Actions for site-v3', 'Edit');
+    await dialog.getByLabel('Content').fill('newer');
+    await perform('createService', { name: 'late', image: 'bb:1', configs: [{ ref: 'site-v3' }] });
+    await confirmAction(dialog, 'Save', '');
+    await page.locator('.toast').getByText('but late is not updated and still uses site-v3').waitFor();
+    await perform('removeService', { service: 'late' });
+    await page.setViewportSize({ width: 390, height: 800 });
+    await page.getByText('replaces site-v3').waitFor({ state: 'attached' });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+    await page.setViewportSize({ width: 1400, height: 900 });
   });
 
   it('leads to the service that fails with an edited config', async () => {
@@ -78,7 +138,9 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     await dialog.getByLabel('Content').fill('spoilt');
     await confirmAction(dialog, 'Save', '');
     const toast = page.locator('.toast [data-operation=FAILED]');
-    expect(await toast.innerText()).toMatch(/^Could not switch to the config picky-v2: the update of solo/);
+    expect(await toast.innerText()).toMatch(
+      /^Could not switch solo to the new config picky-v2: the update of solo/,
+    );
     await toast.getByRole('link', { name: 'Open solo' }).click();
     await page.getByRole('heading', { name: 'solo', level: 1 }).waitFor();
     await perform('removeService', { service: 'solo' });

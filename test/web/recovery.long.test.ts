@@ -2,7 +2,7 @@
 // a free host to a node and back.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
-import { browserSkipReason, findViolations } from '../support/browser.ts';
+import { browserSkipReason, findViolations, getConsoleUrl, openBrowserSession } from '../support/browser.ts';
 import { chooseAction, confirmAction, openPage } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { createEngineApi } from '../support/engine-api.ts';
@@ -124,6 +124,22 @@ describe.skipIf(browserSkipReason)(
       await goto(`/activity/${refused.id}`);
       expect(refused.failure.message).toMatch(/^[a-z]/);
       expect(await page.locator('[data-code=NAME_TAKEN] b').innerText()).toMatch(/^[A-Z]/);
+    });
+
+    it('refuses a key that is limited to stacks at sign-in', async () => {
+      const { browser, system, perform } = fixture;
+      const { payload } = await perform('createApiKey', {
+        name: 'pipeline',
+        role: 'OPERATOR',
+        stacks: ['shop'],
+      });
+      const { page } = await openBrowserSession(browser);
+      await page.goto(getConsoleUrl(system));
+      await page.getByLabel('API key').fill(payload.key);
+      await page.getByRole('button', { name: 'Sign in' }).click();
+      await page.getByText('A key that is limited to stacks cannot open the console').waitFor();
+      expect(await page.context().cookies()).toEqual([]);
+      await page.close();
     });
 
     it('lists a machine once, and shows its agent, while its engine is down', async () => {

@@ -1,5 +1,5 @@
-// The pruneHosts action: frees disk space on hosts. The items are selected first and shown by a dry run;
-// nothing else is removed.
+// The pruneHosts action: frees disk space on hosts. The items are selected first, and nothing else is
+// removed. With `onlyItems`, that is at most what a dry run has shown.
 
 import * as z from 'zod';
 import { findHost } from '../../hosts/actions.ts';
@@ -15,6 +15,7 @@ import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { checkDiskCommandAllowed } from './disk.ts';
+import { limitToItems } from './prune-items.ts';
 import {
   type NeededResources,
   type PruneSelection,
@@ -35,6 +36,7 @@ const inputSchema = z.object({
   allImages: optional(z.boolean(), false),
   volumes: optional(z.array(z.string().min(1).max(255)).max(1_000), []),
   logs: optional(z.array(z.string().min(1).max(255)).max(1_000), []),
+  onlyItems: z.array(z.string().min(1).max(64)).max(100_000).nullish(),
 });
 type Input = z.infer<typeof inputSchema>;
 
@@ -46,6 +48,8 @@ export type HostPrune = PruneSelection & {
   unusedVolumes: string[];
   /** Null if the engine does not report it. */
   buildCacheBytes: number | null;
+  /** Set if the caller limited the items and left it out. */
+  keepsBuildCache?: boolean;
   /** Explains why more than necessary is retained, or null. */
   note: string | null;
 };
@@ -195,7 +199,7 @@ const pruneHost = async (
           containers: getRefs('containers'),
           images: getRefs('images'),
           volumes: getRefs('volumes'),
-          buildCache: !isLast || isOnlyLogs ? 'none' : allImages ? 'all' : 'unused',
+          buildCache: !isLast || isOnlyLogs || plan.keepsBuildCache ? 'none' : allImages ? 'all' : 'unused',
         },
         workTimeoutMs,
       });
@@ -242,8 +246,10 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
       );
     const scope = deps.scopeOf(requester);
     const found = [...new Set(input.hosts)].map((id) => findHost(deps.hosts, id, scope));
-    const hosts = await Promise.all(found.map((host) => planHostPrune(deps, host, input)));
-    checkLogOwners(deps, found, hosts, input.logs);
+    const unlimited = await Promise.all(found.map((host) => planHostPrune(deps, host, input)));
+    checkLogOwners(deps, found, unlimited, input.logs);
+    const itemIds = input.onlyItems && new Set(input.onlyItems);
+    const hosts = itemIds ? unlimited.map((plan) => limitToItems(plan, itemIds)) : unlimited;
     const missing = input.volumes.filter((name) => !hosts.some(({ volumes }) => volumes.includes(name)));
     if (missing.length > 0)
       throw new Failure(

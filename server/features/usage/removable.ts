@@ -28,8 +28,8 @@ export type NeededResources = { tasks: ReadonlySet<string>; images: readonly str
 
 export type PruneSelection = {
   containers: { id: string; name: string }[];
-  /** `refs` are the image's names, or its id if it has none. */
-  images: { name: string; refs: string[]; bytes: number; includesSharedLayers?: boolean }[];
+  /** `refs` are the image's names, or its id if it has none. `id` is missing in the plans of earlier versions. */
+  images: { id?: string; name: string; refs: string[]; bytes: number; includesSharedLayers?: boolean }[];
 };
 
 const isRunning = ({ state }: DiskContainer): boolean =>
@@ -93,6 +93,7 @@ export const selectRemovable = (
           (allImages || item.tags.length === 0),
       )
       .map(({ id, tags, digests, bytes: size, sharedBytes }) => ({
+        id,
         name: tags[0] ?? digests[0] ?? id.replace('sha256:', '').slice(0, 12),
         refs: tags.length + digests.length > 0 ? [...tags, ...digests] : [id],
         bytes: Math.max(0, (size ?? 0) - (sharedBytes ?? 0)),

@@ -55,14 +55,19 @@ const selectServices = (
   all: readonly UsingService[],
   users: readonly UsingService[],
   old: string,
+  findSuccessor: (service: UsingService) => string | undefined,
 ): UsingService[] => {
   const selected = refs.map((serviceName) => {
     const service = all.find(({ id }) => id === serviceName) ?? all.find(({ name }) => name === serviceName);
     if (!service)
       throw new Failure('NOT_FOUND', `the cluster has no service ${serviceName}`, 'see: skep service ls');
-    if (!users.includes(service))
-      throw new Failure('INVALID_ARGUMENT', `${service.name} does not use ${old}`, 'leave it out');
-    return service;
+    if (users.includes(service)) return service;
+    const successor = findSuccessor(service);
+    throw new Failure(
+      'INVALID_ARGUMENT',
+      `${service.name} does not use ${old}`,
+      successor ? `it was switched to ${successor}; make your change to that one` : 'leave it out',
+    );
   });
   return [...new Set(selected)];
 };
@@ -88,7 +93,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
       throw new Failure(
         'IN_USE',
         `${formatNames(notUpdated)} would still use ${old.name}, which you want to remove`,
-        'include these services, or leave out removeOld',
+        'include these services, or keep the old version',
       );
     const services = (await deps.services.all(clusterId)).filter(({ id }) => moved.has(id));
     const nonFileUsers = services.filter((service) => hasNonFileReference(service, kind));
@@ -145,8 +150,13 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
       const stacks = deps.principals.getStackScope(requester.actor);
       const visibleName = createNameFilter(stacks, deps.state.services(clusterId));
       const isVisible = (service: UsingService): boolean => visibleName(service.name) === service.name;
+      const findSuccessor = (service: UsingService): string | undefined =>
+        kept.find(
+          ({ id, labels }) =>
+            labels[rotationLabel] === old.name && findServicesUsing([service], id).length > 0,
+        )?.name;
       const moved = input.services
-        ? selectServices(input.services, services.filter(isVisible), users, old.name)
+        ? selectServices(input.services, services.filter(isVisible), users, old.name, findSuccessor)
         : users;
       const newName = input.name ?? chooseNextVersionName(old.name, kept);
       return {

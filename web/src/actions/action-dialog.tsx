@@ -35,6 +35,12 @@ const findDataWarning = ({ warnings, guards }: LiveOperation): string | null => 
   return messages.join('\n') || null;
 };
 
+const moveConsent = {
+  label: 'Leave the data behind',
+  text: 'Docker does not copy it when a task moves.',
+  missing: 'Confirm that the data stays behind.',
+};
+
 /** A safer alternative that achieves the same goal. */
 export type SaferAlternative = { title: string; text: string; button: string; onChoose: () => void };
 
@@ -45,6 +51,7 @@ export const ActionDialog = ({
   isComplete = true,
   incompleteReason = 'Fill in the fields above first.',
   requiresReason = false,
+  dataConsent = moveConsent,
   getAlternative,
   onStart,
   onClose,
@@ -61,6 +68,8 @@ export const ActionDialog = ({
   incompleteReason?: string | undefined;
   /** Whether the mutation needs a reason even without an override. */
   requiresReason?: boolean;
+  /** The checkbox that accepts a warning about local data, and the error if it is not checked. */
+  dataConsent?: typeof moveConsent;
   /** Derives a safer alternative from the dry run's result. */
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
   /** Called after the operation has started and the dialog has closed. */
@@ -121,7 +130,7 @@ export const ActionDialog = ({
     if (!isAllowed && !dryRun.guards.every(({ guard }) => overridden.includes(guard)))
       return 'Confirm the warnings first.';
     if (isReasonRequired && reason.trim() === '') return 'Enter a reason.';
-    if (dataWarning && dataWarning !== acceptedDataWarning) return 'Confirm that the data stays behind.';
+    if (dataWarning && dataWarning !== acceptedDataWarning) return dataConsent.missing;
     return action.confirm && confirmation !== action.confirm ? `Type ${action.confirm} to confirm.` : null;
   };
 
@@ -140,7 +149,14 @@ export const ActionDialog = ({
         waitSeconds: 0,
         idempotencyKey: idempotencyKey.current,
       });
-      showMessage(<OperationMessage key={started.id} operation={started} />, null);
+      // Nothing was changed, so the dialog stays open and keeps what was typed.
+      if (started.state === 'REFUSED' && !action.isMultiStep) {
+        idempotencyKey.current = createIdempotencyKey();
+        if (started.failure && started.guards.length === 0) setErrors([started.failure]);
+        else setLastDryRun({ key: action.key, dryRun: started });
+        return setBusy(false);
+      }
+      showMessage(<OperationMessage key={started.id} operation={started} phrases={action.phrases} />, null);
       onClose();
       onStart?.(started);
     } catch (error) {
@@ -157,8 +173,8 @@ export const ActionDialog = ({
       )}
       {dataWarning && (
         <Checkbox
-          label="Leave the data behind"
-          text="Docker does not copy it when a task moves."
+          label={dataConsent.label}
+          text={dataConsent.text}
           isOn={dataWarning === acceptedDataWarning}
           onChange={(isOn) => setAcceptedDataWarning(isOn ? dataWarning : null)}
         />

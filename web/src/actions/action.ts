@@ -2,6 +2,7 @@
 
 import type { TypedDocument } from '../../../client/document.ts';
 import type { Guard } from '../../generated/documents.ts';
+import type { VerbTense } from '../activity/verbs.ts';
 import type { LiveOperation } from '../live/store.ts';
 import type { RequestFn } from '../live/transport.ts';
 
@@ -34,6 +35,10 @@ export type Action = {
   run: (args: ActionArguments) => Promise<LiveOperation>;
   /** Text that the user must type to confirm, such as the hostname of the node to destroy. */
   confirm?: string | null;
+  /** Replaces the mutation's name and targets in the message about its progress. */
+  phrases?: Record<VerbTense, string>;
+  /** Whether `run` sends several mutations, so that a refusal can follow a change. */
+  isMultiStep?: boolean;
 };
 
 /** Whether only guards refused the operation. An operator can override them with a reason. */

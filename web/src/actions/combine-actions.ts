@@ -13,6 +13,7 @@ export const combineActions = (
   if (only && actions.length === 1) return only;
   return {
     ...details,
+    isMultiStep: true,
     key: actions.map(({ key }) => key).join(' '),
     run: async (args) => {
       const results = await Promise.all(

@@ -3,23 +3,34 @@ import { useEffect } from 'react';
 import { Link } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationProgressDocument } from '../../generated/documents.ts';
-import { capitalize, describeAction } from '../activity/verbs.ts';
+import { capitalize, describeAction, type VerbTense } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { showMessage } from '../ui/message.tsx';
+import type { Action } from './action.ts';
 
 /** A success message closes by itself after this time, because it needs no response. */
 const successDisplayMs = 6_000;
 
-export const OperationMessage = ({ operation: started }: { operation: LiveOperation }) => {
+export const OperationMessage = ({
+  operation: started,
+  phrases,
+}: {
+  operation: LiveOperation;
+  phrases?: Action['phrases'];
+}) => {
   const { data } = useLiveQuery(OperationProgressDocument, { id: started.id }, { topics: ['operation'] });
-  const { id, action, state, cluster, targets, progress, failure } = data?.operation ?? started;
+  const { id, action, state, cluster, targets, progress, failure, warnings } = data?.operation ?? started;
   const hasEnded = isFinal(state);
+  // A prune or rotation also succeeds if it leaves something out.
+  const retained = warnings.find(({ code }) => code === 'STAYS' || code === 'STILL_USED')?.message;
+  const describe = (tense: VerbTense): string =>
+    (!retained && phrases?.[tense]) || describeAction(action, targets, tense);
   useEffect(() => {
-    if (state !== 'SUCCEEDED') return;
+    if (state !== 'SUCCEEDED' || retained) return;
     const timer = setTimeout(() => showMessage(null), successDisplayMs);
     return () => clearTimeout(timer);
-  }, [state]);
+  }, [state, retained]);
   const failed = targets.filter((target) => target.state === 'FAILED');
   const onlyFailed = failed.length === 1 ? failed[0] : undefined;
   // The targets of a rotation include the new version, so "1 of 2 targets failed" would mislead.
@@ -27,12 +38,12 @@ export const OperationMessage = ({ operation: started }: { operation: LiveOperat
     /^rotate(Config|Secret)$/.test(action) && onlyFailed?.kind === 'SERVICE' ? onlyFailed : undefined;
   const text =
     state === 'SUCCEEDED'
-      ? `${capitalize(describeAction(action, targets, 'done'))}.`
+      ? `${capitalize(describe('done'))}${retained ? `, but ${retained}` : ''}.`
       : hasEnded
         ? failure?.code === 'UPDATE_PAUSED'
           ? `${capitalize(failure.message)}.`
-          : `Could not ${describeAction(action, targets, 'base')}: ${(failedService?.failure ?? failure)?.message ?? 'it was cancelled'}.`
-        : `${capitalize(describeAction(action, targets, 'doing'))}${
+          : `Could not ${describe('base')}: ${(failedService?.failure ?? failure)?.message ?? 'it was cancelled'}.`
+        : `${capitalize(describe('doing'))}${
             progress ? `: ${progress.done} of ${progress.total} ${progress.unit}` : ' …'
           }`;
   return (

@@ -101,6 +101,20 @@ const describeValueChange = (change: FieldChange): string | null => {
   return null;
 };
 
+/** Names the removed volumes, because only their data cannot be restored. */
+const describePrune = (
+  { action, targets }: CompletedAction,
+  fieldChanges: readonly FieldChange[],
+): string => {
+  const pruned = describeAction(action, targets, 'done');
+  const volumes = fieldChanges.flatMap(({ field }) => /^volumes\.(.+)/.exec(field)?.[1] ?? []);
+  if (volumes.length === 0) return pruned;
+  const removed = `removed the ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)}`;
+  return volumes.length < fieldChanges.length
+    ? `${pruned} and ${removed}`
+    : `${removed} from ${formatTargetNames(targets)}`;
+};
+
 /**
  * Returns a sentence without its subject. With no phrase or more than two, it falls back to the action's
  * name.
@@ -113,6 +127,10 @@ export const describeChanges = (completed: CompletedAction): string => {
       image && completed.action === 'rollbackService' ? ` to ${getShortImage(String(image))}` : '';
     return `${describeAction(completed.action, completed.targets, 'done')}${suffix}`;
   }
+  // The labels of a new or removed object are not what happened to it.
+  if (/^(rotate|create|remove)/.test(completed.action))
+    return describeAction(completed.action, completed.targets, 'done');
+  if (completed.action === 'pruneHosts') return describePrune(completed, fieldChanges);
   const values = [...groupTargetsByText(fieldChanges, describeValueChange)].map(([text, targets]) =>
     text.replace('{}', () => formatTargetNames(targets)),
   );

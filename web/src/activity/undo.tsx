@@ -59,8 +59,14 @@ const UndoDialog = ({
     key: id,
     run: async (args) => {
       const { undoOperation } = await request(UndoOperationDocument, { input: { id, ...args } });
-      if (args.dryRun) setPlan(undoOperation);
-      return undoOperation.operation;
+      const { operation, notRestored } = undoOperation;
+      if (!args.dryRun) return operation;
+      setPlan(undoOperation);
+      // The dialog lists these under their own heading.
+      return {
+        ...operation,
+        warnings: operation.warnings.filter(({ message }) => !notRestored.includes(message)),
+      };
     },
   };
   return (

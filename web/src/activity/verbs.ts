@@ -67,9 +67,9 @@ const verbs: Readonly<Record<string, Verb>> = {
   rollbackService: ['roll back', 'rolling back', 'rolled back'],
   rollbackStack: ['roll back', 'rolling back', 'rolled back'],
   rotateCA: ['rotate', 'rotating', 'rotated', 'the root certificate of {}'],
-  rotateConfig: ['switch', 'switching', 'switched', 'to the config {}'],
+  rotateConfig: ['replace', 'replacing', 'replaced', 'the config {}'],
   rotateJoinToken: ['rotate', 'rotating', 'rotated', 'a join token'],
-  rotateSecret: ['switch', 'switching', 'switched', 'to the secret {}'],
+  rotateSecret: ['replace', 'replacing', 'replaced', 'the secret {}'],
   rotateUnlockKey: ['rotate', 'rotating', 'rotated', 'the unlock key of {}'],
   rotateWebhookSecret: ['replace', 'replacing', 'replaced', 'the secret of the webhook {}'],
   saveRegistryCredentials: ['save', 'saving', 'saved', 'credentials for {}'],
@@ -97,6 +97,8 @@ const verbs: Readonly<Record<string, Verb>> = {
   commandsOfLostTime: ['report', 'reporting', 'reported', 'commands from before the restored backup'],
   enrolHost: ['connect', 'connecting', 'connected', 'for the first time'],
   exportAudit: ['export', 'exporting', 'exported', 'the history'],
+  versionContent: ['read', 'reading', 'read', 'a stored version of {}'],
+  versionDiff: ['compare', 'comparing', 'compared', 'versions of {}'],
   exportStack: ['export', 'exporting', 'exported', 'the stack {}'],
   firstStart: ['start', 'starting', 'started', 'for the first time'],
   generationBegan: ['begin', 'beginning', 'began', 'a new generation of the history'],
@@ -149,11 +151,18 @@ export const inferStackName = (targets: readonly Target[]): string => {
 
 export type VerbTense = 'base' | 'doing' | 'done';
 
+const switchVerbs = { base: 'switch', doing: 'switching', done: 'switched' } as const;
+
 /** Returns text such as `drained w-1`. An unknown action is described by its name. */
 export const describeAction = (action: string, targets: readonly Target[], tense: VerbTense): string => {
   const [, object, change] = objectChangePattern.exec(action) ?? [];
   if (object !== undefined)
     return `${observedVerbs[change as keyof typeof observedVerbs]} the ${object} ${formatTargetNames(targets)}`;
+  const [version, ...others] = /^rotate(Config|Secret)$/.test(action) ? targets : [];
+  const services = others.filter(({ kind }) => kind === 'SERVICE');
+  // The first target of a rotation that has begun is the new version.
+  if (version && services.length > 0)
+    return `${switchVerbs[tense]} ${formatTargetNames(services)} to the new ${formatEnum(version.kind)} ${version.name}`;
   const [base, doing, done, template = '{}'] = verbs[action] ?? ['run', 'running', 'ran', `${action} on {}`];
   const verb = { base, doing, done }[tense];
   const names = stackActionPattern.test(action) ? inferStackName(targets) : formatTargetNames(targets);

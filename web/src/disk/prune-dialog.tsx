@@ -12,6 +12,12 @@ type Preview = PruneHostsMutation['pruneHosts']['hosts'][number];
 /** Without `logs` or `volume`, only what is unused and can be created again is removed. */
 export type PruneTarget = { logs?: string; volume?: string; allImages?: boolean };
 
+const deletionConsent = {
+  label: 'Delete this data',
+  text: 'It cannot be restored.',
+  missing: 'Confirm that the data is deleted.',
+};
+
 const NameList = ({ noun, names }: { noun: string; names: readonly string[] }) =>
   names.length > 0 && (
     <details className="past">
@@ -36,7 +42,10 @@ const PrunePreview = ({ preview: { containers, images, volumes, buildCacheBytes 
         <p key={name}>The volume {name}, with its data</p>
       ))}
       <NameList noun="stopped container" names={containers} />
-      <NameList noun="image" names={images.map(({ name, bytes }) => `${name} (${formatBytes(bytes)})`)} />
+      <NameList
+        noun="image"
+        names={images.map(({ name, tags, bytes }) => `${tags.join(' and ') || name} (${formatBytes(bytes)})`)}
+      />
       {buildCacheBytes !== 0 && (
         <p className="quiet">
           Build cache{buildCacheBytes !== null && `, up to ${formatBytes(buildCacheBytes)}`}
@@ -48,7 +57,7 @@ const PrunePreview = ({ preview: { containers, images, volumes, buildCacheBytes 
 const describePrune = (
   host: string,
   { logs, volume }: PruneTarget,
-): Pick<Action, 'title' | 'subject' | 'meaning' | 'confirm'> => {
+): Pick<Action, 'title' | 'subject' | 'meaning' | 'confirm' | 'phrases'> => {
   if (logs !== undefined)
     return {
       title: 'Remove old logs',
@@ -59,7 +68,12 @@ const describePrune = (
     return {
       title: 'Remove',
       subject: `the volume from ${host}`,
-      meaning: 'Deletes its data for good, and prunes the host.',
+      meaning: 'Deletes its data for good, unless that is on an NFS or CIFS share. Nothing else is removed.',
+      phrases: {
+        base: `remove the volume ${volume} from ${host}`,
+        doing: `removing the volume ${volume} from ${host}`,
+        done: `removed the volume ${volume} from ${host}`,
+      },
       // Anonymous volumes have 64 digits.
       confirm: /^[0-9a-f]{64}$/.test(volume) ? volume.slice(0, 12) : volume,
     };
@@ -93,19 +107,21 @@ export const PruneDialog = ({
     volumes: volume === undefined ? [] : [volume],
   };
   const key = JSON.stringify(input);
+  const preview = previews[key];
   const action: Action = {
     ...describePrune(host.name, target),
     permission: 'host:prune',
     key,
     run: async (args) => {
-      const { pruneHosts } = await request(PruneHostsDocument, { input: { ...input, ...args } });
+      // What becomes unused while the dialog is open was not shown, so it stays.
+      const onlyItems = volume !== undefined ? [] : args.dryRun ? null : (preview?.itemIds ?? []);
+      const { pruneHosts } = await request(PruneHostsDocument, { input: { ...input, onlyItems, ...args } });
       if (args.dryRun) setPreviews((others) => ({ ...others, [key]: pruneHosts.hosts[0] }));
       return pruneHosts.operation;
     },
   };
-  const preview = previews[key];
   return (
-    <ActionDialog action={action} onStart={onStart} onClose={onClose}>
+    <ActionDialog action={action} dataConsent={deletionConsent} onStart={onStart} onClose={onClose}>
       {logs === undefined && volume === undefined && (
         <Checkbox
           label="Also remove unused images that have a tag"

@@ -37,6 +37,7 @@ export const createMultiHostSwarmAction = (
   ];
   return {
     ...initAction,
+    isMultiStep: true,
     key: `${initAction.key} ${others.map(({ id }) => id).join(' ')}`,
     run: async (args) => {
       if (args.dryRun) {

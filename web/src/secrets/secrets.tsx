@@ -73,7 +73,7 @@ const columns: readonly Column<Row>[] = [
     title: 'Name',
     cell: ({ name, rotationOf }) => (
       <>
-        <b>{name}</b> {rotationOf && <span className="quiet small">replaces {rotationOf}</span>}
+        <b>{name}</b> {rotationOf && <span className="quiet small m">replaces {rotationOf}</span>}
       </>
     ),
     sortValue: ({ name }) => name,

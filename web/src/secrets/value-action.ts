@@ -24,7 +24,7 @@ export const createValueAction = <Input extends object>(
     // The dry run only checks the size, so the value is sent once, with the real request.
     const payload = args.dryRun ? '0'.repeat(getByteLength(value)) : value;
     const { act } = await request(document, { input: { ...input, value: payload, ...args } });
-    if (!args.dryRun) onSent();
+    if (!args.dryRun && act.state !== 'REFUSED') onSent();
     return act;
   },
 });

@@ -85,6 +85,7 @@ export default ({ refusal: initialError, onDone }: { refusal: SignInError | null
   const [refusal, setRefusal] = useState(initialError);
   const [isBusy, setBusy] = useState(false);
   const [{ oidc, passwords }, setMethods] = useState<SignInMethods>({ oidc: null, passwords: false });
+  useEffect(() => setRefusal(initialError), [initialError]);
   useEffect(() => void fetchSignInMethods().then(setMethods), []);
   useEffect(() => {
     document.title = 'Sign in · Skep';

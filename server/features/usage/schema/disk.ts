@@ -1,4 +1,5 @@
 // GraphQL types for the disk usage of hosts, and the pruneHosts mutation.
+
 import { builder } from '../../../graphql/builder.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
@@ -7,6 +8,7 @@ import { canUpdateSafely, minFreeBytes } from '../diagnose-disk.ts';
 import { type DiskCategory, getDockerBytes, type HostDisk, readHostDisk } from '../disk.ts';
 import { type HostLogs, type LogUsage, readLogSizes, summarizeLogs } from '../log-usage.ts';
 import type { HostPrune, PrunePlan } from '../prune.ts';
+import { listItemIds } from '../prune-items.ts';
 
 const DiskPartRef = builder.objectRef<DiskCategory>('DiskPart').implement({
   description: 'A row of `docker system df`.',
@@ -107,6 +109,10 @@ const PrunedImageRef = builder.objectRef<HostPrune['images'][number]>('PrunedIma
   description: 'An image that pruning removes.',
   fields: (t) => ({
     name: t.exposeString('name', { description: 'Its id, if it has no name.' }),
+    tags: t.stringList({
+      description: 'All of them are removed.',
+      resolve: ({ refs }) => refs.filter((ref) => !/@|^sha256:/.test(ref)),
+    }),
     bytes: t.exposeFloat('bytes', {
       description: 'Without layers that other images share, unless `includesSharedLayers`.',
     }),
@@ -124,6 +130,10 @@ const HostPruneRef = builder.objectRef<HostPrune>('HostPrune').implement({
     containers: t.stringList({ resolve: ({ containers }) => containers.map(({ name }) => name) }),
     images: t.expose('images', { type: [PrunedImageRef] }),
     volumes: t.exposeStringList('volumes'),
+    itemIds: t.idList({
+      description: 'Identifies these containers, images and the build cache, for `onlyItems`.',
+      resolve: listItemIds,
+    }),
     unusedVolumes: t.exposeStringList('unusedVolumes', {
       description: 'No container has them, and you did not name them: they stay.',
     }),
@@ -150,6 +160,10 @@ payloadMutation('pruneHosts', {
     logs: t.stringList({
       description:
         'Names of services. Removes only their stopped containers, with their logs, also those in the task history.',
+    }),
+    onlyItems: t.idList({
+      description:
+        'The `itemIds` of a dry run: containers, images and build cache that it did not list stay. An empty list removes only `volumes`.',
     }),
   }),
   payload: (t) => ({

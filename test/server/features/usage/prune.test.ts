@@ -63,6 +63,7 @@ describe('host prune, on simulated engines', () => {
     );
     expect({ code, err }).toEqual({ code: 0, err: expect.stringContaining('frees about 5 MiB') });
     expect(err).toContain('3 images: registry.example/shop@sha256:bbbb');
+    expect(err).toContain('old:1 and old:latest (1 MiB)');
     expect(err).toContain('Unused volumes stay: data, old-data.');
     expect(out).toContain('Nothing was changed');
     expect(await names(1)).toEqual(before);
@@ -116,6 +117,33 @@ describe('host prune, on simulated engines', () => {
     disk.images.set(digest, { tags: [`registry.example/shop:2@${digest}`], digests: [], bytes: 1 });
     expect(await perform('pruneHosts', { hosts: [hostId(1)] })).toMatchObject({ state: 'SUCCEEDED' });
     expect([old, bare, digest].filter((id) => disk.images.has(id))).toEqual([digest]);
+  });
+
+  it('with onlyItems removes nothing that the dry run did not list', async () => {
+    const { disk } = at(system.machines.world?.engines() ?? [], 0);
+    const addImage = (id: string, tags: string[]) =>
+      disk.images.set(`sha256:${id.repeat(64)}`, { tags, digests: [], bytes: 1 });
+    addImage('7', ['listed:1']);
+    addImage('8', ['tagged-again:1']);
+    disk.volumes.set('dump', 1);
+    disk.cacheBytes = 0;
+    const input = { hosts: [hostId(0)], allImages: true };
+    const { pruneHosts } = await system.graphql(
+      'mutation($hosts: [ID!]!) { pruneHosts(input: { hosts: $hosts, allImages: true, dryRun: true }) { hosts { itemIds } } }',
+      { hosts: input.hosts },
+    );
+    addImage('8', ['tagged-again:1', 'precious:1']);
+    addImage('9', ['fresh:1']);
+    disk.cacheBytes = 2 ** 20;
+    const before = await names(0);
+    expect(await perform('pruneHosts', { ...input, volumes: ['dump'], onlyItems: [] })).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    expect([await names(0), disk.volumes.has('dump')]).toEqual([before, false]);
+    await perform('pruneHosts', { ...input, onlyItems: pruneHosts.hosts[0].itemIds });
+    const after = await names(0);
+    expect(after).toEqual(expect.arrayContaining(['tagged-again:1', 'precious:1', 'fresh:1']));
+    expect([after.includes('listed:1'), disk.cacheBytes]).toEqual([false, 2 ** 20]);
   });
 
   it('keeps containers in the history of tasks', async () => {
