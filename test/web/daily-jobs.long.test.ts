@@ -173,6 +173,16 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
     await fixture.page.locator('.history details[open] .pair').waitFor();
   });
 
+  it('says that undoing a drain moves no task back', async () => {
+    const { id } = await perform('drainNodes', { nodes: [hostname(2)] });
+    await fixture.goto(`/activity/${id}`);
+    await fixture.page.getByRole('button', { name: 'Undo this' }).click();
+    const dialog = fixture.page.getByRole('dialog');
+    await dialog.getByText('is active again; tasks that left it do not move back').waitFor();
+    await confirmAction(dialog, 'Undo', '');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+  });
+
   it('shows an outage in Activity, Volumes and the logs, and its end', async () => {
     const { page, goto, system } = fixture;
     const { host } = at(system.members, 2);

@@ -66,7 +66,7 @@ export const planNodeUndo = async (
         createStep(
           'setNodeAvailability',
           { availability: old },
-          `${name} is ${String(old).toLowerCase()} again`,
+          `${name} is ${String(old).toLowerCase()} again${node.availability === 'DRAIN' ? '; tasks that left it do not move back' : ''}`,
         ),
       ];
     return [];

@@ -39,9 +39,7 @@ export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared }
           <summary>
             <b>{describePlanStep(step)}</b>
             <span className={checkPermission(step.permission) ? 'bad' : 'quiet'}>
-              {checkPermission(step.permission)
-                ? `You do not have ${step.permission}`
-                : plural(step.differences.length, 'difference')}
+              {checkPermission(step.permission) ?? plural(step.differences.length, 'difference')}
             </span>
           </summary>
           <div>
