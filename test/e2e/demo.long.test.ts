@@ -23,7 +23,7 @@ let data: string;
 let running: Demo[] = [];
 
 const start = (args: readonly string[], env: NodeJS.ProcessEnv = {}): Demo => {
-  const demo = startDemo(data, args, env);
+  const demo = startDemo(data, args, { SKEP_ENGINES: process.env.SKEP_ENGINES ?? 'simulated', ...env });
   running.push(demo);
   return demo;
 };
