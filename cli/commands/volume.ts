@@ -30,6 +30,12 @@ const parseDangling = (text: string): boolean => {
   return /^(?:true|1)$/i.test(text);
 };
 
+/** Returns the nodes whose agents are too old to report what the filters ask for. */
+const listUnfilterableNodes = (volumes: readonly Volume[], filters: readonly string[] = []): string[] =>
+  filters.some((filter) => /^(?:driver|stack)=/.test(filter))
+    ? [...new Set(volumes.filter(({ driver }) => driver === null).map(({ hostname }) => hostname))]
+    : [];
+
 export const addVolume = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<ListOptions & { node?: string; size: boolean }>(
     runtime,
@@ -67,7 +73,15 @@ export const addVolume = (runtime: CliRuntime, program: Command): void => {
         );
       if (omitted > 0)
         session.err(`Warning: ${omitted} more volumes are not shown. Select a node with --node.`);
-      return omitted === 0 && gaps.every(({ isListed }) => isListed) ? 'succeeded' : 'failed';
+      const unfiltered = listUnfilterableNodes(volumes.items, filter);
+      for (const hostname of unfiltered)
+        session.err(
+          toSingleLine(
+            `Warning: The agent of ${hostname} reports no drivers and stacks, so its volumes are left out; update it.`,
+          ),
+        );
+      const isComplete = omitted === 0 && unfiltered.length === 0 && gaps.every(({ isListed }) => isListed);
+      return isComplete ? 'succeeded' : 'failed';
     },
   );
 };

@@ -131,6 +131,13 @@ describe('volumes', () => {
     await expect(listVolumes(undefined, 'node: "nosuch"')).rejects.toThrow(/has no node nosuch/);
   });
 
+  it('are not left out silently by a filter that their agent cannot serve', async () => {
+    expect(await skep(`volume ls --node ${hostname(2)} -f driver=local`)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining(`The agent of ${hostname(2)} reports no drivers`),
+    });
+  });
+
   it('are limited to a key’s stacks', async () => {
     expect(await listVolumes(await createKey('pipeline', { stacks: ['shop'] }))).toMatchObject({
       items: [{ name: 'shop_data' }],
