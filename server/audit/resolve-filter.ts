@@ -87,7 +87,9 @@ export const createResolveAuditFilter = ({
     if ((await isRecorded(field, value)) || (isId && !backfill.isComplete())) return [value];
     const candidates = distinctById(await findCandidates(field, value, scope));
     if (candidates.length === 1 || isOneMachine(candidates)) return candidates.map(({ id }) => id);
-    if (isId && candidates.length === 0) return [value];
+    // The id of a key has no distinctive form. Until the key acts, it is recorded only as a target.
+    const isActorId = async (): Promise<boolean> => field === 'actor' && isRecorded('target', value);
+    if (candidates.length === 0 && (isId || (await isActorId()))) return [value];
     const name = redactText(value.slice(0, 255));
     if (candidates.length === 0)
       throw new Failure(

@@ -67,6 +67,10 @@ describe(`names in place of ids (${enginesLabel})`, () => {
     const unknownId = 'z'.repeat(25);
     expect(await countNodes([unknownId])).toBe(0);
     expect(await listActions({ target: unknownId })).toEqual([]);
+    const { createApiKey: unused } = await system.graphql(
+      'mutation { createApiKey(input: { name: "unused", role: VIEWER }) { apiKey { id } } }',
+    );
+    expect(await listActions({ actor: unused.apiKey.id })).toEqual([]);
     expect(await system.graphql('{ cluster(id: "prod") { id } }')).toEqual({ cluster: null });
     expect(await perform('createNetwork', { cluster: 'prod', name: 'n' })).toMatchObject({
       state: 'REFUSED',
