@@ -1,7 +1,7 @@
 // Encrypts the secrets that the server needs to read back, such as signing keys, before they are stored in
 // the database. It uses AES-256-GCM (NIST SP 800-38D) with a key derived from the server's key, so a copy of
 // the database does not reveal them.
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 
 export type Seal = ReturnType<typeof createSeal>;
 
@@ -16,6 +16,11 @@ export const createSeal = (key: Buffer) => ({
     const ciphertext = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()]);
     return Buffer.concat([iv, cipher.getAuthTag(), ciphertext]).toString('base64');
   },
+  /** Identifies a text. Without the key, it cannot be used to check a guess. */
+  digest: (text: string): string =>
+    createHmac('sha256', Buffer.from(hkdfSync('sha256', key, '', 'digest', 32)))
+      .update(text)
+      .digest('hex'),
   /** Returns null if the key or the context differs, or if the data was modified. */
   decrypt: (sealed: string, context: string): string | null => {
     const bytes = Buffer.from(sealed, 'base64');

@@ -1,5 +1,7 @@
 // Deletes the versions of stacks and services that no longer exist.
 import type { Platform } from '../../platform/platform.ts';
+import { deleteUnusedFiles } from './files.ts';
+import type { VersionSubject } from './version.ts';
 
 /** For each cluster. Pipelines that deploy one stack per branch would otherwise fill the database. */
 const maxRemovedSubjects = 100;
@@ -35,7 +37,8 @@ export const pruneRemovedSubjects = async (
     );
   // A version that was added meanwhile has a higher number, and stays.
   for (const { kind, name, number } of expired)
-    await db.write((tx) =>
-      tx.version.deleteMany({ where: { clusterId, kind, name, number: { lte: number } } }),
-    );
+    await db.write(async (tx) => {
+      await tx.version.deleteMany({ where: { clusterId, kind, name, number: { lte: number } } });
+      await deleteUnusedFiles(tx, { clusterId, kind: kind as VersionSubject['kind'], name });
+    });
 };

@@ -10,7 +10,9 @@ import {
   type VersionSubject,
 } from './version.ts';
 
-type MetadataRow = Omit<Row, 'contentSealed'>;
+/** The columns that lists of versions omit. */
+export const contentColumns = { contentSealed: true, filesJson: true } as const;
+type MetadataRow = Omit<Row, keyof typeof contentColumns>;
 
 export const toSubject = ({ clusterId, kind, name }: VersionSubject): VersionSubject => ({
   clusterId,
@@ -40,7 +42,7 @@ export const readVersions = async (
 ): Promise<Version[]> => {
   const rows = await client.version.findMany({
     where,
-    omit: { contentSealed: true },
+    omit: contentColumns,
     orderBy: { number: 'desc' },
   });
   const versions = rows.map(fromRow);

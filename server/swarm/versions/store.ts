@@ -7,7 +7,8 @@ import type { Platform } from '../../platform/platform.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { getSpecImage } from './content.ts';
-import { fromRow, listExpiredNumbers, readVersions, toSubject } from './rows.ts';
+import { createVersionFiles, deleteUnusedFiles, type SplitContent } from './files.ts';
+import { contentColumns, fromRow, listExpiredNumbers, readVersions, toSubject } from './rows.ts';
 import type {
   ObservedOutcome,
   Version,
@@ -50,19 +51,26 @@ export const createVersionStore = async ({
   maxVersions: number;
 }) => {
   const isEnabled = maxVersions > 0;
-  if (!isEnabled) await db.write((tx) => tx.version.deleteMany());
+  const files = createVersionFiles(db, seal);
+  const deleteAll = (where: { clusterId?: string }): Promise<void> =>
+    db.write(async (tx) => {
+      await tx.version.deleteMany({ where });
+      await tx.versionFile.deleteMany({ where });
+    });
+  if (!isEnabled) await deleteAll({});
   clusters.onForgotten(
     (clusterId) =>
-      void db
-        .write((tx) => tx.version.deleteMany({ where: { clusterId } }))
-        .catch((err) => log.error({ err, clusterId }, 'versions were not removed')),
+      void deleteAll({ clusterId }).catch((err) =>
+        log.error({ err, clusterId }, 'versions were not removed'),
+      ),
   );
 
-  const toContentColumns = (key: VersionKey, content: VersionContent) => ({
+  const toContentColumns = (key: VersionKey, content: VersionContent, split: SplitContent) => ({
     imagesJson: JSON.stringify(
       content.services.map(({ name, spec }) => ({ service: name, image: getSpecImage(spec) })),
     ),
-    contentSealed: seal.encrypt(JSON.stringify(content), toSealContext(key)),
+    contentSealed: seal.encrypt(split.json, toSealContext(key)),
+    filesJson: JSON.stringify([...split.files.keys()]),
   });
 
   const list = (subject: VersionSubject): Promise<Version[]> => readVersions(db.read, toSubject(subject));
@@ -73,20 +81,22 @@ export const createVersionStore = async ({
       select: { contentSealed: true },
     });
     const text = row && seal.decrypt(row.contentSealed, toSealContext(version));
-    return text ? JSON.parse(text) : null;
+    return text ? files.join(version, text) : null;
   };
 
-  const append = (
+  const append = async (
     subject: VersionSubject,
     { id: operationId, actor, reason }: Author,
     { cause, content, restoredFrom = null, outcome = 'IN_PROGRESS' }: NewVersion,
-  ): Promise<Version> =>
-    db.write(async (tx) => {
+  ): Promise<Version> => {
+    const split = await files.split(subject, content);
+    return db.write(async (tx) => {
       const where = toSubject(subject);
       const earlier = await readVersions(tx, where);
       const existing = earlier.find((item) => item.operationId === operationId && item.cause === cause);
       if (existing && cause !== 'OBSERVED') return existing;
       const key = { ...where, number: (earlier[0]?.number ?? 0) + 1 };
+      await files.insertMissing(tx, subject, split.files);
       const row = await tx.version.create({
         data: {
           ...key,
@@ -98,15 +108,18 @@ export const createVersionStore = async ({
           operationId,
           restoredFrom,
           createdAt: clock.now(),
-          ...toContentColumns(key, content),
+          ...toContentColumns(key, content, split),
         },
-        omit: { contentSealed: true },
+        omit: contentColumns,
       });
       const version = fromRow(row);
       const expired = listExpiredNumbers([version, ...earlier], maxVersions);
-      if (expired.length > 0) await tx.version.deleteMany({ where: { ...where, number: { in: expired } } });
+      if (expired.length === 0) return version;
+      await tx.version.deleteMany({ where: { ...where, number: { in: expired } } });
+      await deleteUnusedFiles(tx, subject);
       return version;
     });
+  };
 
   const finish = async (
     version: VersionKey | null,
@@ -114,10 +127,14 @@ export const createVersionStore = async ({
     resolved?: VersionContent,
   ): Promise<void> => {
     if (version === null) return;
-    const data = { outcome, ...(resolved && toContentColumns(version, resolved)) };
+    const split = resolved && (await files.split(version, resolved));
+    const data = { outcome, ...(resolved && split && toContentColumns(version, resolved, split)) };
     const unfinished = ['IN_PROGRESS', ...(resolved ? [] : ['UNVERIFIED'])];
     const where = { ...toSubject(version), number: version.number, outcome: { in: unfinished } };
-    await db.write((tx) => tx.version.updateMany({ where, data }));
+    await db.write(async (tx) => {
+      if (split) await files.insertMissing(tx, version, split.files);
+      await tx.version.updateMany({ where, data });
+    });
   };
 
   return {
