@@ -7,6 +7,7 @@ import { Webhook } from 'standardwebhooks';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester, postGraphQL } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
+import { version } from '../../../server/version.ts';
 import type { RecordedResponse } from '../../fixtures/query-all.ts';
 import { send } from '../../server/api/raw.ts';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
@@ -103,8 +104,9 @@ export const testReleaseData = (
           const { clusters } = await graphql('{ clusters { fleet { failure { code } } } }');
           return clusters.every(({ fleet }: any) => fleet === null || fleet.failure !== null);
         }, 'the fleet documents were compared');
+      const expected = query.startsWith('query ServerVersion') ? { serverVersion: version } : data;
       expect(toStableValue(await graphql(query, variables), permissions)).toEqual(
-        toStableValue(data, permissions),
+        toStableValue(expected, permissions),
       );
     },
   );
