@@ -88,7 +88,7 @@ export const openSwarm = async ({
   const recordReadError = createRecordReadError({ clusters, clock, log });
   const read = createClusterReader({ clusters, managers, listCluster, publish, recordReadError, clock });
   trackMemberships({ hosts, clusters, log });
-  trackLeaderlessReports({ hosts, clusters, managers, recordReadError });
+  trackLeaderlessReports({ hosts, clusters, managers, recordReadError, clock });
   trackLockedManagers({ hosts, clusters, log });
   const discover = createClusterDiscovery({ clusters, hosts, log });
   const unlessLeaderless = createLeaderlessGuard({ clusters, hosts, clock });

@@ -143,6 +143,13 @@ export const nextReadError = (
   };
 };
 
+/**
+ * Whether a read that started after `began` has succeeded. A read that is dated in the future does not count,
+ * because the system clock was set back.
+ */
+export const hasLaterRead = ({ observedAt }: Cluster, began: Date, now: Date): boolean =>
+  observedAt !== null && began < observedAt && observedAt <= now;
+
 /** A locked manager does not count as reachable, whatever the other managers list. */
 export const getClusterQuorum = (cluster: Cluster): Quorum => {
   const members = [...cluster.nodes.values()].filter((node) => !isFormerManager(cluster, node));

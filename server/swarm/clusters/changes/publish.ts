@@ -4,7 +4,13 @@ import { LRUCache } from 'lru-cache';
 import { externalActor, systemActor } from '../../../audit/actor.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
-import { type CaRotation, type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
+import {
+  type CaRotation,
+  type Cluster,
+  hasLaterRead,
+  isFormerManager,
+  type ObservedNode,
+} from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
 import { type Attribution, loadAttribution } from './attribution.ts';
@@ -229,7 +235,7 @@ export const createClusterPublisher = ({
     snapshot: Omit<ClusterSnapshot, 'clusterId'>,
   ): Promise<Partial<Cluster> | null> {
     const { observation, began, ended, hostId } = snapshot;
-    if (before.dissolvedAt || (before.observedAt && began < before.observedAt)) return null;
+    if (before.dissolvedAt || hasLaterRead(before, began, clock.now())) return null;
     const isFirstRead = before.swarm === null;
     const isOld = (nodeId: string): boolean => began <= (nodeReadTimes.get(nodeId) ?? epoch);
     const acceptsOlder = isRestored(before, observation, hostId);

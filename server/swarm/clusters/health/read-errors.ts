@@ -1,23 +1,28 @@
 // Records why a cluster cannot be read, based on failed reads and on managers that report having no leader.
 
+import type { HostReport } from '../../../../protocol/report.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { type Cluster, nextReadError } from '../cluster.ts';
+import { type Cluster, hasLaterRead, nextReadError } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import { formatUnlockHint } from './locked-managers.ts';
 
 /**
  * Records a failed read on the cluster. An event is emitted if the cluster's state changes. Never rejects.
+ * @param began when the failed read started. The failure is ignored if a later read has succeeded.
  */
 export type RecordReadError = (
   clusterId: string,
   failure: Pick<Failure, 'code' | 'message'>,
+  began: Date,
 ) => Promise<void>;
 
 export const createRecordReadError =
   ({ clusters, clock, log }: Pick<ClusterDeps, 'clusters' | 'clock' | 'log'>): RecordReadError =>
-  (clusterId, failure) =>
+  (clusterId, failure, began) =>
     clusters
-      .change(clusterId, ({ readError: before }) => {
+      .change(clusterId, (cluster) => {
+        if (hasLaterRead(cluster, began, clock.now())) return null;
+        const before = cluster.readError;
         const readError = nextReadError(before, failure, clock.now());
         return before?.code === readError.code && before.quorumLost === readError.quorumLost
           ? null
@@ -53,17 +58,24 @@ export const trackLeaderlessReports = ({
   clusters,
   managers,
   recordReadError,
-}: Pick<ClusterDeps, 'hosts' | 'clusters' | 'managers'> & {
+  clock,
+}: Pick<ClusterDeps, 'hosts' | 'clusters' | 'managers' | 'clock'> & {
   recordReadError: RecordReadError;
 }): void => {
+  const receivedAt = new WeakMap<HostReport, Date>();
   hosts.onChange(({ membership, report: current }, before) => {
     // A worker's report, connection or disconnection does not affect the managers' state.
     if (!current?.swarm?.controlAvailable && !before?.report?.swarm?.controlAvailable) return;
+    if (current && current !== before?.report) receivedAt.set(current, clock.now());
     const cluster = membership && clusters.find(membership.clusterId);
     if (!cluster || cluster.dissolvedAt || cluster.readError) return;
-    const errors = managers.listConnected(cluster).map(({ report }) => report?.swarm?.error ?? '');
+    const connected = managers.listConnected(cluster);
+    const errors = connected.map(({ report }) => report?.swarm?.error ?? '');
     const [first] = errors;
     if (first === undefined || !errors.every((error) => noLeaderPattern.test(error))) return;
-    void recordReadError(cluster.id, { code: 'NO_LEADER', message: first });
+    // A manager that answered a read after its last report has a leader again.
+    const readerReport = connected.find(({ id }) => id === cluster.watchedThrough)?.report;
+    const began = (readerReport && receivedAt.get(readerReport)) ?? clock.now();
+    void recordReadError(cluster.id, { code: 'NO_LEADER', message: first }, began);
   });
 };

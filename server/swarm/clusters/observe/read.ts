@@ -72,13 +72,13 @@ export const createClusterReader = ({
     return { ...observation, began, ended, hostId };
   };
 
-  const readThroughAny = async (cluster: Cluster): Promise<HostObservation> => {
+  const readThroughAny = async (cluster: Cluster, began: Date): Promise<HostObservation> => {
     try {
       return await queryWithFailover({ clusters, managers }, cluster.id, 'ReadCluster', (host) =>
         readThrough(cluster, host),
       );
     } catch (error) {
-      if (!paused && error instanceof Failure) await recordReadError(cluster.id, error);
+      if (!paused && error instanceof Failure) await recordReadError(cluster.id, error, began);
       throw error;
     }
   };
@@ -86,7 +86,7 @@ export const createClusterReader = ({
   const readOnce = async (clusterId: string): Promise<FreshRead> => {
     const cluster = requireCluster(clusters, clusterId);
     const began = clock.now();
-    return publishRead(clusterId, began, await readThroughAny(cluster));
+    return publishRead(clusterId, began, await readThroughAny(cluster, began));
   };
 
   /** Returns false if a full read is required. If that read fails too, it reports the error. */

@@ -42,10 +42,12 @@ export const createClusterWatcher = ({
     while (!stopping.signal.aborted && clusters.find(clusterId)?.dissolvedAt === null) {
       // Start listening before the read, so that an event during the read triggers another one.
       const wakeup = wakeSignal.wait(intervalMs, stopping.signal);
+      const began = clock.now();
       const pendingRead = read.fresh(clusterId);
       // This records the error long before the read itself fails and records it too.
       unlessLeaderless(clusterId, pendingRead).catch((error: unknown) => {
-        if (error instanceof Failure && error.code === 'NO_LEADER') void recordReadError(clusterId, error);
+        if (error instanceof Failure && error.code === 'NO_LEADER')
+          void recordReadError(clusterId, error, began);
       });
       await pendingRead.catch((error: unknown) => {
         if (!(error instanceof Failure))
