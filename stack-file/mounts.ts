@@ -22,6 +22,24 @@ const optionKeysByType: Record<string, readonly string[]> = {
   image: [],
 };
 
+/** The options that all mounts of a volume have in common. They are converted once, because they can be large. */
+type SharedOptions = { options: Json; valueCount: number };
+const sharedOptions = new WeakMap<Volume, SharedOptions>();
+
+const toSharedOptions = (
+  context: ConversionContext,
+  { labels, driver, driver_opts }: Volume,
+): SharedOptions => ({
+  options: {
+    Labels: withNamespace(context, labels),
+    DriverConfig:
+      driver || driver_opts !== undefined
+        ? omitEmpty({ Name: driver, Options: omitEmptyMap(driver_opts) })
+        : undefined,
+  },
+  valueCount: Object.keys({ ...labels, ...driver_opts }).length,
+});
+
 const toVolumeOptions = (
   context: ConversionContext,
   { volume: options }: ServiceVolume,
@@ -29,16 +47,11 @@ const toVolumeOptions = (
 ): Json => {
   const copyOptions = { NoCopy: options?.nocopy, Subpath: options?.subpath };
   if (declared.external?.external) return omitEmpty(copyOptions);
-  // Each mount gets a copy of the volume's labels and options.
-  context.budget.spend('values', Object.keys({ ...declared.labels, ...declared.driver_opts }).length);
-  const hasDriver = Boolean(declared.driver) || declared.driver_opts !== undefined;
-  return omitEmpty({
-    ...copyOptions,
-    Labels: withNamespace(context, declared.labels),
-    DriverConfig: hasDriver
-      ? omitEmpty({ Name: declared.driver, Options: omitEmptyMap(declared.driver_opts) })
-      : undefined,
-  });
+  const shared = sharedOptions.get(declared) ?? toSharedOptions(context, declared);
+  sharedOptions.set(declared, shared);
+  // Each mount repeats them in the spec.
+  context.budget.spend('values', shared.valueCount);
+  return omitEmpty({ ...copyOptions, ...shared.options });
 };
 
 export const toMount = (

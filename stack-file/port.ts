@@ -15,9 +15,13 @@ const parsePortRange = (text: string): [number, number] => {
 
 /**
  * Returns the ports, and the host address, which Docker ignores.
+ * @param onCount is called before a range is expanded, and can throw to refuse it.
  * @throws Error
  */
-export const parsePorts = (text: string): { ports: Port[]; address: string | null } => {
+export const parsePorts = (
+  text: string,
+  onCount?: (count: number) => void,
+): { ports: Port[]; address: string | null } => {
   const parts = text.split(':');
   const [containerPorts = '', protocol = ''] = (parts.pop() ?? '').split('/');
   const hostPorts = parts.pop() ?? '';
@@ -35,14 +39,18 @@ export const parsePorts = (text: string): { ports: Port[]; address: string | nul
   const [first, last] = hostPorts === '' ? [0, 0] : parsePortRange(hostPorts);
   if (hostPorts !== '' && to !== from && to - from !== last - first)
     throw new Error(`${hostPorts} and ${containerPorts} are ranges of different length`);
-  const base = { mode: 'ingress', protocol: protocol.toLowerCase() || 'tcp' };
   const count = Math.max(to - from, last - first) + 1;
+  onCount?.(count);
   const ports = Array.from({ length: count }, (_, index) => ({
-    ...base,
+    mode: 'ingress',
+    protocol: protocol.toLowerCase() || 'tcp',
     target: from === to ? from : from + index,
     published: hostPorts === '' ? 0 : first + index,
   }));
   // Docker sorts the ports as strings. That order is visible when none of them is published.
-  ports.sort((a, b) => (`${a.target}/` < `${b.target}/` ? -1 : `${a.target}/` > `${b.target}/` ? 1 : 0));
-  return { ports, address: address === '' ? null : address };
+  const sorted = ports
+    .map((port) => ({ port, key: `${port.target}/` }))
+    .sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
+    .map(({ port }) => port);
+  return { ports: sorted, address: address === '' ? null : address };
 };

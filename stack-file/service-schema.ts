@@ -90,8 +90,9 @@ const ports: Schema<Port[]> = {
     list: (values, path, context) => {
       const parseShortForm = (value: string | number, itemPath: typeof path): Port[] => {
         try {
-          const { ports: parsed, address } = parsePorts(String(value));
-          context.budget.spend('ports', parsed.length);
+          const { ports: parsed, address } = parsePorts(String(value), (count) =>
+            context.budget.spend('ports', count),
+          );
           if (address !== null)
             context.warn(
               itemPath,
