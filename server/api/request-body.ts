@@ -141,6 +141,7 @@ export const readRequestBody = async (
   if (body.length > limits.other) {
     // Each pass over a body of this size takes tens of milliseconds, so other requests get to run after each
     // pass.
+    await yieldToEventLoop();
     if (!isMostlyStrings(body)) throw createTooLargeError(limits.other);
     await yieldToEventLoop();
     const { query, operationName } = params();

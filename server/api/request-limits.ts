@@ -42,17 +42,25 @@ const [quote, backslash] = [0x22, 0x5c];
 /** A request with 1,000 attachments and 10,000 variables needs a tenth of this. */
 const maxStructureBytes = 1_048_576;
 
+/** Returns the index of the closing quote. The native search suffices unless the string has an escaped quote. */
+const findStringEnd = (json: Buffer, start: number): number => {
+  const nextQuote = json.indexOf(quote, start);
+  if (nextQuote < 0) return json.length;
+  if (json[nextQuote - 1] !== backslash) return nextQuote;
+  let index = start;
+  while (index < json.length && json[index] !== quote) index += json[index] === backslash ? 2 : 1;
+  return index;
+};
+
 /**
  * Whether nearly all of a large JSON text is inside strings, as file contents are. JSON.parse is fast for
  * strings, but would take seconds for millions of small values.
  */
-export const isMostlyStrings = (json: Uint8Array): boolean => {
+export const isMostlyStrings = (json: Buffer): boolean => {
   let structureBytes = 0;
   for (let index = 0; index < json.length && structureBytes <= maxStructureBytes; index += 1) {
     structureBytes += 1;
-    if (json[index] !== quote) continue;
-    for (index += 1; index < json.length && json[index] !== quote; index += 1)
-      if (json[index] === backslash) index += 1;
+    if (json[index] === quote) index = findStringEnd(json, index + 1);
   }
   return structureBytes <= maxStructureBytes;
 };

@@ -1,6 +1,7 @@
 // Indexes the names of actors and targets, because audit records are only indexed by their ids.
 import { LRUCache } from 'lru-cache';
 import type { PreparedRead, PreparedWrite } from '../platform/database/prepared-sql.ts';
+import { mapInSlices } from '../platform/time-slices.ts';
 import type { AuditIndexer, IndexedRecord } from './backfill.ts';
 
 export const actorKind = 'ACTOR';
@@ -32,8 +33,8 @@ const insertName = (sql: PreparedWrite, row: NameRow): void =>
     row,
   );
 
-export const indexNames = (sql: PreparedWrite, record: NamedRecord): void => {
-  for (const row of toNameRows(record)) insertName(sql, row);
+export const indexNames = async (sql: PreparedWrite, record: NamedRecord): Promise<void> => {
+  await mapInSlices(toNameRows(record), (row) => insertName(sql, row));
 };
 
 /** Most records repeat known names, so the indexer remembers what it has written. */

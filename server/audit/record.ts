@@ -4,6 +4,7 @@ import { redact, redactText } from '../../shared/redact.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Change, Emit } from '../platform/events/event.ts';
 import type { FailureInfo } from '../platform/failure.ts';
+import { mapInSlices } from '../platform/time-slices.ts';
 import type { Actor } from './actor.ts';
 import { type ChainLink, chainStart, hashRecord } from './chain.ts';
 import { indexNames } from './names.ts';
@@ -99,9 +100,10 @@ export const createAudit = ({
     const ids = new Map(
       targets.flatMap((target) => (target.id === null ? [] : [[`${target.kind}:${target.id}`, target]])),
     );
-    for (const { kind, id } of ids.values())
-      tx.$sql.insert('AuditTarget', { seq: row.seq, kind, targetId: id ?? '' });
-    indexNames(tx.$sql, row);
+    await mapInSlices(ids.values(), ({ kind, id }) =>
+      tx.$sql.insert('AuditTarget', { seq: row.seq, kind, targetId: id ?? '' }),
+    );
+    await indexNames(tx.$sql, row);
     await emit({
       topic: 'AUDIT',
       kind: 'ADDED',

@@ -118,6 +118,9 @@ export type Operation = {
   observedAt: Date | null;
 };
 
+/** Whether each part of a save takes tens of milliseconds, which other callers would have to wait for. */
+export const isLargeOperation = ({ targets }: Operation): boolean => targets.length > 500;
+
 const stringifyNullable = (value: unknown): string | null => (value === null ? null : JSON.stringify(value));
 const parseNullable = <T>(text: string | null): T | null => (text === null ? null : JSON.parse(text));
 

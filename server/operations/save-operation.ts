@@ -6,7 +6,7 @@ import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { ActiveOperation } from './active-operation.ts';
-import type { Operation } from './operation.ts';
+import { isLargeOperation, type Operation } from './operation.ts';
 import type { OperationOutcome } from './outcome.ts';
 import { OperationStoppedError } from './run.ts';
 import type { OperationStore } from './store.ts';
@@ -18,6 +18,8 @@ const maxPersistAttempts = 10;
  * Most steps take less than this. Debouncing helps because the outcome has to wait for every progress write.
  */
 const progressDebounceMs = 100;
+/** Saving a large operation that often would keep the server busy, and fill the event log with copies of it. */
+const largeProgressDebounceMs = 1_000;
 
 /** @param stopping is aborted when the server stops. Nothing is saved after that. */
 export const createOperationSaving = ({
@@ -46,7 +48,10 @@ export const createOperationSaving = ({
     let endDebounce = (): void => undefined;
     const debounce = (): Promise<void> =>
       new Promise((resolve) => {
-        const timer = setTimeout(resolve, progressDebounceMs);
+        const timer = setTimeout(
+          resolve,
+          isLargeOperation(operation) ? largeProgressDebounceMs : progressDebounceMs,
+        );
         endDebounce = () => {
           clearTimeout(timer);
           resolve();

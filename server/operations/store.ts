@@ -8,24 +8,31 @@ import { rethrowAsAuditUnavailable } from '../platform/database/database-error.t
 import type { Emit } from '../platform/events/event.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
-import { fromOperationRow, type Operation, toOperationRow, toOperationScalars } from './operation.ts';
+import {
+  fromOperationRow,
+  isLargeOperation,
+  type Operation,
+  toOperationRow,
+  toOperationScalars,
+} from './operation.ts';
 import { redactOperation } from './redact-operation.ts';
 
 export type OperationStore = ReturnType<typeof createOperationStore>;
 
-/** Caches redaction, because each snapshot is passed again as `previous` in the next save. */
-const redactedSnapshots = new WeakMap<Operation, Operation>();
-const redactSnapshot = (snapshot: Operation): Operation => {
-  const result = redactedSnapshots.get(snapshot) ?? redactOperation(snapshot);
-  redactedSnapshots.set(snapshot, result);
-  return result;
+/** Each snapshot is passed again as `previous` in the next save, so what is derived from it is cached. */
+const cachePerSnapshot = <Result extends object>(derive: (snapshot: Operation) => Result) => {
+  const results = new WeakMap<Operation, Result>();
+  return (snapshot: Operation): Result => {
+    const result = results.get(snapshot) ?? derive(snapshot);
+    results.set(snapshot, result);
+    return result;
+  };
 };
+const redactSnapshot = cachePerSnapshot(redactOperation);
+const toRow = cachePerSnapshot(toOperationRow);
 
-/**
- * Above this number of targets, each part of a save takes tens of milliseconds, so the save yields to the
- * event loop in between.
- */
-const largeTargetCount = 500;
+const yieldIfLarge = (operation: Operation): Promise<void> | undefined =>
+  isLargeOperation(operation) ? yieldToEventLoop() : undefined;
 
 const emitOperation = (
   emit: Emit,
@@ -85,8 +92,10 @@ export const createOperationStore = ({
     open: async (operation: Operation): Promise<void> => {
       await failpoint('audit.beforeIntent');
       await events.transact(async (tx, emit) => {
-        tx.$sql.insert('Operation', toOperationRow(redactSnapshot(operation)));
+        tx.$sql.insert('Operation', toRow(redactSnapshot(operation)));
+        await yieldIfLarge(operation);
         await appendIntent(tx, emit, operation);
+        await yieldIfLarge(operation);
         await emitOperation(emit, 'ADDED', operation, null);
         if (operation.endedAt) await appendOutcome(tx, emit, operation);
         await failpoint('audit.intentWritten');
@@ -106,19 +115,15 @@ export const createOperationStore = ({
     ): Promise<void> => {
       await failpoint(ended ? 'audit.beforeOutcome' : 'operation.beforeSave');
       const write = async (tx: Transaction, emit: Emit): Promise<void> => {
-        const isLarge = operation.targets.length > largeTargetCount;
-        if (isLarge) await yieldToEventLoop();
-        tx.$sql.update(
-          'Operation',
-          operation.id,
-          toOperationRow(redactSnapshot(operation)),
-          toOperationRow(redactSnapshot(previous)),
-        );
-        if (isLarge) await yieldToEventLoop();
+        await yieldIfLarge(operation);
+        const redacted = redactSnapshot(operation);
+        await yieldIfLarge(operation);
+        tx.$sql.update('Operation', operation.id, toRow(redacted), toRow(redactSnapshot(previous)));
+        await yieldIfLarge(operation);
         if (unsaved) await emitOperation(emit, 'UPDATED', unsaved, previous);
         await emitOperation(emit, 'UPDATED', operation, unsaved ?? previous);
+        await yieldIfLarge(operation);
         if (!ended) return;
-        if (isLarge) await yieldToEventLoop();
         await appendOutcome(tx, emit, operation);
         await failpoint('audit.outcomeWritten');
       };

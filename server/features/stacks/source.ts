@@ -97,7 +97,7 @@ export const loadStack = async (
   const stored = source.reuseAttachments ? await readStoredSource(deps.versions, clusterId, name) : null;
   const completed = stored ? { ...source, ...withStoredEnvFiles(source, stored) } : source;
   const parsed = await deps.parseStack(name, completed);
-  const sent = toVersionSource(completed, parsed);
+  const sent = await toVersionSource(completed, parsed);
   const { stack, versionSource } = stored
     ? withStoredFiles(parsed, sent, stored)
     : { stack: parsed, versionSource: sent };

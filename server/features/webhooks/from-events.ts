@@ -52,16 +52,14 @@ export const getOperationTransitions = (
 };
 
 /** @param event an event of {@link alarmEventTopic}. */
-export const getEventTransitions = (
-  { kind, clusterId, at, before, after }: StoredEvent,
-  names: NameResolver,
-): AlarmTransition[] =>
-  // Removals are detected from the current state instead.
-  kind === 'REMOVED'
-    ? []
-    : getOperationTransitions(
-        { before: before as Operation | null, after: after as Operation },
-        clusterId,
-        at,
-        names,
-      );
+export const getEventTransitions = (event: StoredEvent, names: NameResolver): AlarmTransition[] => {
+  // Removals are detected from the current state instead. Progress has no changes, and can be costly to parse.
+  if (event.kind === 'REMOVED' || event.changes.length === 0) return [];
+  const { clusterId, at, before, after } = event;
+  return getOperationTransitions(
+    { before: before as Operation | null, after: after as Operation },
+    clusterId,
+    at,
+    names,
+  );
+};

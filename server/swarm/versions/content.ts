@@ -4,6 +4,7 @@ import { getAtPath, getListAt, type Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toAbsolutePath } from '../../../stack-file/path.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import type { VersionContent, VersionSecret, VersionService, VersionSource } from './version.ts';
 
 export const getSpecImage = (spec: Json): string =>
@@ -43,22 +44,26 @@ const hasData = (objects: Stack['secrets'], bytes: Uint8Array): boolean =>
   objects.some(({ data }) => data !== null && Buffer.compare(data, bytes) === 0);
 
 /** Secrets are recognized by their content, so that a second path or a variable cannot bring one in. */
-export const toVersionSource = (
+export const toVersionSource = async (
   source: SourceTexts,
   { secrets, configs, envFiles = [] }: Stack,
-): VersionSource => {
+): Promise<VersionSource> => {
   const attachments: Attachment[] = JSON.parse(source.attachments) ?? [];
   const variables: { name: string; value: string }[] = JSON.parse(source.variables) ?? [];
-  return {
-    files: JSON.parse(source.files),
-    attachments: attachments.flatMap(({ path, content, encoding }): VersionSource['attachments'] => {
+  const stored = await mapInSlices(
+    attachments,
+    ({ path, content, encoding }): VersionSource['attachments'] => {
       const bytes = Buffer.from(content, encoding === 'BASE64' ? 'base64' : 'utf8');
       if (hasData(secrets, bytes)) return [{ path, kind: 'SECRET', content: null }];
       const kind = hasData(configs, bytes) ? 'CONFIG' : 'ENV_FILE';
       // A file that nothing refers to may be a secret that has become external.
       if (kind === 'ENV_FILE' && !envFiles.includes(toAbsolutePath(source.folder ?? '/', path))) return [];
       return [{ path, kind, content: bytes.toString('base64') }];
-    }),
+    },
+  );
+  return {
+    files: JSON.parse(source.files),
+    attachments: stored.flat(),
     variables: variables.map(({ name, value }) => ({
       name,
       value: hasData(secrets, Buffer.from(value)) ? null : value,
