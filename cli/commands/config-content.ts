@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Command } from 'commander';
+import { findSuccessorInUse } from '../../shared/rotation.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { ConfigContentDocument, ConfigsDocument, RotateConfigDocument } from '../generated/documents.ts';
@@ -28,17 +29,12 @@ const checkNotReplaced = async (session: Session, cluster: string, name: string)
   const configs = await fetchAllPages(
     async (after) => (await session.request(ConfigsDocument, { cluster, after })).configs,
   );
-  // The loop also visits the names that it adds.
-  const versions = new Set([name]);
-  for (const version of versions)
-    for (const later of configs.filter(({ rotationOf }) => rotationOf === version)) {
-      if (later.services.length > 0)
-        throw usageError(
-          `No service uses ${name}, because it was rotated to ${later.name}.`,
-          `Edit the current version: skep config edit ${later.name}`,
-        );
-      versions.add(later.name);
-    }
+  const successor = findSuccessorInUse(name, configs, ({ services }) => services.length > 0);
+  if (successor)
+    throw usageError(
+      `No service uses ${name}, because it was rotated to ${successor.name}.`,
+      `Edit the current version: skep config edit ${successor.name}`,
+    );
 };
 
 /** @throws CliError if the editor fails, which is how users cancel. */

@@ -3,10 +3,11 @@
 
 import * as z from 'zod';
 import type { UsingService } from '../../../protocol/results/secrets.ts';
+import { findSuccessorInUse } from '../../../shared/rotation.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { defineAction, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
-import type { Operation } from '../../operations/operation.ts';
+import type { Operation, Warning } from '../../operations/operation.ts';
 import { Failure, nameTaken, needsPermission } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager } from '../clusters/managers/query-manager.ts';
@@ -55,14 +56,14 @@ const selectServices = (
   all: readonly UsingService[],
   users: readonly UsingService[],
   old: string,
-  findSuccessor: (service: UsingService) => string | undefined,
+  getSuccessor: (service: UsingService) => string | undefined,
 ): UsingService[] => {
   const selected = refs.map((serviceName) => {
     const service = all.find(({ id }) => id === serviceName) ?? all.find(({ name }) => name === serviceName);
     if (!service)
       throw new Failure('NOT_FOUND', `the cluster has no service ${serviceName}`, 'see: skep service ls');
     if (users.includes(service)) return service;
-    const successor = findSuccessor(service);
+    const successor = getSuccessor(service);
     throw new Failure(
       'INVALID_ARGUMENT',
       `${service.name} does not use ${old}`,
@@ -72,10 +73,34 @@ const selectServices = (
   return [...new Set(selected)];
 };
 
+/** Returns the name of the later version of `name` that one of these services uses. */
+const findSuccessor = (
+  name: string,
+  stored: readonly { id: string; name: string; labels: Readonly<Record<string, string>> }[],
+  services: readonly UsingService[],
+): string | undefined =>
+  findSuccessorInUse(
+    name,
+    stored.map((item) => ({ ...item, rotationOf: item.labels[rotationLabel] })),
+    ({ id }) => findServicesUsing(services, id).length > 0,
+  )?.name;
+
 export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrConfigKind) => {
   const { singular, plural, maxBytes } = secretOrConfigKinds[kind];
   const name = `rotate${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
   const getRef = (input: Input): string => input[singular] ?? '';
+
+  /** A second rotation under the first name would otherwise succeed quietly, without reaching any service. */
+  const warnOfSuccessor = ({ old }: RotationPlan, successor: string | undefined): Warning[] =>
+    successor === undefined
+      ? []
+      : [
+          {
+            code: 'ALREADY_ROTATED',
+            message: `no service gets the new value, because ${old.name} was rotated to ${successor}; rotate that one instead`,
+            target: old.id,
+          },
+        ];
 
   const validate = async (plan: RotationPlan, operation: Operation): Promise<ValidationResult> => {
     const formatNames = (services: readonly { name: string }[]): string =>
@@ -121,8 +146,10 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
       findSuitableManagers(deps.managers, cluster, ['UpdateService', ...plan.allowances]);
     const message = `${formatNames(notUpdated)} is not updated and still uses ${old.name}`;
     const stacks = [...new Set(services.flatMap((service) => getStackName(service) ?? []))];
+    const isUnused = moved.size + notUpdated.length === 0;
     return {
       warnings: [
+        ...(isUnused ? warnOfSuccessor(plan, findSuccessor(old.name, kept, using)) : []),
         ...warnOfMixedEngines(cluster),
         ...stacks.map((stack) => ({
           code: 'STACK_FILE_OUTDATED',
@@ -150,13 +177,10 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
       const stacks = deps.principals.getStackScope(requester.actor);
       const visibleName = createNameFilter(stacks, deps.state.services(clusterId));
       const isVisible = (service: UsingService): boolean => visibleName(service.name) === service.name;
-      const findSuccessor = (service: UsingService): string | undefined =>
-        kept.find(
-          ({ id, labels }) =>
-            labels[rotationLabel] === old.name && findServicesUsing([service], id).length > 0,
-        )?.name;
       const moved = input.services
-        ? selectServices(input.services, services.filter(isVisible), users, old.name, findSuccessor)
+        ? selectServices(input.services, services.filter(isVisible), users, old.name, (service) =>
+            findSuccessor(old.name, kept, [service]),
+          )
         : users;
       const newName = input.name ?? chooseNextVersionName(old.name, kept);
       return {

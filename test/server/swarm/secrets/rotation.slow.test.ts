@@ -211,7 +211,18 @@ describe(`rotation, on ${enginesLabel}`, () => {
           'second',
           'third',
         ]);
-      await removeAll(`a${singular}`, `b${singular}`);
+    });
+
+    it('warns that a version reaches no service once its services have moved on, also twice', async () => {
+      const name = `${singular}-password-v2`;
+      await removeAll(`a${singular}`);
+      const again = { cluster, [singular]: name, value: 'fourth', dryRun: true };
+      await perform(rotate, { cluster, [singular]: `${singular}-password-v3`, value: 'fourth' });
+      expect((await perform(rotate, again)).warnings).toMatchObject([
+        { code: 'ALREADY_ROTATED', message: expect.stringContaining(`rotated to ${singular}-password-v4`) },
+      ]);
+      await removeAll(`b${singular}`);
+      expect((await perform(rotate, again)).warnings).toEqual([]);
     });
 
     it('stops at a service that fails with the new value, and restores its old one', async () => {
