@@ -1,6 +1,7 @@
 // Describes an undo: the existing mutations that it runs, and what it leaves unchanged. These types are
 // stored in the operation's plan.
 import { isDeepStrictEqual } from 'node:util';
+import { isObject } from '../../../shared/json.ts';
 import type { Change } from '../../platform/events/event.ts';
 
 export type UndoStep = {
@@ -69,5 +70,14 @@ export const compareWithChange = (
 ): 'BACK' | 'AS_MADE' | 'OTHER' =>
   isDeepStrictEqual(current, old) ? 'BACK' : isDeepStrictEqual(current, changed) ? 'AS_MADE' : 'OTHER';
 
-export const formatUndoValue = (value: unknown): string =>
-  value === null || value === '' ? 'none' : typeof value === 'string' ? value : JSON.stringify(value);
+const isEmpty = (value: unknown): boolean =>
+  value == null || value === '' || (typeof value === 'object' && Object.values(value).every(isEmpty));
+
+/** Formats a field's value as text, such as `(name site-v2, fileName /etc/site)` for a reference to a config. */
+export const formatUndoValue = (value: unknown): string => {
+  if (isEmpty(value)) return 'none';
+  if (Array.isArray(value)) return `[${value.map(formatUndoValue).join(', ')}]`;
+  if (!isObject(value)) return String(value);
+  const fields = Object.entries(value).filter(([, item]) => !isEmpty(item));
+  return `(${fields.map(([key, item]) => `${key} ${formatUndoValue(item)}`).join(', ')})`;
+};

@@ -151,7 +151,7 @@ describe(`undo (${enginesLabel})`, () => {
     });
     const restored = await undo(both.id);
     expect(restored.payload.restored).toEqual([
-      'shop has again: replicas 1, env ["TOKEN","A"], the earlier values of its environment',
+      'shop has again: replicas 1, env [TOKEN, A], the earlier values of its environment',
     ]);
     expect((await spec()).TaskTemplate.ContainerSpec.Env).toEqual(['TOKEN=first', 'A=1']);
 
