@@ -6,6 +6,7 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, listTasks } from '../../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
+import { runInTerminal } from '../../../support/terminal.ts';
 import { until } from '../../../support/until.ts';
 
 const digest = `sha256:${'a'.repeat(64)}`;
@@ -144,6 +145,21 @@ describe('host prune, on simulated engines', () => {
     const after = await names(0);
     expect(after).toEqual(expect.arrayContaining(['tagged-again:1', 'precious:1', 'fresh:1']));
     expect([after.includes('listed:1'), disk.cacheBytes]).toEqual([false, 2 ** 20]);
+  });
+
+  it('after a confirmation in a terminal removes only what the question listed', async () => {
+    const { disk } = at(system.machines.world?.engines() ?? [], 0);
+    const addImage = (id: string, tag: string) =>
+      disk.images.set(`sha256:${id.repeat(64)}`, { tags: [tag], digests: [], bytes: 1 });
+    addImage('e', 'confirmed:1');
+    const terminal = runInTerminal(skep, `host prune ${hostId(0)} --all`, [120, 24]);
+    await until(() => terminal.output().includes('Remove this?'), 'it asks');
+    expect(terminal.output()).toContain('confirmed:1');
+    addImage('f', 'later:1');
+    terminal.type('y\r');
+    expect(await terminal.exitCode).toBe(0);
+    expect(await names(0)).toContain('later:1');
+    expect(await names(0)).not.toContain('confirmed:1');
   });
 
   it('keeps containers in the history of tasks', async () => {
