@@ -94,4 +94,4 @@ groups:
         expr: skep_audit_verification_ok == 0
         labels: { severity: critical }
         annotations:
-          summary: The last verifyAudit found a fault in the history
+          summary: The last verifyAudit found a fault in the audit log

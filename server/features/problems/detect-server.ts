@@ -36,7 +36,7 @@ export const detectServerProblems = (
           subject: { kind: 'SERVER' as const, id: 'audit', name: 'history' },
           what: 'the server refuses changes',
           since: auditUnavailableSince,
-          cause: 'it cannot write its history',
+          cause: 'it cannot write its audit log',
           next: nextStep('On the server, check the disk with its data', 'df -h; df -i'),
           graceMs: 0,
         },

@@ -17,7 +17,7 @@ export const problemKinds = {
   QUORUM_LOST: 'The managers have no majority, so the cluster cannot be changed.',
   CLUSTER_SPLIT: 'Two running swarms have the same id.',
   CLUSTER_UNREACHABLE: 'The cluster cannot be read.',
-  AUDIT_UNAVAILABLE: 'The server cannot write its history, so it refuses changes.',
+  AUDIT_UNAVAILABLE: 'The server cannot write its audit log, so it refuses changes.',
   TASKS_MISSING: 'Fewer tasks of a service run than it should have.',
   CRASH_LOOP: 'Tasks of a service fail again and again.',
   OUT_OF_MEMORY: 'Tasks of a service are killed for lack of memory.',

@@ -51,7 +51,7 @@ export const alarms = {
     waits: false,
   },
   AUDIT_UNAVAILABLE: {
-    means: 'The server cannot write its history, so it refuses changes.',
+    means: 'The server cannot write its audit log, so it refuses changes.',
     begins: 'audit.unavailable',
     ends: 'audit.available',
     waits: false,

@@ -3,7 +3,7 @@ import { useEffect } from 'react';
 import { Link } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationProgressDocument } from '../../generated/documents.ts';
-import { capitalize, describeAction, type VerbTense } from '../activity/verbs.ts';
+import { capitalize, describeAction, isRotation, type VerbTense } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { showMessage } from '../ui/message.tsx';
@@ -34,8 +34,7 @@ export const OperationMessage = ({
   const failed = targets.filter((target) => target.state === 'FAILED');
   const onlyFailed = failed.length === 1 ? failed[0] : undefined;
   // The targets of a rotation include the new version, so "1 of 2 targets failed" would mislead.
-  const failedService =
-    /^rotate(Config|Secret)$/.test(action) && onlyFailed?.kind === 'SERVICE' ? onlyFailed : undefined;
+  const failedService = isRotation(action) && onlyFailed?.kind === 'SERVICE' ? onlyFailed : undefined;
   const text =
     state === 'SUCCEEDED'
       ? `${capitalize(describe('done'))}${retained ? `, but ${retained}` : ''}.`

@@ -74,7 +74,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   rotateWebhookSecret: ['replace', 'replacing', 'replaced', 'the secret of the webhook {}'],
   saveRegistryCredentials: ['save', 'saving', 'saved', 'credentials for {}'],
   scaleService: ['scale', 'scaling', 'scaled'],
-  sealAudit: ['sign', 'signing', 'signed', 'the history'],
+  sealAudit: ['sign', 'signing', 'signed', 'the audit log'],
   setNodeAvailability: ['change', 'changing', 'changed', 'the availability of {}'],
   setPassword: ['change', 'changing', 'changed', 'a password'],
   testNotificationChannel: ['test', 'testing', 'tested', 'the notification channel {}'],
@@ -89,23 +89,23 @@ const verbs: Readonly<Record<string, Verb>> = {
   updateService: ['update', 'updating', 'updated'],
   updateWebhook: ['change', 'changing', 'changed', 'the webhook {}'],
   // Events that Skep observed but that were not run as operations.
-  auditContradicted: ['contradict', 'contradicting', 'contradicted', 'the history'],
-  auditSealed: ['sign', 'signing', 'signed', 'old parts of the history'],
+  auditContradicted: ['contradict', 'contradicting', 'contradicted', 'the audit log'],
+  auditSealed: ['sign', 'signing', 'signed', 'old parts of the audit log'],
   authenticate: ['connect', 'connecting', 'connected', ''],
   caRotated: ['rotate', 'rotating', 'rotated', 'the root certificate of {}'],
   clusterDiscovered: ['find', 'finding', 'found', 'the cluster {}'],
   commandsOfLostTime: ['report', 'reporting', 'reported', 'commands from before the restored backup'],
   enrolHost: ['connect', 'connecting', 'connected', 'for the first time'],
-  exportAudit: ['export', 'exporting', 'exported', 'the history'],
+  exportAudit: ['export', 'exporting', 'exported', 'the audit log'],
   versionContent: ['read', 'reading', 'read', 'a stored version of {}'],
   versionDiff: ['compare', 'comparing', 'compared', 'versions of {}'],
   exportStack: ['export', 'exporting', 'exported', 'the stack {}'],
   firstStart: ['start', 'starting', 'started', 'for the first time'],
-  generationBegan: ['begin', 'beginning', 'began', 'a new generation of the history'],
+  generationBegan: ['begin', 'beginning', 'began', 'a new generation of the audit log'],
   nodeAdded: ['add', 'adding', 'added', '{} to the swarm'],
   nodeChanged: ['change', 'changing', 'changed'],
   nodeRemoved: ['remove', 'removing', 'removed', '{} from the swarm'],
-  otherServer: ['find', 'finding', 'found', 'an agent that knows a newer history'],
+  otherServer: ['find', 'finding', 'found', 'an agent that knows a newer audit log'],
   quarantineHost: ['quarantine', 'quarantining', 'quarantined', 'the host {}'],
   readConfig: ['read', 'reading', 'read', 'the config {}'],
   readLogs: ['read', 'reading', 'read', 'the logs of {}'],
@@ -149,6 +149,8 @@ export const inferStackName = (targets: readonly Target[]): string => {
   return first.slice(0, Math.max(0, first.lastIndexOf('_', length - 1))) || formatTargetNames(targets);
 };
 
+export const isRotation = (action: string): boolean => action === 'rotateConfig' || action === 'rotateSecret';
+
 export type VerbTense = 'base' | 'doing' | 'done';
 
 const switchVerbs = { base: 'switch', doing: 'switching', done: 'switched' } as const;
@@ -158,7 +160,7 @@ export const describeAction = (action: string, targets: readonly Target[], tense
   const [, object, change] = objectChangePattern.exec(action) ?? [];
   if (object !== undefined)
     return `${observedVerbs[change as keyof typeof observedVerbs]} the ${object} ${formatTargetNames(targets)}`;
-  const [version, ...others] = /^rotate(Config|Secret)$/.test(action) ? targets : [];
+  const [version, ...others] = isRotation(action) ? targets : [];
   const services = others.filter(({ kind }) => kind === 'SERVICE');
   // The first target of a rotation that has begun is the new version.
   if (version && services.length > 0)

@@ -20,7 +20,7 @@ const VerificationResult = ({
   <div className="checks" data-verified={ok}>
     <div className="check">
       <Mark is={ok ? 'done' : 'bad'} />
-      <span>{ok ? 'The history is complete and unchanged' : 'The history was changed'}</span>
+      <span>{ok ? 'The audit log is complete and unchanged' : 'The audit log was changed'}</span>
       <small>
         {fault
           ? `Record ${fault.seq}: ${fault.message}`
@@ -61,8 +61,8 @@ export const VerifyDialog = ({ onClose }: { onClose: () => void }) => {
   }, [request]);
   return (
     <Dialog
-      title="Was the history changed?"
-      text="Skep checks each record, and compares the history with the copies that agents keep."
+      title="Was the audit log changed?"
+      text="Skep checks each record, and compares the log with the copies that agents keep."
       onClose={onClose}
       footer={<Button onClick={onClose}>Close</Button>}
     >

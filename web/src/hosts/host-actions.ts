@@ -98,7 +98,7 @@ export const forgetHostAction = (request: RequestFn, host: HostSummary): Action 
     {
       title: 'Forget',
       subject: host.name,
-      meaning: 'It disappears from the list. The history keeps its records.',
+      meaning: 'It disappears from the list. The audit log keeps its records.',
       permission: 'host:update',
       confirm: getConfirmationText([host]),
     },

@@ -64,7 +64,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
     >
       <TextField
         label="Name"
-        hint="Say what uses it. The history shows this name."
+        hint="Say what uses it. The audit log shows this name."
         value={name}
         onChange={setName}
         maxLength={100}

@@ -41,7 +41,7 @@ const alarmLabels: Readonly<Record<AlarmKind, string>> = {
   FLEET_DRIFT: 'A cluster differs from its fleet document',
   CLUSTER_SPLIT: 'Two swarms have the same id',
   TOKEN_OVERDUE: 'A join token is old',
-  AUDIT_UNAVAILABLE: 'The history cannot be written',
+  AUDIT_UNAVAILABLE: 'The audit log cannot be written',
 };
 const allAlarms = Object.keys(alarmLabels) as AlarmKind[];
 
