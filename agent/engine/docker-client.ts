@@ -48,6 +48,12 @@ class ObservingAgent extends Agent {
   }
 }
 
+/**
+ * The agent closes a single-use connection itself. An engine that closes it right after responding can be faster than
+ * the empty write with which Node ends a large request, and the call then fails with EPIPE although it was executed.
+ */
+const headers = { Connection: 'keep-alive' };
+
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
 /** dockerode returns a Buffer for a body that is not JSON, and also for `null`. */
@@ -90,7 +96,7 @@ export function createDockerClient(socketPath: string) {
         return reuseConnection ? keepAlivePool : singleUsePool;
       });
       // `host` is set explicitly because docker-modem would otherwise take it from DOCKER_HOST.
-      const connection = { socketPath, host: undefined, protocol: 'http' as const, agent };
+      const connection = { socketPath, host: undefined, protocol: 'http' as const, agent, headers };
 
       call(new Docker({ ...connection, version: apiVersion && `v${apiVersion}` })).then(
         (value) => resolve({ ok: true, value: toJson(value) }),

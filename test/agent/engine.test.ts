@@ -329,6 +329,20 @@ test('no call leaves its socket behind', async () => {
   await until(() => double.connections() === 0, 'no connections');
 });
 
+test('a write closes its connection itself, because the engine could close it while a large body is being ended', async () => {
+  const sockets: any[] = [];
+  double.responses['POST /configs/create'] = (_, response) => {
+    sockets.push(response.socket);
+    response.end('{"ID":"c"}');
+  };
+  const create = () => engine.createSecretOrConfig('configs', { Name: 'c', Data: 'A'.repeat(400_000) });
+  expect([await create(), await create()]).toEqual([{ ID: 'c' }, { ID: 'c' }]);
+  for (const { headers } of double.requestsTo('POST /configs/create'))
+    expect(headers.connection).toBe('keep-alive');
+  expect(new Set(sockets).size).toBe(2);
+  await until(() => sockets.every(({ destroyed }) => destroyed), 'both are closed');
+});
+
 const m4 =
   "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few managers are online.";
 
