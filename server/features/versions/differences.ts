@@ -17,7 +17,14 @@ export type VersionDifference = {
 };
 
 /** `text` is null where it is hidden, binary or not stored. */
-type Item = { name: string; fields?: Json; text?: string | null };
+type Item = { name: string; fields?: Json; text?: string | null; value?: StoredValue };
+type StoredValue = { id: string | null; data?: string | null };
+
+/** Deployments reuse the names of removed secrets and configs. Without the data, only the id shows that. */
+const diffIds = (old: StoredValue | undefined, next: StoredValue | undefined): Change[] => {
+  if (!old?.id || !next?.id || (old.data != null && old.data === next.data)) return [];
+  return diffValues(old.id, next.id, 'ID');
+};
 
 /** Returns null for binary data. */
 export const decodeText = (base64: string | null): string | null => {
@@ -59,8 +66,11 @@ const diffItems = (
     const [oldText, newText] = [old?.text ?? null, next?.text ?? null];
     if (!old || !next)
       return [{ kind, name, change: old ? 'REMOVED' : 'ADDED', changes: [], oldText, newText }];
-    const changes = diffValues(old.fields ?? {}, next.fields ?? {});
     const hasOtherText = oldText !== null && newText !== null && oldText !== newText;
+    const changes = [
+      ...diffValues(old.fields ?? {}, next.fields ?? {}),
+      ...(hasOtherText ? [] : diffIds(old.value, next.value)),
+    ];
     return changes.length > 0 || hasOtherText
       ? [{ kind, name, change: 'CHANGED', changes, oldText, newText }]
       : [];
@@ -86,8 +96,8 @@ export const diffVersions = (
     return {
       SERVICE: services.map(({ name, spec }) => ({ name, fields: toServiceFields(spec, networkName) })),
       NETWORK: networks,
-      SECRET: secrets,
-      CONFIG: configs.map(({ name, data }) => ({ name, text: decodeText(data) })),
+      SECRET: secrets.map(({ name, id }) => ({ name, value: { id } })),
+      CONFIG: configs.map(({ name, id, data }) => ({ name, text: decodeText(data), value: { id, data } })),
       FILE: [
         ...files.map(({ name, content }) => ({ name, text: content })),
         ...attachments.map(({ path, content }) => ({ name: path, text: decodeText(content) })),
