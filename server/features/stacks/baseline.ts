@@ -13,6 +13,7 @@ import {
 } from '../../swarm/versions/version.ts';
 import type { StacksDeps } from './checks.ts';
 import { diffServiceSpec } from './compare.ts';
+import { withConfigData } from './config-data.ts';
 import { type Drift, findLastGood, type StackHistory } from './history.ts';
 import { createNetworkNameResolver, isJobSpec, type StackState } from './stack-state.ts';
 import { toCurrentContent } from './version-content.ts';
@@ -89,12 +90,13 @@ export const planBaseline = async (
 };
 
 export const saveBaseline = async (
-  { versions }: StacksDeps,
+  deps: StacksDeps,
   run: Run,
   { subject }: StackHistory,
   { observed }: Baseline,
 ): Promise<void> => {
   if (!observed) return;
-  const { content, outcome, isStored } = observed;
-  await versions.saveObserved(subject, run.operation, content, { outcome, matches: () => isStored });
+  const { outcome, isStored } = observed;
+  const content = await withConfigData(deps, subject, observed.content);
+  await deps.versions.saveObserved(subject, run.operation, content, { outcome, matches: () => isStored });
 };

@@ -7,6 +7,7 @@ import type { Version, VersionContent } from '../../swarm/versions/version.ts';
 import { saveBaseline } from './baseline.ts';
 import type { StacksDeps } from './checks.ts';
 import { detectConcurrentChanges } from './concurrent-changes.ts';
+import { withConfigData } from './config-data.ts';
 import type { DeployPlan } from './deployment.ts';
 import { executeSteps, toVersionOutcome } from './execute-steps.ts';
 import { hasSameServices } from './history.ts';
@@ -38,11 +39,12 @@ export const executeDeployment = async (
   run: Run,
   plan: DeployPlan,
   planned: DeploymentPlan,
-  content: VersionContent,
+  plannedContent: VersionContent,
 ): Promise<void> => {
   const { history, baseline } = planned;
   const { targets } = run.operation;
   await saveBaseline(deps, run, history, baseline);
+  const content = await withConfigData(deps, history.subject, plannedContent);
   const repeated = await findRepeatedVersion(planned, content);
   const version =
     repeated ?? (await deps.versions.begin(history.subject, run.operation, { cause: 'DEPLOY', content }));

@@ -1,4 +1,5 @@
 // Executes a planned rollback and records it as a version.
+import { withConfigData } from './config-data.ts';
 import type { ExecutionOptions } from './deployment.ts';
 import { executeSteps, toVersionOutcome } from './execute-steps.ts';
 import type { RollbackTarget } from './plan-rollback.ts';
@@ -14,7 +15,8 @@ export const executeRollback = async (
 ): Promise<number | null> => {
   const { deps, run, plan, targets } = options;
   const subject = { clusterId: plan.clusterId, kind: 'STACK' as const, name: plan.stack };
-  const content = await toPlannedContent(plan.stack, planned, target.content, null);
+  const plannedContent = await toPlannedContent(plan.stack, planned, target.content, null);
+  const content = await withConfigData(deps, subject, plannedContent);
   const version = await deps.versions.begin(subject, run.operation, {
     // A stack that did not exist before is removed, even if its jobs stay.
     cause: target.content.services.length === 0 ? 'REMOVE' : 'ROLLBACK',

@@ -75,7 +75,7 @@ export const warnOfRevertedRotations = (
         const isOlder = existing !== undefined && existing.createdAt < rotated.createdAt;
         if (stored ? listNames(stored).includes(rotated.name) : !isOlder) return [];
         const noun = kind.toLowerCase();
-        const message = `${name} gets the ${noun} ${getName(replacement)} instead of the newer ${rotated.name}; if it needs the newer value, deploy a stack file with that value`;
+        const message = `${name} gets the ${noun} ${getName(replacement)} instead of the rotated ${rotated.name}; if it needs the rotated value, deploy a stack file with that value`;
         return [{ code: 'ROTATION_REVERTED', message, target: id }];
       });
     });
