@@ -39,7 +39,11 @@ const listUnfilterableNodes = (volumes: readonly Volume[], filters: readonly str
 export const addVolume = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<ListOptions & { node?: string; size: boolean }>(
     runtime,
-    addGroup(program, 'volume', 'List volumes. To remove one: skep host prune HOST --volumes NAME'),
+    addGroup(
+      program,
+      'volume',
+      'List volumes. To remove one while pruning its host: skep host prune HOST --volumes NAME',
+    ),
     'ls',
     {
       summary: 'List the volumes of all nodes. Exits with 1 if a node cannot be read',
