@@ -4,7 +4,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { WebhookMessage } from '../../../../server/features/webhooks/message.ts';
 import { createAlarmWatcher } from '../../../../server/features/webhooks/watch.ts';
-import type { Topic } from '../../../../server/platform/events/event.ts';
+import type { Change, Topic } from '../../../../server/platform/events/event.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createLog } from '../../../../server/platform/log.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
@@ -105,7 +105,7 @@ const opened = async () => {
     });
     onTestFinished(() => made.stop());
   };
-  const emit = (topic: Topic, before: unknown, after: unknown): Promise<void> =>
+  const emit = (topic: Topic, before: unknown, after: unknown, changes: Change[] = []): Promise<void> =>
     events.transact((_, write) =>
       write({
         topic,
@@ -114,7 +114,7 @@ const opened = async () => {
         subjectId: 's',
         before,
         after,
-        changes: [],
+        changes,
         operationId: null,
       }),
     );
@@ -128,7 +128,9 @@ const opened = async () => {
     emit,
     goesDown: (id: string) => list(problem('NODE_DOWN', id, clock.now())),
     fails: (id: string) =>
-      emit('OPERATION', null, { id, state: 'FAILED', action: 'a', actor: {}, targets: [] }),
+      emit('OPERATION', null, { id, state: 'FAILED', action: 'a', actor: {}, targets: [] }, [
+        { path: 'state', old: null, new: 'FAILED' },
+      ]),
     setBack: (ms: number): void => {
       offsetMs -= ms;
     },
