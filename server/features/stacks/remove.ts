@@ -53,36 +53,23 @@ type Plan = {
 
 const defaultDeadlineSeconds = 600;
 
-/** The removal also deletes configs and networks, so a stack that others deployed is saved with theirs. */
-const withObjectSpecs = async (
+/** The removal also deletes networks, so a stack that others deployed is saved with theirs. */
+const withNetworkSpecs = async (
   deps: StacksDeps,
   { clusterId, name }: VersionSubject,
   { services }: StackState,
   content: VersionContent,
 ): Promise<VersionContent> => {
-  const running = await readRunningStack(deps, clusterId, { name, services, withConfigs: true }).catch(
+  const running = await readRunningStack(deps, clusterId, { name, services, withConfigs: false }).catch(
     ignoreFailure,
   );
-  const [networks, configs] = [
-    indexByName(running?.specs.networks ?? []),
-    indexByName(running?.specs.configs ?? []),
-  ];
+  const networks = indexByName(running?.specs.networks ?? []);
   return {
     ...content,
     networks: content.networks.map((network) => ({
       ...network,
       spec: networks.get(network.name)?.spec ?? network.spec,
     })),
-    configs: content.configs.map((config) => {
-      const { spec, data = null } = configs.get(config.name) ?? {};
-      if (config.data !== null || !spec) return config;
-      const { Labels, Templating } = spec;
-      return {
-        ...config,
-        data,
-        spec: { Name: config.name, Labels, ...(Object(Templating).Name && { Templating }) },
-      };
-    }),
   };
 };
 
@@ -102,7 +89,7 @@ const beginRemoval = async (deps: StacksDeps, run: Run, plan: Plan): Promise<Ver
   const baseline = await planBaseline(deps, history, current, drift, { isOverwritten: true, verify: true });
   const { observed } = baseline;
   if (observed && !observed.isStored)
-    observed.content = await withObjectSpecs(deps, history.subject, current, observed.content);
+    observed.content = await withNetworkSpecs(deps, history.subject, current, observed.content);
   await saveBaseline(deps, run, history, baseline);
   plan.fromVersion = baseline.restore.number;
   return deps.versions.begin(history.subject, run.operation, { cause: 'REMOVE', content: emptyContent });
