@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { hints } from '../../shared/hints.ts';
 import type { Requester } from '../audit/actor.ts';
-import { defineAction } from '../operations/action.ts';
+import { defineAction, type ValidationResult } from '../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
@@ -150,7 +150,7 @@ const defineHostAction = <Extra extends object>(
     extraInput: z.ZodType<Extra>;
     /** If false, the action runs at once, regardless of other operations on the host. */
     takesLock?: boolean;
-    validate?: (plan: { id: string } & Extra) => Promise<undefined>;
+    validate?: (plan: { id: string } & Extra) => Promise<ValidationResult | undefined>;
     work: (plan: { id: string } & Extra, operationId: string) => Promise<unknown>;
   },
 ) =>
@@ -213,15 +213,20 @@ export const releaseHostAction = (deps: HostActionDeps) =>
     permission: 'host:enrol',
     extraInput: z.object({ engine: optional(z.string().min(1)) }),
     validate: async ({ id, engine }) => {
-      if (!deps.hosts.find(id)?.quarantine)
-        throw new Failure('HOST_NOT_QUARANTINED', `host ${id} is not in quarantine`);
+      const host = deps.hosts.find(id);
+      if (!host?.quarantine) throw new Failure('HOST_NOT_QUARANTINED', `host ${id} is not in quarantine`);
       const owner = engine === null ? null : deps.hosts.findByEngine(engine);
       if (owner && owner.id !== id)
         throw new Failure(
           'ENGINE_CLAIMED',
           `engine ${engine} belongs to host ${owner.name}`,
-          `run: skep host revoke ${owner.name}`,
+          `check the id; if ${owner.name} is an outdated entry for this machine, run: skep host revoke ${owner.name}`,
         );
+      const reported = host.quarantine.engineId;
+      if (engine === null || reported === null || [reported, host.engineId].includes(engine))
+        return undefined;
+      const message = `its agent last reported engine ${reported}, not ${engine}; if it does so again, the host returns to quarantine`;
+      return { warnings: [{ code: 'ENGINE_NOT_SEEN', message, target: id }] };
     },
     work: ({ id, engine }, operationId) => {
       const change = { quarantine: null, status: 'DISCONNECTED' } as const;

@@ -195,7 +195,12 @@ describe('the same key on two connections', () => {
       async () => (await skep('problems')).out.includes('--engine engine-2'),
       'the problem offers it',
     );
-    expect(await skep(`host release ${key.host} --engine engine-2`)).toMatchObject({ code: 0 });
+    const mistyped = await skep(`host release ${key.host} --engine engin-2 --dry-run`);
+    expect(mistyped.out + mistyped.err).toContain('last reported engine engine-2, not engin-2');
+    expect(await skep(`host release ${key.host} --engine engine-2`)).toMatchObject({
+      code: 0,
+      err: expect.not.stringContaining('last reported'),
+    });
     await (await connect(key)).attach({ engineId: 'engine-2' });
     expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', quarantine: null });
   });

@@ -58,7 +58,7 @@ operationMutation('revokeHost', {
 operationMutation('releaseHost', {
   permission: 'host:enrol',
   description:
-    'Ends a host’s quarantine, so that Skep accepts its agent again. If the key was really copied, revoke the host and enrol it again instead. Codes: HOST_NOT_QUARANTINED, ENGINE_CLAIMED.',
+    'Ends a host’s quarantine, so that Skep accepts its agent again. If the key was really copied, revoke the host and enrol it again instead. Codes: HOST_NOT_QUARANTINED, ENGINE_CLAIMED. Warning: ENGINE_NOT_SEEN (the agent reported another id).',
   fields: (t) => ({
     id: t.id({ required: true }),
     engine: t.id({
