@@ -23,9 +23,10 @@ const readConfig = async (session: Session, config: string) => {
 
 /**
  * A rotation keeps the old config, so a second edit under the same name would succeed without reaching any service.
+ * @returns the names of the unused configs that were rotated from this one.
  * @throws CliError if services use a later version of this config.
  */
-const checkNotReplaced = async (session: Session, cluster: string, name: string): Promise<void> => {
+const checkNotReplaced = async (session: Session, cluster: string, name: string): Promise<string[]> => {
   const configs = await fetchAllPages(
     async (after) => (await session.request(ConfigsDocument, { cluster, after })).configs,
   );
@@ -35,6 +36,7 @@ const checkNotReplaced = async (session: Session, cluster: string, name: string)
       `No service uses ${name}, because it was rotated to ${successor.name}.`,
       `Edit the current version: skep config edit ${successor.name}`,
     );
+  return configs.filter(({ rotationOf }) => rotationOf === name).map((config) => config.name);
 };
 
 /** @throws CliError if the editor fails, which is how users cancel. */
@@ -79,7 +81,10 @@ export const addConfigContent = (runtime: CliRuntime, parent: Command): void => 
     (command) => command.option('--remove-old', 'remove the old version; services cannot roll back to it'),
     async (session, [ref = ''], { removeOld, ...options }) => {
       const { cluster, config, content } = await readConfig(session, ref);
-      if (config.services.length === 0) await checkNotReplaced(session, cluster, config.name);
+      const isUnused = config.services.length === 0;
+      const listRotations = async (): Promise<string[]> =>
+        isUnused ? checkNotReplaced(session, cluster, config.name) : [];
+      const earlierRotations = await listRotations();
       const folder = mkdtempSync(join(tmpdir(), 'skep-config-'));
       const path = join(folder, basename(config.name));
       let hasUnsavedEdits = false;
@@ -92,9 +97,17 @@ export const addConfigContent = (runtime: CliRuntime, parent: Command): void => 
           return 'succeeded';
         }
         hasUnsavedEdits = true;
-        if (config.services.length === 0) session.err(`Warning: No service uses ${config.name}.`);
+        const concurrent = (await listRotations()).find((name) => !earlierRotations.includes(name));
+        if (concurrent)
+          throw usageError(
+            `${config.name} was rotated to ${concurrent} during your edit, so nothing was changed.`,
+            `Edit the current version: skep config edit ${concurrent}`,
+          );
+        if (isUnused) session.err(`Warning: No service uses ${config.name}.`);
+        for (const name of earlierRotations)
+          session.err(`Warning: Your edit lacks the changes of ${name}, a later version of ${config.name}.`);
         // Naming the services makes the server refuse if the config was rotated during the edit.
-        const services = config.services.length > 0 ? config.services.map(({ name }) => name) : null;
+        const services = isUnused ? null : config.services.map(({ name }) => name);
         const value = edited.toString('base64');
         const input = { cluster, config: config.id, value, encoding: 'BASE64', services, removeOld } as const;
         const status = await runAction(session, RotateConfigDocument, input, options, ({ targets }) => [

@@ -41,9 +41,9 @@ beforeAll(async () => {
   }
   const engines = swarm.system.machines.world?.engines() ?? [];
   at(engines, 1)
-    .disk.volumes.set('shop_data', 2 ** 20)
-    .set('bank_data', 2 ** 21);
-  at(engines, 2).disk.volumes.set('old', 1_024);
+    .disk.volumes.set('shop_data', { bytes: 2 ** 20 })
+    .set('bank_data', { bytes: 2 ** 21 });
+  at(engines, 2).disk.volumes.set('old', { bytes: 1_024 });
 });
 afterAll(() => swarm?.system.stop());
 
@@ -99,6 +99,20 @@ describe('the content of a config', () => {
     });
     expect(readFileSync(/Your edits are in (\S+)\. /.exec(err)?.[1] ?? '', 'utf8')).toBe('mine\n');
     expect(await inspectMounted('bank_db')).toMatchObject({ Data: btoa('other\n') });
+  });
+
+  it('is not edited twice at once if no service uses it, and an edit of the older version warns', async () => {
+    await swarm.perform('createConfig', { cluster: swarm.cluster, name: 'spare', value: 'first' });
+    const rotate = `echo other | ${process.execPath} ${skepFile} config rotate spare >/dev/null`;
+    expect(await skep('config edit spare', { env: { EDITOR: `${rotate}; echo mine >` } })).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('rotated to spare-v2 during your edit'),
+    });
+    expect(await skep('config edit spare', { env: { EDITOR: 'echo mine >' } })).toMatchObject({
+      code: 0,
+      out: 'spare-v3\n',
+      err: expect.stringContaining('lacks the changes of spare-v2'),
+    });
   });
 });
 
