@@ -189,7 +189,8 @@ export const createVersionStore = async ({
         await finish(newest, 'SUCCEEDED');
         return { ...newest, outcome: 'SUCCEEDED' };
       }
-      const author = { id: operation.id, actor: externalActor, reason: null };
+      // Skep's own changes to single services of a stack are saved this way too.
+      const author = { id: operation.id, actor: { ...externalActor, name: 'unknown' }, reason: null };
       return append(subject, author, { cause: 'OBSERVED', content, outcome });
     },
   };

@@ -45,7 +45,7 @@ export const StackHistory = ({ cluster, name }: { cluster: string; name: string 
             },
             {
               title: 'Edit its files',
-              disabledReason: cause === 'OBSERVED' ? 'It was not deployed through Skep' : null,
+              disabledReason: cause === 'OBSERVED' ? 'It was saved from the cluster, without files' : null,
               onChoose: getEditorPath(cluster, name, number),
             },
           ]}

@@ -56,7 +56,10 @@ export const VersionRef = builder.objectRef<Version & { isNewest: boolean }>('Ve
     cause: t.expose('cause', { type: VersionCauseEnum }),
     outcome: t.expose('outcome', { type: VersionOutcomeEnum }),
     isGood: t.boolean({ description: 'Whether it ran, and is not a removal.', resolve: isGoodVersion }),
-    actor: t.expose('actor', { type: ActorRef, description: 'EXTERNAL for an OBSERVED version.' }),
+    actor: t.expose('actor', {
+      type: ActorRef,
+      description: 'EXTERNAL for an OBSERVED version, whose authors the audit log names.',
+    }),
     reason: t.exposeString('reason', { nullable: true }),
     operationId: t.exposeID('operationId', { description: 'The operation that made or saved it.' }),
     restoredFrom: t.exposeInt('restoredFrom', {

@@ -103,7 +103,7 @@ describe(`versions of services (${enginesLabel})`, () => {
     expect(list?.out).toMatch(
       /^VERSION +CREATED +USER +CHANGE +OUTCOME +IMAGES +REASON\n5 .* Rollback to 1 +Succeeded +bb:1/,
     );
-    expect(list?.out).toMatch(/\n3 .* outside Skep +Observed .*\n2 .* release 2\n/);
+    expect(list?.out).toMatch(/\n3 .* unknown +Observed .*\n2 .* release 2\n/);
     expect(one?.out).toContain('"A=2"');
     expect(diff?.out.split('\n')).toEqual(
       expect.arrayContaining(['service web: changed', '  Labels.by: none → docker', '  Env.A: 1 → 2']),
