@@ -77,6 +77,7 @@ export async function readRemovable(engine: Engine): Promise<ResultOf<'ReadRemov
     images: images.map(toDiskImage),
     containers: containers.map(toDiskContainer),
     volumes: Volumes.map(({ Name }) => Name),
+    volumeTimes: Volumes.map(({ Name, CreatedAt }) => ({ name: Name, createdAt: CreatedAt })),
     buildCacheBytes:
       cache?.BuildCache.reduce(
         (sum, { Size, InUse, Shared }) => sum + (InUse || Shared ? 0 : (Size ?? 0)),

@@ -33,6 +33,7 @@ const containerSchema = z.object({
 const volumeSchema = z.object({
   Name: z.string(),
   Driver: nullableStringSchema,
+  CreatedAt: nullableStringSchema,
   /** These can contain passwords, so they never leave the agent. */
   Options: labelsSchema,
   Labels: labelsSchema,

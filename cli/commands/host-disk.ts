@@ -50,6 +50,18 @@ const formatPruneResult = (host: HostPrune, name: string, hasRetained: boolean):
   return `${name}: removed ${removed}${space === null ? '' : ` (images and cache: ${space})`}`;
 };
 
+/** Names what the preview listed and the prune left out. */
+const formatSkipped = (preview: HostPrune | undefined, result: HostPrune, name: string): string[] => {
+  const listNames = ({ containers, images, volumes }: HostPrune): string[] => [
+    ...containers.map((container) => `container ${container}`),
+    ...images.map((image) => `image ${image.tags.join(' and ') || image.name}`),
+    ...volumes.map((volume) => `volume ${volume}`),
+  ];
+  const planned = new Set(listNames(result));
+  const skipped = (preview ? listNames(preview) : []).filter((item) => !planned.has(item));
+  return skipped.length === 0 ? [] : [`${name}: skipped ${skipped.join(', ')}`];
+};
+
 /** Lists what will be removed, and the unused volumes that could be removed too. */
 const formatPrunePreview = (host: HostPrune, name: string): string[] => {
   const images = host.images.map(
@@ -221,8 +233,12 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         !session.quiet
       ) {
         const hasRetained = operation.warnings.some(({ code }) => code === 'STAYS');
-        for (const item of payload.hosts)
-          session.err(formatPruneResult(item, getHostName(item.host), hasRetained));
+        for (const item of payload.hosts) {
+          const name = getHostName(item.host);
+          const listed = force ? undefined : hostPreviews.find(({ host }) => host === item.host);
+          session.err(formatPruneResult(item, name, hasRetained));
+          for (const line of formatSkipped(listed, item, name)) session.err(line);
+        }
       }
       return status;
     },

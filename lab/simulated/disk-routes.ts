@@ -39,7 +39,12 @@ export const listImages = ({ disk }: Engine): JsonObject[] =>
 export const listVolumes = ({ disk, profile }: Engine, query: URLSearchParams): JsonObject => ({
   Volumes: parseFilters(profile, query, ['dangling']).get('dangling')?.includes('false')
     ? []
-    : [...disk.volumes].map(([Name, Size]) => ({ Name, Driver: 'local', UsageData: { Size, RefCount: 0 } })),
+    : [...disk.volumes].map(([Name, { bytes, createdAt }]) => ({
+        Name,
+        Driver: 'local',
+        CreatedAt: createdAt,
+        UsageData: { Size: bytes, RefCount: 0 },
+      })),
 });
 
 export const getDiskUsage = (engine: Engine): JsonObject => ({

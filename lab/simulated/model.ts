@@ -233,8 +233,8 @@ export type Engine = {
   readonly disk: {
     /** The images by id. */
     readonly images: Map<string, { tags: string[]; digests: string[]; bytes: number }>;
-    /** The size of each volume in bytes, by name. */
-    readonly volumes: Map<string, number>;
+    /** The volumes by name. */
+    readonly volumes: Map<string, { bytes: number; createdAt?: string }>;
     /** The ids of exited containers that were removed. */
     readonly deleted: Set<string>;
     cacheBytes: number;

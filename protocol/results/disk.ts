@@ -60,6 +60,8 @@ export const readRemovableResult = z.object({
   containers: z.array(diskContainer),
   /** The names of the volumes that no container uses. */
   volumes: strings,
+  /** When these volumes were created, if their driver reports it. Older agents omit the list. */
+  volumeTimes: z.nullish(z.array(z.object({ name: z.string(), createdAt: z.nullable(z.string()) }))),
   buildCacheBytes: bytes,
 });
 

@@ -58,7 +58,7 @@ describe.skipIf(browserSkipReason)(
         networks: ['front'],
         endpointMode: 'DNSRR',
       });
-      system.machines.world?.engines()[0]?.disk.volumes.set('data', 2 ** 20);
+      system.machines.world?.engines()[0]?.disk.volumes.set('data', { bytes: 2 ** 20 });
       // A second cluster, a stack, and something that is wrong.
       await perform('initCluster', { host: ids[4], name: 'south' });
       await perform('deployStack', {

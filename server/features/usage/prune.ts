@@ -15,14 +15,8 @@ import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { checkDiskCommandAllowed } from './disk.ts';
-import { limitToItems } from './prune-items.ts';
-import {
-  type NeededResources,
-  type PruneSelection,
-  readRemovable,
-  selectEndedTasks,
-  selectRemovable,
-} from './removable.ts';
+import { countSkippedItems, limitToItems, type PruneItems } from './prune-items.ts';
+import { type NeededResources, readRemovable, selectEndedTasks, selectRemovable } from './removable.ts';
 
 export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
   workload: Pick<WorkloadReader, 'ofNode'>;
@@ -41,20 +35,22 @@ const inputSchema = z.object({
 type Input = z.infer<typeof inputSchema>;
 
 /** The items to remove from one host. */
-export type HostPrune = PruneSelection & {
-  host: string;
-  volumes: string[];
+export type HostPrune = PruneItems & {
   /** Unused volumes that the caller did not name. They are not removed. */
   unusedVolumes: string[];
-  /** Null if the engine does not report it. */
-  buildCacheBytes: number | null;
   /** Set if the caller limited the items and left it out. */
   keepsBuildCache?: boolean;
   /** Explains why more than necessary is retained, or null. */
   note: string | null;
 };
-/** `isOnlyLogs` is missing in the plans of earlier versions. */
-export type PrunePlan = { allImages: boolean; isOnlyLogs?: boolean; hosts: HostPrune[] };
+/** The optional fields are missing in the plans of earlier versions. */
+export type PrunePlan = {
+  allImages: boolean;
+  isOnlyLogs?: boolean;
+  /** How many of `onlyItems` can no longer be removed. */
+  skippedItems?: number;
+  hosts: HostPrune[];
+};
 
 /**
  * Items are removed in batches, because the engine deletes file by file. Other changes on the host wait for
@@ -123,6 +119,7 @@ export const planHostPrune = async (
     containers,
     images: hasContainerdStore ? images.map((image) => ({ ...image, includesSharedLayers: true })) : images,
     volumes: removable.volumes.filter((name) => volumes.includes(name)),
+    volumeTimes: removable.volumeTimes?.filter(({ name }) => volumes.includes(name)),
     unusedVolumes: removable.volumes.filter((name) => !volumes.includes(name)),
     buildCacheBytes: removable.buildCacheBytes,
     note,
@@ -250,31 +247,45 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
     checkLogOwners(deps, found, unlimited, input.logs);
     const itemIds = input.onlyItems && new Set(input.onlyItems);
     const hosts = itemIds ? unlimited.map((plan) => limitToItems(plan, itemIds)) : unlimited;
-    const missing = input.volumes.filter((name) => !hosts.some(({ volumes }) => volumes.includes(name)));
-    if (missing.length > 0)
+    const listMissingVolumes = (plans: HostPrune[]): string =>
+      input.volumes.filter((name) => !plans.some(({ volumes }) => volumes.includes(name))).join(', ');
+    if (listMissingVolumes(unlimited))
       throw new Failure(
         'NOT_FOUND',
-        `no unused volume ${missing.join(', ')} on ${found.map(({ name }) => name).join(', ')}`,
+        `no unused volume ${listMissingVolumes(unlimited)} on ${found.map(({ name }) => name).join(', ')}`,
         'skep host df HOST lists the volumes and says which are in use',
       );
+    if (listMissingVolumes(hosts))
+      throw new Failure(
+        'NOT_FOUND',
+        `volume ${listMissingVolumes(hosts)} was created or changed after the preview`,
+        'check what it contains, then try again',
+      );
+    const skippedItems = itemIds ? countSkippedItems(hosts, itemIds) : 0;
     const clusters = new Set(found.map(getHostClusterId));
     return {
       clusterId: clusters.size === 1 ? ([...clusters][0] ?? null) : null,
-      plan: { allImages: input.allImages, isOnlyLogs, hosts },
+      plan: { allImages: input.allImages, isOnlyLogs, skippedItems, hosts },
       targets: found.map(({ id, name }) => ({ kind: 'HOST', id, name })),
       locks: found.map(({ id }) => `disk:${id}`),
     };
   },
   isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.agentConnections.get(host) !== null),
-  validate: async ({ hosts }) => {
+  validate: async ({ hosts, skippedItems = 0 }) => {
     for (const { host: id } of hosts) {
       const host = deps.hosts.find(id);
       const refusal = host ? checkCanPrune(deps, host) : new Failure('NOT_FOUND', `no host ${id}`);
       if (refusal) throw refusal;
     }
-    const warnings = hosts.flatMap(({ host, note }) =>
+    const warnings: Warning[] = hosts.flatMap(({ host, note }) =>
       note === null ? [] : [{ code: 'CLUSTER_NOT_ASKED', message: note, target: host }],
     );
+    if (skippedItems > 0)
+      warnings.push({
+        code: 'ITEMS_SKIPPED',
+        message: `skipped ${skippedItems} of the listed items: changed, in use or gone since the preview`,
+        target: null,
+      });
     return { warnings: [...warnings, ...hosts.flatMap((plan) => warnOfServiceVolumes(deps, plan))] };
   },
   execute: (run, plan) =>

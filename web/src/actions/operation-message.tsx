@@ -23,7 +23,9 @@ export const OperationMessage = ({
   const { id, action, state, cluster, targets, progress, failure, warnings } = data?.operation ?? started;
   const hasEnded = isFinal(state);
   // A prune or rotation also succeeds if it leaves something out.
-  const retained = warnings.find(({ code }) => code === 'STAYS' || code === 'STILL_USED')?.message;
+  const retained = warnings.find(({ code }) =>
+    ['STAYS', 'ITEMS_SKIPPED', 'STILL_USED'].includes(code),
+  )?.message;
   const describe = (tense: VerbTense): string =>
     (!retained && phrases?.[tense]) || describeAction(action, targets, tense);
   useEffect(() => {

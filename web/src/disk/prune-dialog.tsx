@@ -114,7 +114,8 @@ export const PruneDialog = ({
     key,
     run: async (args) => {
       // What becomes unused while the dialog is open was not shown, so it stays.
-      const onlyItems = volume !== undefined ? [] : args.dryRun ? null : (preview?.itemIds ?? []);
+      const previewLimit = volume === undefined ? null : [];
+      const onlyItems = args.dryRun ? previewLimit : (preview?.itemIds ?? []);
       const { pruneHosts } = await request(PruneHostsDocument, { input: { ...input, onlyItems, ...args } });
       if (args.dryRun) setPreviews((others) => ({ ...others, [key]: pruneHosts.hosts[0] }));
       return pruneHosts.operation;

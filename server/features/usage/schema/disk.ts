@@ -131,7 +131,7 @@ const HostPruneRef = builder.objectRef<HostPrune>('HostPrune').implement({
     images: t.expose('images', { type: [PrunedImageRef] }),
     volumes: t.exposeStringList('volumes'),
     itemIds: t.idList({
-      description: 'Identifies these containers, images and the build cache, for `onlyItems`.',
+      description: 'Identifies these containers, images, volumes and the build cache, for `onlyItems`.',
       resolve: listItemIds,
     }),
     unusedVolumes: t.exposeStringList('unusedVolumes', {
@@ -163,7 +163,7 @@ payloadMutation('pruneHosts', {
     }),
     onlyItems: t.idList({
       description:
-        'The `itemIds` of a dry run: containers, images and build cache that it did not list stay. An empty list removes only `volumes`.',
+        'The `itemIds` of a dry run: what it did not list stays, also a volume that was created again. Warns with ITEMS_SKIPPED if a listed item is no longer removable. An empty list removes only `volumes`.',
     }),
   }),
   payload: (t) => ({

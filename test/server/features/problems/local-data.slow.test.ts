@@ -148,7 +148,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     world
       ?.engines()
       .find(({ hostname }) => hostname === home.host.hostname)
-      ?.disk.volumes.set('dbdata', 8);
+      ?.disk.volumes.set('dbdata', { bytes: 8 });
     if (!world) await callDocker(home.host, 'POST', '/containers/prune');
     const { err } = await until(
       async () => {

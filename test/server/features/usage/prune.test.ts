@@ -52,7 +52,7 @@ describe('host prune, on simulated engines', () => {
     image('6', ['shop:1']);
     image('4', ['skep-agent:latest']);
     image('5', []);
-    disk.volumes.set('data', 5 * 2 ** 20).set('old-data', 2 ** 20);
+    disk.volumes.set('data', { bytes: 5 * 2 ** 20 }).set('old-data', { bytes: 2 ** 20 });
     disk.cacheBytes = 2 ** 21;
   });
   afterAll(() => system?.stop());
@@ -126,7 +126,7 @@ describe('host prune, on simulated engines', () => {
       disk.images.set(`sha256:${id.repeat(64)}`, { tags, digests: [], bytes: 1 });
     addImage('7', ['listed:1']);
     addImage('8', ['tagged-again:1']);
-    disk.volumes.set('dump', 1);
+    disk.volumes.set('dump', { bytes: 1 });
     disk.cacheBytes = 0;
     const input = { hosts: [hostId(0)], allImages: true };
     const { pruneHosts } = await system.graphql(
@@ -152,14 +152,57 @@ describe('host prune, on simulated engines', () => {
     const addImage = (id: string, tag: string) =>
       disk.images.set(`sha256:${id.repeat(64)}`, { tags: [tag], digests: [], bytes: 1 });
     addImage('e', 'confirmed:1');
+    addImage('d', 'retagged:1');
     const terminal = runInTerminal(skep, `host prune ${hostId(0)} --all`, [120, 24]);
     await until(() => terminal.output().includes('Remove this?'), 'it asks');
     expect(terminal.output()).toContain('confirmed:1');
     addImage('f', 'later:1');
+    addImage('d', 'retagged:2');
     terminal.type('y\r');
     expect(await terminal.exitCode).toBe(0);
     expect(await names(0)).toContain('later:1');
     expect(await names(0)).not.toContain('confirmed:1');
+    expect(terminal.output()).toContain('skipped image retagged:1');
+  });
+
+  it('keeps a volume that was created again, or became unused on another host, after the dry run', async () => {
+    const [first, second] = [0, 1].map(
+      (index) => at(system.machines.world?.engines() ?? [], index).disk.volumes,
+    );
+    const input = { hosts: [hostId(0), hostId(1)], volumes: ['export'] };
+    const preview = async () => {
+      const { pruneHosts } = await system.graphql(
+        'mutation($input: PruneHostsInput!) { pruneHosts(input: $input) { hosts { itemIds } } }',
+        { input: { ...input, onlyItems: [], dryRun: true } },
+      );
+      return pruneHosts.hosts.flatMap(({ itemIds }: { itemIds: string[] }) => itemIds);
+    };
+    const create = (volumes: typeof first, day: number) =>
+      volumes?.set('export', { bytes: 1, createdAt: `2026-01-0${day}T00:00:00Z` });
+    const exists = () => [first?.has('export'), second?.has('export')];
+
+    create(first, 1);
+    const outdated = await preview();
+    create(first, 2);
+    expect((await perform('pruneHosts', { ...input, onlyItems: outdated })).failure).toMatchObject({
+      code: 'NOT_FOUND',
+      message: 'volume export was created or changed after the preview',
+    });
+    expect(exists()).toEqual([true, false]);
+
+    const onlyFirst = await preview();
+    create(second, 3);
+    expect(await perform('pruneHosts', { ...input, onlyItems: onlyFirst })).toMatchObject({ warnings: [] });
+    expect(exists()).toEqual([false, true]);
+
+    create(first, 4);
+    const both = await preview();
+    create(second, 5);
+    expect(await perform('pruneHosts', { ...input, onlyItems: both })).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: [{ code: 'ITEMS_SKIPPED', message: expect.stringContaining('skipped 1 of') }],
+    });
+    expect(exists()).toEqual([false, true]);
   });
 
   it('keeps containers in the history of tasks', async () => {
