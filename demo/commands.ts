@@ -78,7 +78,7 @@ export const createDemoCommands = (
   }));
 };
 
-const cliPath = resolve(import.meta.dirname, '../dist/skep.cjs');
+const cliPath = resolve(import.meta.dirname, '../dist/skep-launcher.cjs');
 
 /**
  * Writes a script that runs this checkout's `skep` against the demo, so that the user's own contexts are not

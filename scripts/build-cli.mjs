@@ -1,4 +1,4 @@
-// Bundles the `skep` command into one file.
+// Bundles the `skep` command into one file, and builds the launcher that loads it.
 import { build } from 'esbuild';
 import { bundleOptions, disableWsAddons, hashbang } from './bundle-options.mjs';
 import { createNoticesFile } from './license-notices.mjs';
@@ -21,5 +21,13 @@ export const buildCli = async () => {
     define: disableWsAddons,
     banner: { js: hashbang },
   });
-  return [...outputFiles, createNoticesFile(outfile, [metafile])];
+  const launcher = await build({
+    ...bundleOptions,
+    entryPoints: ['cli/launcher.ts'],
+    outfile: 'dist/skep-launcher.cjs',
+    external: ['./skep.cjs'],
+    sourcemap: false,
+    banner: { js: hashbang },
+  });
+  return [...outputFiles, ...launcher.outputFiles, createNoticesFile(outfile, [metafile])];
 };

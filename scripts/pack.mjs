@@ -72,8 +72,8 @@ const programs = [
   },
   {
     folder: 'skep',
-    bin: 'skep.cjs',
-    files: [],
+    bin: 'skep-launcher.cjs',
+    files: ['skep.cjs'],
     notices: ['licenses/skep.cjs.md'],
     manifest: {
       name: 'skep',

@@ -11,6 +11,9 @@ const nanosecondsPerUnit = {
   ns: 1n,
 };
 
+/** esbuild does not escape regular expressions, and Node loads a bundle faster if all of it is ASCII. */
+const durationPartPattern = /(\d+\.?\d*|\.\d+)(ms|us|\u00b5s|\u03bcs|ns|h|m|s)/g;
+
 /** No real duration, size or number is longer, and the patterns below backtrack on long runs of digits. */
 const maxNumberLength = 100;
 
@@ -21,7 +24,7 @@ const maxNumberLength = 100;
 export const parseDuration = (text: string): number => {
   const [, sign, rest = ''] = /^([-+]?)(.*)$/s.exec(text) ?? [];
   if (rest === '0') return 0;
-  const parts = [...rest.slice(0, maxNumberLength).matchAll(/(\d+\.?\d*|\.\d+)(ms|us|µs|μs|ns|h|m|s)/g)];
+  const parts = [...rest.slice(0, maxNumberLength).matchAll(durationPartPattern)];
   if (rest === '' || parts.map(([part]) => part).join('') !== rest)
     throw new Error(`${JSON.stringify(text)} is not a duration such as 30s or 1m30s`);
   const total = parts.reduce((sum, [, amount = '', unit]) => {

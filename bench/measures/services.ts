@@ -16,7 +16,7 @@ import { median, runAlternating } from '../rounds.ts';
 type EngineCall = { readonly method: string; readonly path: string };
 type Service = { ID: string; Version: { Index: number }; Spec: { Labels?: Record<string, string> } };
 
-const skepPath = fileURLToPath(new URL('../../dist/skep.cjs', import.meta.url));
+const skepPath = fileURLToPath(new URL('../../dist/skep-launcher.cjs', import.meta.url));
 const dockerPath = join(getLabFolder(), 'roots/20.10/usr/bin/docker');
 const pageQuery =
   'query($cluster: ID!, $after: String) { services(cluster: $cluster, first: 50, after: $after) { totalCount stale edges { node { id name replicas runningTasks tasks { id nodeId state desiredState error } } } pageInfo { hasNextPage endCursor } } }';

@@ -82,13 +82,10 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         .option('--rollback-on-failure', 'if a service does not start, restore the stack as it was')
         .option('-d, --detach', 'end when Docker has taken the services; do not wait for their tasks'),
     async (session, [name = ''], options) => {
-      // The cluster is resolved while the files are read, but an error in the files is reported first.
-      const clusterPromise = resolveCluster(session);
-      clusterPromise.catch(() => undefined);
       const { readStackSource, readVariables } = await import('../stack-source.ts');
       const variables = readVariables(options, runtime.env, session.err);
       const { source, images } = readStackSource(name, (options.composeFile ?? []).flat(), variables);
-      const { id: cluster } = await clusterPromise;
+      const { id: cluster } = await resolveCluster(session);
       const { readRegistryCredentials } = await import('../registry-auth.ts');
       const input = {
         cluster,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { System } from './system.ts';
 
-export const skepFile = fileURLToPath(new URL('../../dist/skep.cjs', import.meta.url));
+export const skepFile = fileURLToPath(new URL('../../dist/skep-launcher.cjs', import.meta.url));
 
 export type CliRunResult = { code: number; out: string; err: string };
 
