@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
+import { createPerform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
 import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -107,5 +108,36 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
     expect((await names()).toSorted()).toEqual(['bb:1', 'kept:1']);
     const { Volumes } = await callDocker<{ Volumes: { Name: string }[] }>(host, 'GET', '/volumes');
     expect(Volumes.map(({ Name }) => Name)).toEqual(['data']);
+  });
+
+  it('keeps a volume that was created again after the dry run', async () => {
+    const { host, hostId } = at(system.members, 0);
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    const input = { hosts: [hostId], volumes: ['export'] };
+    const create = async () =>
+      (await callDocker<{ CreatedAt: string }>(host, 'POST', '/volumes/create', { Name: 'export' }))
+        .CreatedAt;
+    const preview = async () =>
+      (
+        await system.graphql(
+          'mutation($input: PruneHostsInput!) { pruneHosts(input: $input) { hosts { itemIds } } }',
+          { input: { ...input, onlyItems: [], dryRun: true } },
+        )
+      ).pruneHosts.hosts[0].itemIds;
+    const createdAt = await create();
+    const outdated = await preview();
+    // The engine reports whole seconds.
+    await until(async () => {
+      await callDocker(host, 'DELETE', '/volumes/export');
+      return (await create()) !== createdAt;
+    }, 'the volume is a later one');
+    expect(await perform('pruneHosts', { ...input, onlyItems: outdated })).toMatchObject({
+      state: 'REFUSED',
+    });
+    expect(await callDocker(host, 'GET', '/volumes/export')).toMatchObject({ Name: 'export' });
+    expect(await perform('pruneHosts', { ...input, onlyItems: await preview() })).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    await expect(callDocker(host, 'GET', '/volumes/export')).rejects.toThrow(/: 404 /);
   });
 });
