@@ -33,8 +33,8 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
       constraints: [`node.hostname==${hostname(1)}`],
     });
     getDisk(1)
-      .volumes.set('data', 5 * 2 ** 20)
-      .set('dump', 2 ** 30);
+      .volumes.set('data', { bytes: 5 * 2 ** 20 })
+      .set('dump', { bytes: 2 ** 30 });
   });
   afterEach(() => expect(fixture.faults).toEqual([]));
   afterAll(() => fixture?.stop());
@@ -59,7 +59,7 @@ describe.skipIf(browserSkipReason)(`daily jobs (SIMULATED engines)${browserSkipR
 
   it('asks before it deletes the volume of a service, and stays open if that is refused', async () => {
     const { page, goto } = fixture;
-    getDisk(2).volumes.set('data', 1);
+    getDisk(2).volumes.set('data', { bytes: 1 });
     await goto('/volumes');
     const dialog = await chooseAction(page, `Actions for data on ${hostname(2)}`, 'Remove');
     await dialog.getByRole('checkbox', { name: /^Delete this data/ }).check();
