@@ -1,5 +1,5 @@
 // Implements `skep complete -- words…`, which the shell completion scripts call.
-import type { RootCommand } from '@bomb.sh/tab';
+import { type RootCommand, ShellCompDirective } from '@bomb.sh/tab';
 import tab from '@bomb.sh/tab/commander';
 import type { Command } from 'commander';
 import { guards } from './command.ts';
@@ -48,6 +48,16 @@ const findCommand = (program: Command, line: readonly string[]): Command => {
   return found;
 };
 
+/** Whether the last word is the name of a local file. */
+const expectsFile = (command: Command, line: readonly string[]): boolean => {
+  if (line.at(-1)?.startsWith('-')) return false;
+  const previous = line.at(-2) ?? '';
+  const option = command.options.find(({ long, short }) => [long, short].includes(previous));
+  return option?.required
+    ? /<(?:file|dir)\b/.test(option.flags)
+    : command.registeredArguments.some((argument) => ['file', 'folder'].includes(argument.name()));
+};
+
 /**
  * Whether a name needs no quoting. Shells expand completion candidates (bash: `compgen -W`), so a host that
  * calls itself `$(…)` could otherwise run a command when the user presses Tab.
@@ -76,6 +86,9 @@ export const complete = async (
   env: NodeJS.ProcessEnv,
 ): Promise<void> => {
   const command = findCommand(program, line.slice(0, -1));
+  // Without suggestions and with this directive, the shell completes file names.
+  if (expectsFile(command, line))
+    return void process.stdout.write(`:${ShellCompDirective.ShellCompDirectiveDefault}\n`);
   const option = kindByOption[line.at(-2)?.replace(/^--/, '') ?? ''];
   const isContext = command.parent?.name() === 'context' || line.at(-2) === '--context';
   const kind = isContext ? 'context' : (option ?? command.registeredArguments[0]?.name() ?? '');

@@ -33,5 +33,7 @@ export const addCompletion = (_: CliRuntime, program: Command): void => {
       const { default: tab } = await import('@bomb.sh/tab');
       if (shell === 'bash') process.stdout.write(bashCompletionFallback);
       tab.setup('skep', 'skep', shell);
+      // The script leaves file names to bash, which completes them only with this option.
+      if (shell === 'bash') process.stdout.write('compopt -o default skep\n');
     });
 };

@@ -357,6 +357,10 @@ __skep_complete 2>/dev/null; printf '%s\\n' "\${COMPREPLY[@]}"`;
     expect(ask('skep node pro')).toContain('promote');
     expect(ask('skep node update --avail')).toContain('--availability');
     expect(ask('skep node update --availability dr')).toContain('drain');
+    const options = spawnSync('bash', ['-s'], { input: `${out}\ncomplete -p skep`, encoding: 'utf8' });
+    expect(options.stdout).toContain('-o default');
+    for (const line of ['stack deploy -c sta', 'node ls --key-file op', 'fleet apply fle'])
+      expect((await skep(`complete -- ${line}`)).out).toBe(':0\n');
     for (const shell of ['zsh', 'fish']) expect((await skep(`completion ${shell}`)).out).toContain('skep');
     expect(await skep('completion csh')).toMatchObject({ code: 2 });
     expect(ask('skep node promote ')).toEqual(expect.arrayContaining([first, second, third]));
