@@ -128,7 +128,8 @@ export const updateSecretOrConfig = async (
   const cluster = await accessCluster(world, engine, 'write');
   const found = requireSecretOrConfig(cluster, kind, ref);
   const { Name, Data } = found.spec;
-  if (body.Name !== Name || (body.Data !== undefined && body.Data !== Data))
+  // The engine treats empty data as absent.
+  if (body.Name !== Name || (body.Data && body.Data !== Data))
     throw grpcError('InvalidArgument', 'only updates to Labels are allowed');
   if (version !== found.versionIndex) throw grpcError('Unknown', 'update out of sequence');
   cluster.index += 1;

@@ -1,4 +1,5 @@
 // Executes a planned rollback and records it as a version.
+import { toStackContent } from '../../swarm/versions/content.ts';
 import { withConfigData } from './config-data.ts';
 import type { ExecutionOptions } from './deployment.ts';
 import { executeSteps, toVersionOutcome } from './execute-steps.ts';
@@ -15,7 +16,9 @@ export const executeRollback = async (
 ): Promise<number | null> => {
   const { deps, run, plan, targets } = options;
   const subject = { clusterId: plan.clusterId, kind: 'STACK' as const, name: plan.stack };
-  const plannedContent = await toPlannedContent(plan.stack, planned, target.content, null);
+  // A restored config can have another name than in the target.
+  const configs = [...toStackContent(planned.stack, null).configs, ...target.content.configs];
+  const plannedContent = await toPlannedContent(plan.stack, planned, { ...target.content, configs }, null);
   const content = await withConfigData(deps, subject, plannedContent);
   const version = await deps.versions.begin(subject, run.operation, {
     // A stack that did not exist before is removed, even if its jobs stay.

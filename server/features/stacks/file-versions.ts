@@ -27,7 +27,14 @@ export type ValueComparisonContext = {
   clusterId: string;
   /** A caller without write permission must not learn whether a value matches. */
   mayWrite: Readonly<Record<SecretOrConfigKind, boolean>>;
+  isRollback?: boolean | undefined;
 };
+
+/** A rollback names its configs as they were in the cluster, so a name can already be that of a later version. */
+const getBaseName = (
+  { isRollback }: ValueComparisonContext,
+  { name, spec }: DesiredSecretOrConfig,
+): string => (isRollback && rotationLabel in Object(spec.Labels) ? name.replace(/-v\d{1,9}$/, '') : name);
 
 const isVersionOf = (base: string, stack: string, { name, ...object }: SecretOrConfig): boolean =>
   name === base ||
@@ -42,7 +49,7 @@ export const getFileReferences = (spec: Json, kind: SecretOrConfigKind): readonl
 /** Lists the existing versions, with those in use first: if one of them matches, no task restarts. */
 const findVersions = (
   kind: SecretOrConfigKind,
-  { name }: DesiredSecretOrConfig,
+  bases: readonly string[],
   stack: string,
   current: StackState,
 ): SecretOrConfig[] => {
@@ -52,7 +59,7 @@ const findVersions = (
     ),
   );
   return current[fileKinds[kind].listKey]
-    .filter((object) => isVersionOf(name, stack, object))
+    .filter((object) => bases.some((base) => isVersionOf(base, stack, object)))
     .sort((a, b) => Number(used.has(b.id)) - Number(used.has(a.id)) || (a.createdAt < b.createdAt ? 1 : -1));
 };
 
@@ -71,10 +78,14 @@ const hasSameValue = async (
     })
   ).isSame;
 
-const findFreeName = ({ name, place }: DesiredSecretOrConfig, taken: readonly SecretOrConfig[]): string => {
-  const isTaken = (candidate: string): boolean => taken.some((object) => object.name === candidate);
-  let free = name;
-  for (let next = 2; isTaken(free); next += 1) free = `${name}-v${next}`;
+const findFreeName = (
+  { name, place }: DesiredSecretOrConfig,
+  base: string,
+  taken: ReadonlySet<string>,
+): string => {
+  let next = 2;
+  while (taken.has(`${base}-v${next}`)) next += 1;
+  const free = `${base}-v${next}`;
   if (free.length <= maxNameLength) return free;
   throw new Failure(
     'BAD_USER_INPUT',
@@ -86,31 +97,41 @@ const findFreeName = ({ name, place }: DesiredSecretOrConfig, taken: readonly Se
   );
 };
 
-const asVersion = (file: DesiredSecretOrConfig, name: string, replaces?: string): DesiredSecretOrConfig => ({
-  ...file,
-  name,
-  ...(replaces !== undefined && { replaces }),
-  spec: {
-    ...file.spec,
-    Name: name,
-    Labels: { ...Object(file.spec.Labels), ...(name !== file.name && { [rotationLabel]: file.name }) },
-  },
-});
+const asVersion = (
+  file: DesiredSecretOrConfig,
+  name: string,
+  rotationOf: string | undefined,
+): DesiredSecretOrConfig => {
+  const labels = { ...Object(file.spec.Labels), [rotationLabel]: rotationOf };
+  if (rotationOf === undefined) delete labels[rotationLabel];
+  return { ...file, name, spec: { ...file.spec, Name: name, Labels: labels } };
+};
 
+/** The object keeps its rotation label, so that using it needs no write. */
+const asExisting = (file: DesiredSecretOrConfig, { name, labels }: SecretOrConfig): DesiredSecretOrConfig =>
+  asVersion(file, name, labels[rotationLabel]);
+
+/** @param taken the names that exist or are planned. A new name is added. */
 const resolveVersion = async (
   context: ValueComparisonContext,
   kind: SecretOrConfigKind,
   file: DesiredSecretOrConfig,
   stack: string,
   current: StackState,
+  taken: Set<string>,
 ): Promise<DesiredSecretOrConfig> => {
-  const [preferred, ...others] = findVersions(kind, file, stack, current);
+  const base = getBaseName(context, file);
+  const [preferred, ...others] = findVersions(kind, [file.name, base], stack, current);
   if (!preferred) return file;
-  if (file.missingFile !== undefined) return asVersion({ ...file, data: null }, preferred.name);
-  if (file.data === null || !context.mayWrite[kind]) return asVersion(file, preferred.name);
+  if (file.missingFile !== undefined) return asExisting({ ...file, data: null }, preferred);
+  if (file.data === null || !context.mayWrite[kind]) return asExisting(file, preferred);
   for (const object of [preferred, ...others])
-    if (await hasSameValue(context, kind, object, file.data)) return asVersion(file, object.name);
-  return asVersion(file, findFreeName(file, current[fileKinds[kind].listKey]), preferred.name);
+    if (await hasSameValue(context, kind, object, file.data)) return asExisting(file, object);
+  if (!current[fileKinds[kind].listKey].some(({ name }) => name === file.name))
+    return { ...file, replaces: preferred.name };
+  const name = findFreeName(file, base, taken);
+  taken.add(name);
+  return { ...asVersion(file, name, base), replaces: preferred.name };
 };
 
 type RenamesByKind = Record<SecretOrConfigKind, ReadonlyMap<string, string>>;
@@ -143,10 +164,13 @@ export const withVersions = async (
   stack: Stack,
   current: StackState,
 ): Promise<Stack> => {
-  const resolveAll = (kind: SecretOrConfigKind): Promise<DesiredSecretOrConfig[]> =>
-    Promise.all(
-      stack[fileKinds[kind].listKey].map((file) => resolveVersion(context, kind, file, stack.name, current)),
+  const resolveAll = (kind: SecretOrConfigKind): Promise<DesiredSecretOrConfig[]> => {
+    const { listKey } = fileKinds[kind];
+    const taken = new Set([...current[listKey], ...stack[listKey]].map(({ name }) => name));
+    return Promise.all(
+      stack[listKey].map((file) => resolveVersion(context, kind, file, stack.name, current, taken)),
     );
+  };
   const [secrets, configs] = await Promise.all([resolveAll('SECRET'), resolveAll('CONFIG')]);
   const getRenames = (
     before: readonly DesiredSecretOrConfig[],

@@ -140,6 +140,8 @@ export const planRollback = async (
     stack,
     {
       ...options,
+      // A config with other data must not stand in for the stored one. Creating that one still needs the permission.
+      mayWrite: { ...options.mayWrite, CONFIG: true },
       prune: true,
       isRollback: true,
       ...(trustsReferences && { restoredContent: target.content }),
