@@ -822,7 +822,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // usage/prune.test.ts
   pruneHosts: ['NOT_FOUND', 'HOST_OFFLINE', 'NOT_ALLOWED'],
   // agent/identity.test.ts
-  releaseHost: ['ENGINE_CLAIMED'],
+  releaseHost: ['ENGINE_CLAIMED', 'ENGINE_NOT_SEEN'],
   // This mutation has no rules of its own: only the permission and the input can be wrong.
   createEnrolment: [],
   // webhooks/
