@@ -75,6 +75,12 @@ export const testDockerRoundTrip = (
     const names = new Map(
       [...secrets, ...configs, ...networks].map((o) => [o.ID ?? o.Id, o.Name ?? o.Spec.Name]),
     );
+    // docker's order of two references to the same secret or config varies between runs.
+    for (const { Spec } of services)
+      for (const field of ['Secrets', 'Configs'])
+        Spec.TaskTemplate.ContainerSpec[field]?.sort((a: any, b: any) =>
+          String(a.File?.Name).localeCompare(String(b.File?.Name)),
+        );
     const specs = [...services, ...secrets, ...configs].map(({ Spec }, index) => [
       `${index < services.length ? 'service' : Spec.Data ? 'config' : 'secret'} ${Spec.Name}`,
       Spec,
