@@ -140,7 +140,7 @@ export const planRollback = async (
     stack,
     {
       ...options,
-      // A config with other data must not stand in for the stored one. Creating that one still needs the permission.
+      // A rollback always compares config contents. Creating a missing config still requires config:write.
       mayWrite: { ...options.mayWrite, CONFIG: true },
       prune: true,
       isRollback: true,

@@ -249,16 +249,18 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
     const hosts = itemIds ? unlimited.map((plan) => limitToItems(plan, itemIds)) : unlimited;
     const listMissingVolumes = (plans: HostPrune[]): string =>
       input.volumes.filter((name) => !plans.some(({ volumes }) => volumes.includes(name))).join(', ');
-    if (listMissingVolumes(unlimited))
+    const missing = listMissingVolumes(unlimited);
+    if (missing)
       throw new Failure(
         'NOT_FOUND',
-        `no unused volume ${listMissingVolumes(unlimited)} on ${found.map(({ name }) => name).join(', ')}`,
+        `no unused volume ${missing} on ${found.map(({ name }) => name).join(', ')}`,
         'skep host df HOST lists the volumes and says which are in use',
       );
-    if (listMissingVolumes(hosts))
+    const unconfirmed = listMissingVolumes(hosts);
+    if (unconfirmed)
       throw new Failure(
         'NOT_FOUND',
-        `volume ${listMissingVolumes(hosts)} was created or changed after the preview`,
+        `volume ${unconfirmed} was created or changed after the preview`,
         'check what it contains, then try again',
       );
     const skippedItems = itemIds ? countSkippedItems(hosts, itemIds) : 0;
