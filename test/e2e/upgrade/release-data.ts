@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester, postGraphQL } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { version } from '../../../server/version.ts';
-import type { RecordedResponse } from '../../fixtures/query-all.ts';
+import { type RecordedResponse, waitForFleetComparison } from '../../fixtures/query-all.ts';
 import { send } from '../../server/api/raw.ts';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
 import { readAudit } from '../../support/audit-log.ts';
@@ -98,12 +98,7 @@ export const testReleaseData = (
     'gives the same response to the query %s',
     async (_, { query, variables, data }) => {
       expect(permissions.size).toBeGreaterThan(20);
-      // The first comparison with a fleet document ends only after the server has waited for its agents.
-      if (/\bdriftSince\b/.test(query))
-        await until(async () => {
-          const { clusters } = await graphql('{ clusters { fleet { failure { code } } } }');
-          return clusters.every(({ fleet }: any) => fleet === null || fleet.failure !== null);
-        }, 'the fleet documents were compared');
+      if (/\bdriftSince\b/.test(query)) await waitForFleetComparison(graphql);
       const expected = query.startsWith('query ServerVersion') ? { serverVersion: version } : data;
       expect(toStableValue(await graphql(query, variables), permissions)).toEqual(
         toStableValue(expected, permissions),
@@ -120,11 +115,11 @@ export const testReleaseData = (
     const { nodes } = await graphql(`{ nodes { edges { node {
       id hostname availability
       lastAvailabilityChange { new action actor { name } operation { id } }
-      changes(first: 100) { edges { node { path new actor { name } } } }
+      changes(first: 100) { edges { node { at path new actor { name } } } }
     } } } }`);
     const { auditLog } =
       await graphql(`{ auditLog(first: 100, filter: { phase: [OUTCOME, OBSERVED] }) { edges { node {
-      action actor { kind id name } targets { id } changes { path new }
+      at action actor { kind id name } targets { id } changes { path new }
     } } } }`);
     const records: Record<string, any>[] = auditLog.edges.map(({ node }: any) => node).toReversed();
     let compared = 0;
@@ -137,7 +132,10 @@ export const testReleaseData = (
         }),
       );
       compared += recorded.length;
-      const listed = node.changes.edges.map((edge: any) => edge.node).toReversed();
+      // Since 0.2.0, a node also keeps the changes whose audit records were sealed.
+      const listed = node.changes.edges
+        .flatMap(({ node: { at, ...change } }: any) => (at >= records[0]?.at ? [change] : []))
+        .toReversed();
       expect(listed.slice(0, recorded.length)).toEqual(recorded);
       if (node.availability !== 'ACTIVE') expect(node.lastAvailabilityChange?.new).toBe(node.availability);
       await readAudit(graphql, { target: node.hostname, cluster: release.cluster });
@@ -226,6 +224,23 @@ export const testReleaseData = (
       await receiver.close();
     }
   });
+
+  const { channel } = release;
+  if (channel)
+    it('notifies through a channel of the release, signed with the old secret', async () => {
+      const receiver = await startReceiver();
+      try {
+        const perform = createPerform(server.url, release.adminKey);
+        await perform('updateNotificationChannel', { id: channel.id, url: receiver.url, enabled: true });
+        await perform('testNotificationChannel', { id: channel.id });
+        const { id, headers, text } = await until(() => receiver.received[0], 'the notification arrives');
+        const at = new Date(Number(headers['webhook-timestamp']) * 1_000);
+        expect(headers['webhook-signature']).toBe(new Webhook(channel.secret).sign(id, at, text));
+        await perform('updateNotificationChannel', { id: channel.id, enabled: false });
+      } finally {
+        await receiver.close();
+      }
+    });
 
   it('still has open operations open, and cancels one', async () => {
     const { openOperation, openMaintenance } = release;
