@@ -108,5 +108,12 @@ const endedStates: ReadonlySet<string> = new Set([
 /** Whether the task is, or may be, still running. Only the observed state counts, never the desired state. */
 export const hasNotEnded = ({ state }: { state: string }): boolean => !endedStates.has(state);
 
+/** Whether the task's program exited with code 0. One that was stopped for its health check has an error. */
+export const hasCompleted = (task: Task | undefined): boolean => task?.state === 'COMPLETE' && !task.error;
+
+/** The time from the task's creation to its current state, including any restart delay. */
+export const getLifetimeMs = ({ createdAt, stateAt }: Task): number =>
+  Date.parse(stateAt) - Date.parse(createdAt);
+
 /** Only the tasks of jobs have the desired state COMPLETE. A drain does not stop them. */
 export const isActiveJobTask = (task: Task): boolean => task.desiredState === 'COMPLETE' && hasNotEnded(task);

@@ -14,7 +14,13 @@ export type ObjectDifference =
   | { type: 'REMOVED'; before: ObjectSnapshot; after: ObjectSnapshot; changes: Change[] };
 
 /** Fields that can change without a meaningful change of the object. */
-const ignoredFields: ReadonlySet<string> = new Set(['version', 'updatedAt', 'clusterId', 'privileged']);
+const ignoredFields: ReadonlySet<string> = new Set([
+  'version',
+  'updatedAt',
+  'clusterId',
+  'privileged',
+  'healthCheck',
+]);
 
 /** Returns `labels` for the path `labels.zone`. */
 export const getTopLevelField = ({ path }: Change): string => path.split('.')[0] ?? path;

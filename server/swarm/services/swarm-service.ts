@@ -10,6 +10,7 @@ import {
   listSpecNetworks,
 } from '../../../shared/spec-policy/classify.ts';
 import { optional } from '../../operations/input.ts';
+import { type HealthCheck, parseHealthCheck } from './kinds/health-check.ts';
 import { readServiceOptions, type ServiceOptionValues } from './options.ts';
 
 const nullableTextSchema = z
@@ -62,6 +63,7 @@ export type SettableFields = ServiceOptionValues & {
   mode: Mode;
   env: readonly string[];
   driverOptions: readonly string[];
+  healthCheck: HealthCheck | null;
 };
 
 const getDriverOptions = ({
@@ -80,6 +82,7 @@ const toSettableFields = (found: z.infer<typeof serviceSpecSchema>): SettableFie
     mode: mode ?? 'REPLICATED',
     env: found.TaskTemplate.ContainerSpec?.Env ?? [],
     driverOptions: getDriverOptions(found.TaskTemplate),
+    healthCheck: parseHealthCheck(found.TaskTemplate.ContainerSpec?.Healthcheck),
     ...readServiceOptions(found as Json),
   };
 };
@@ -183,6 +186,7 @@ const nonSettableFields: ReadonlySet<string> = new Set([
   'id',
   'env',
   'driverOptions',
+  'healthCheck',
   'privileged',
   'runningTasks',
   'desiredTasks',
