@@ -34,10 +34,10 @@ import {
   type SilenceDeps,
 } from '../features/problems/silence-actions.ts';
 import { rebalanceClusterAction } from '../features/rebalance/rebalance.ts';
-import type { StacksDeps } from '../features/stacks/checks.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
+import type { StacksDeps } from '../features/stacks/plan/checks.ts';
 import { removeStackAction } from '../features/stacks/remove.ts';
-import { rollbackStackAction } from '../features/stacks/roll-back.ts';
+import { rollbackStackAction } from '../features/stacks/rollback/roll-back.ts';
 import type { ParseStack } from '../features/stacks/source.ts';
 import type { UndoDeps } from '../features/undo/plan.ts';
 import { undoOperationAction } from '../features/undo/undo.ts';
@@ -104,8 +104,8 @@ import {
   saveRegistryCredentialsAction,
 } from '../swarm/services/registry-credentials.ts';
 import { removeServiceAction } from '../swarm/services/remove.ts';
-import { rollbackServiceAction } from '../swarm/services/roll-back.ts';
-import { withRollbackWarning } from '../swarm/services/rollback-warning.ts';
+import { rollbackServiceAction } from '../swarm/services/rollback/roll-back.ts';
+import { withRollbackWarning } from '../swarm/services/rollback/rollback-warning.ts';
 import { rotateSecretOrConfigAction } from '../swarm/services/rotate.ts';
 import { scaleServiceAction } from '../swarm/services/scale.ts';
 import type { SwarmState } from '../swarm/services/state.ts';

@@ -12,7 +12,7 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import type { ClusterReader } from '../../swarm/clusters/observe/read.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import type { StacksDeps } from '../stacks/checks.ts';
+import type { StacksDeps } from '../stacks/plan/checks.ts';
 import type { ParseStack } from '../stacks/source.ts';
 import { compareStacks, type StackComparison } from './compare-stacks.ts';
 import type { FleetDocument } from './document.ts';

@@ -4,7 +4,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import type { Cause } from '../../swarm/nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
-import { hasFailed, isJob } from '../../swarm/services/rollout-status.ts';
+import { hasFailed, isJob } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
 /** `cause` is null if the error of `lastEnded` has it. `isIntermittent` means that the tasks do run for a while. */

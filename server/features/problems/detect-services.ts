@@ -8,7 +8,12 @@ import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import type { Cause } from '../../swarm/nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
-import { groupTasksBySlot, hasFailed, isComplete, isJob } from '../../swarm/services/rollout-status.ts';
+import {
+  groupTasksBySlot,
+  hasFailed,
+  isComplete,
+  isJob,
+} from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import { findRestartLoop, getRestartGraceMs, type RestartLoop } from './detect-restart-loops.ts';

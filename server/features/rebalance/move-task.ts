@@ -6,12 +6,12 @@ import { computeDeadline, waitFor, waitUntilObserved } from '../../operations/wa
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { defaultStableMs, stableAfterFailureMs } from '../../swarm/drain/await-workload.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
-import { converge } from '../../swarm/services/converge.ts';
 import type { ServicesDeps } from '../../swarm/services/deps.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
-import { getRolloutStatus, hasFailed } from '../../swarm/services/rollout-status.ts';
-import { summarizeTaskErrors } from '../../swarm/services/task-errors.ts';
+import { converge } from '../../swarm/services/rollout/converge.ts';
+import { getRolloutStatus, hasFailed } from '../../swarm/services/rollout/rollout-status.ts';
+import { summarizeTaskErrors } from '../../swarm/services/rollout/task-errors.ts';
 import { addTemporary, removeTemporary } from '../../swarm/services/write-temporary.ts';
 
 export type Move = {

@@ -17,7 +17,7 @@ import { countFreeSlots } from '../../swarm/nodes/placement.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
 import type { ServicesDeps } from '../../swarm/services/deps.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
-import { getRolloutStatus } from '../../swarm/services/rollout-status.ts';
+import { getRolloutStatus } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import {
   assertAgentsCanWrite,

@@ -1,7 +1,7 @@
 // Bounds the commands and reads that one operation on a stack has open at a time.
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import type { LimitedChanges } from '../../swarm/clusters/managers/change-through-manager.ts';
-import type { StacksDeps } from './checks.ts';
+import type { StacksDeps } from './plan/checks.ts';
 
 /** A command times out after a minute, also in an agent's queue, so thousands must not be sent at once. */
 const maxOpenCommands = 64;

@@ -11,22 +11,24 @@ import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/fi
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
-import type { LocalDataDeps } from '../../swarm/services/local-data-warnings.ts';
+import type { LocalDataDeps } from '../../swarm/services/plan/local-data-warnings.ts';
+import { warnOfMixedEngines } from '../../swarm/services/plan/warnings.ts';
 import { getHostAccessGrants } from '../../swarm/services/privileged.ts';
-import { isStuck } from '../../swarm/services/stuck.ts';
+import { isStuck } from '../../swarm/services/rollout/stuck.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
 import type { VersionContent } from '../../swarm/versions/version.ts';
-import { resumeAfterRestart } from './after-restart.ts';
 import { indexByName } from './by-name.ts';
-import { getCallerRights, type StacksDeps, toStackFileWarnings } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
 import type { DeployPlan } from './deployment.ts';
-import { executeDeployment } from './execute-deployment.ts';
-import { isFailedTarget, toTargets } from './execute-steps.ts';
-import { type DeploymentPlan, planDeployment, toDeploymentContent } from './plan-deployment.ts';
+import { getCallerRights, type StacksDeps, toStackFileWarnings } from './plan/checks.ts';
+import { type DeploymentPlan, planDeployment, toDeploymentContent } from './plan/plan-deployment.ts';
+import { changesService, isServiceStep, isWriting } from './plan/step.ts';
+import { findPlanRefusal, listPlanWarnings } from './plan/validate-plan.ts';
 import { createReport } from './report.ts';
-import { rollBackFailedDeployment } from './rollback-on-failure.ts';
+import { rollBackFailedDeployment } from './rollback/rollback-on-failure.ts';
+import { resumeAfterRestart } from './rollout/after-restart.ts';
+import { executeDeployment } from './rollout/execute-deployment.ts';
+import { isFailedTarget, toTargets } from './rollout/execute-steps.ts';
 import {
   deployOptionFields,
   type LoadedSource,
@@ -37,8 +39,6 @@ import {
   stackSourceSecretFields,
 } from './source.ts';
 import { getServiceLockKeys, serviceLockTimeoutMs, stackLockKey } from './stack-lock.ts';
-import { changesService, isServiceStep, isWriting } from './step.ts';
-import { findPlanRefusal, listPlanWarnings } from './validate-plan.ts';
 
 const flagSchema = optional(z.boolean(), false);
 const inputSchema = z.object({

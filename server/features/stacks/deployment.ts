@@ -2,9 +2,9 @@
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { HostAccessGrants } from '../../swarm/services/privileged.ts';
-import type { StacksDeps } from './checks.ts';
-import type { StackPlan } from './plan-stack.ts';
-import type { StackStep } from './step.ts';
+import type { StacksDeps } from './plan/checks.ts';
+import type { StackPlan } from './plan/plan-stack.ts';
+import type { StackStep } from './plan/step.ts';
 
 /** A change that a deployment made. It is stored in the operation's plan. */
 export type AppliedChange = Pick<StackStep, 'kind' | 'name'> & {

@@ -11,7 +11,7 @@ import {
   type VersionSubject,
 } from '../../swarm/versions/version.ts';
 import { indexByName } from './by-name.ts';
-import { isSameServiceSpec } from './compare.ts';
+import { isSameServiceSpec } from './plan/compare.ts';
 import { createNetworkNameResolver, type StackState } from './stack-state.ts';
 
 export type StackHistory = {

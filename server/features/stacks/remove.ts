@@ -12,27 +12,27 @@ import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/fi
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
+import { warnOfMixedEngines } from '../../swarm/services/plan/warnings.ts';
 import type { RemoveDeps } from '../../swarm/services/remove.ts';
-import { isStuck } from '../../swarm/services/stuck.ts';
-import { warnOfMixedEngines } from '../../swarm/services/warnings.ts';
+import { isStuck } from '../../swarm/services/rollout/stuck.ts';
 import {
   emptyContent,
   type Version,
   type VersionContent,
   type VersionSubject,
 } from '../../swarm/versions/version.ts';
-import { awaitRemovedTasks } from './await-removal.ts';
-import { planBaseline, saveBaseline } from './baseline.ts';
 import { indexByName } from './by-name.ts';
-import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
-import { toVersionOutcome } from './execute-steps.ts';
 import { readRunningStack } from './export/read-specs.ts';
 import { findDrift, readStackHistory } from './history.ts';
-import { removeStackObject } from './remove-object.ts';
+import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './plan/checks.ts';
+import { createRemoveStep, isServiceStep, type StackStep } from './plan/step.ts';
+import { planBaseline, saveBaseline } from './rollback/baseline.ts';
+import { awaitRemovedTasks } from './rollout/await-removal.ts';
+import { toVersionOutcome } from './rollout/execute-steps.ts';
+import { removeStackObject } from './rollout/remove-object.ts';
 import { getServiceLockKeys, serviceLockTimeoutMs, stackLockKey } from './stack-lock.ts';
 import { getStackLabel, readStackState, type StackState } from './stack-state.ts';
-import { createRemoveStep, isServiceStep, type StackStep } from './step.ts';
 
 const inputSchema = z.object({
   cluster: z.string().min(1),

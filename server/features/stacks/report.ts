@@ -1,7 +1,7 @@
 // The report of a deployment or rollback: its plan as callers see it, and the versions involved.
 import type { Run } from '../../operations/action.ts';
 import type { Operation } from '../../operations/operation.ts';
-import type { StackStep, StepSummary } from './step.ts';
+import type { StackStep, StepSummary } from './plan/step.ts';
 
 export type StackReport = {
   /** The version that the operation deployed. Null in a dry run, and if no versions are stored. */

@@ -10,7 +10,7 @@ import type { Registries } from '../../swarm/registries/saved.ts';
 import { toVersionSource } from '../../swarm/versions/content.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { VersionSource } from '../../swarm/versions/version.ts';
-import { resolveImageSchema, withDigests } from './images.ts';
+import { resolveImageSchema, withDigests } from './plan/images.ts';
 import { readStackServices } from './stack-state.ts';
 import { readStoredSource, withStoredEnvFiles, withStoredFiles } from './stored-attachments.ts';
 

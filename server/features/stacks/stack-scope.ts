@@ -2,9 +2,9 @@
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../swarm/versions/version.ts';
+import type { StackStep } from './plan/step.ts';
 import { getReferencedIds } from './references.ts';
 import { getStackLabel, type StackState } from './stack-state.ts';
-import type { StackStep } from './step.ts';
 
 type SwarmObject = { id: string; name: string; labels: Readonly<Record<string, string>> };
 

@@ -7,9 +7,9 @@ import type { Target } from '../../operations/operation.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { VersionContent, VersionService } from '../../swarm/versions/version.ts';
 import { indexByName } from './by-name.ts';
+import { isServiceStep, type StackStep } from './plan/step.ts';
 import { listReferences, type ReferenceKind } from './references.ts';
 import { createNetworkNameResolver, getStackLabel, type StackState } from './stack-state.ts';
-import { isServiceStep, type StackStep } from './step.ts';
 
 export const withNetworkNames = (spec: Json, networkName: (target: string) => string): Json => {
   const Networks = getListAt(spec, 'TaskTemplate.Networks').map((network) => ({

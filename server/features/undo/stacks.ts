@@ -4,9 +4,9 @@ import type { Database } from '../../platform/database/database.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { DeployPlan } from '../stacks/deployment.ts';
 import { findLatestChange, readStackHistory } from '../stacks/history.ts';
-import { findLastDeployment } from '../stacks/previous-specs.ts';
-import { isRejected } from '../stacks/rollback-target.ts';
-import { isServiceStep } from '../stacks/step.ts';
+import { isServiceStep } from '../stacks/plan/step.ts';
+import { findLastDeployment } from '../stacks/rollback/previous-specs.ts';
+import { isRejected } from '../stacks/rollback/rollback-target.ts';
 import type { UndoSteps } from './undo-steps.ts';
 
 const nouns: Readonly<Record<string, string>> = {

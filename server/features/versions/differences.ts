@@ -3,7 +3,7 @@ import { getAtPath, type Json } from '../../../shared/json.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { VersionContent } from '../../swarm/versions/version.ts';
-import { withEngineDefaults } from '../stacks/engine-defaults.ts';
+import { withEngineDefaults } from '../stacks/plan/engine-defaults.ts';
 
 export const differenceKinds = ['SERVICE', 'NETWORK', 'SECRET', 'CONFIG', 'FILE', 'VARIABLE'] as const;
 

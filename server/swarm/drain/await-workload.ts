@@ -8,8 +8,8 @@ import type { Task } from '../nodes/tasks.ts';
 import type { WorkloadReader } from '../nodes/workload.ts';
 import type { ServicesDeps } from '../services/deps.ts';
 import type { ServiceRead } from '../services/read.ts';
-import { groupTasksBySlot, hasFailed } from '../services/rollout-status.ts';
-import { summarizeTaskErrors } from '../services/task-errors.ts';
+import { groupTasksBySlot, hasFailed } from '../services/rollout/rollout-status.ts';
+import { summarizeTaskErrors } from '../services/rollout/task-errors.ts';
 import { type Baseline, groupRunningTasks, type ServiceBaseline } from './baseline.ts';
 
 export type WorkloadDeps = ServicesDeps & { workload: WorkloadReader };

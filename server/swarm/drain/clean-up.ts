@@ -11,7 +11,7 @@ import { uuidv7 } from '../../platform/ids.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getServiceLock, resolveService, type ServicesDeps } from '../services/deps.ts';
 import type { ServiceRead } from '../services/read.ts';
-import { getRolloutStatus } from '../services/rollout-status.ts';
+import { getRolloutStatus } from '../services/rollout/rollout-status.ts';
 import type { SwarmState } from '../services/state.ts';
 import { canRemoveNow, removeTemporary } from '../services/write-temporary.ts';
 import { stableAfterFailureMs } from './await-workload.ts';

@@ -5,7 +5,7 @@ import type { Run, UpdateStep } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { ServiceRead } from '../services/read.ts';
-import { summarizeTaskErrors } from '../services/task-errors.ts';
+import { summarizeTaskErrors } from '../services/rollout/task-errors.ts';
 import { addTemporary, isUpdatePaused, isUpdateRunning } from '../services/write-temporary.ts';
 import {
   createWorkloadCheck,

@@ -5,7 +5,7 @@ import { ignoreFailure } from '../../platform/failure.ts';
 import { formatNames } from '../nodes/impact/format-names.ts';
 import { previewRoll } from '../nodes/preview.ts';
 import { isActiveJobTask } from '../nodes/tasks.ts';
-import { isJob } from '../services/rollout-status.ts';
+import { isJob } from '../services/rollout/rollout-status.ts';
 import type { BaselineDeps } from './baseline.ts';
 import type { GracefulDeps } from './graceful.ts';
 import { type MovesRequest, maxConcurrentReads, planMoves } from './plan-moves.ts';

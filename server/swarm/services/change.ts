@@ -12,15 +12,15 @@ import { Failure } from '../../platform/failure.ts';
 import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { getCredentialCommands, resolveRegistryAuth } from '../registries/credentials.ts';
-import { authorizeRollback } from './authorize-rollback.ts';
-import { converge } from './converge.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
 import { keepTemporaryChanges } from './keep-temporary.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
-import { isPaused } from './rollout-status.ts';
+import { authorizeRollback } from './rollback/authorize-rollback.ts';
+import { converge } from './rollout/converge.ts';
+import { isPaused } from './rollout/rollout-status.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';
 
 export type ServiceChange = {

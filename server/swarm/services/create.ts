@@ -15,10 +15,8 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { getCredentialCommands, imageInputFields, resolveRegistryAuth } from '../registries/credentials.ts';
-import { converge } from './converge.ts';
 import type { ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceNameSchema } from './input.ts';
-import { findIpvsWarnings } from './kernels.ts';
 import {
   getPlannedOptions,
   imageSchema,
@@ -28,7 +26,10 @@ import {
   toSpecChange,
 } from './options.ts';
 import { getPullContext, type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
-import { getPlacementWarnings } from './placement-warnings.ts';
+import { findIpvsWarnings } from './plan/kernels.ts';
+import { getPlacementWarnings } from './plan/placement-warnings.ts';
+import { findServiceValidationFailure } from './plan/validate-service.ts';
+import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
 import {
   findHostAccess,
   getHostAccessGrants,
@@ -37,10 +38,9 @@ import {
 } from './privileged.ts';
 import { assertSpecOnly, specInputSchema, specToOptions } from './raw-spec.ts';
 import { recordCreation } from './record-version.ts';
+import { converge } from './rollout/converge.ts';
 import { checkSwapSupport, setsSwap, swapDroppedFailure } from './swap.ts';
 import { getUserSetFields } from './swarm-service.ts';
-import { findServiceValidationFailure } from './validate-service.ts';
-import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const { image: _, ...otherInputs } = optionInputs;
 /** The input fields that define a service, except for its environment. */

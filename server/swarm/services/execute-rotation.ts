@@ -19,8 +19,8 @@ import { requireService, type ServicesDeps } from './deps.ts';
 import { replaceFileReference, usesSecretOrConfig } from './new-version.ts';
 import { toSpecChange } from './options.ts';
 import { type HostAccessGrants, pickHostAccessGrants } from './privileged.ts';
-import { createProgressAggregator } from './progress-aggregator.ts';
 import { changeServiceWithVersion } from './record-version.ts';
+import { createProgressAggregator } from './rollout/progress-aggregator.ts';
 
 /**
  * The plan never contains the value. The operation's targets are the new version, the services, and the old

@@ -13,7 +13,7 @@ import { isGoodVersion, type Version, type VersionCause, type VersionOutcome } f
 import { changeService, type ServiceChange } from './change.ts';
 import type { ServicesDeps } from './deps.ts';
 import type { ServiceRead } from './read.ts';
-import { getRolloutStatus } from './rollout-status.ts';
+import { getRolloutStatus } from './rollout/rollout-status.ts';
 
 type VersionOptions = {
   clusterId: string;

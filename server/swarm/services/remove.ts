@@ -15,10 +15,10 @@ import { toServiceSubject } from '../versions/service-state.ts';
 import { emptyContent } from '../versions/version.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
+import { warnOfMixedEngines } from './plan/warnings.ts';
 import { saveBeforeWrite } from './record-version.ts';
-import { isStuck } from './stuck.ts';
+import { isStuck } from './rollout/stuck.ts';
 import { getUserSetFields } from './swarm-service.ts';
-import { warnOfMixedEngines } from './warnings.ts';
 
 const inputSchema = z.object({
   cluster: z.string(),

@@ -30,8 +30,8 @@ import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { executeRotation, type RotationPlan } from './execute-rotation.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
 import { chooseNextVersionName, hasNonFileReference } from './new-version.ts';
+import { warnOfMixedEngines } from './plan/warnings.ts';
 import { getHostAccessGrants } from './privileged.ts';
-import { warnOfMixedEngines } from './warnings.ts';
 
 const commonInputSchema = z.object({
   cluster: z.string().min(1),

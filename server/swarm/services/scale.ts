@@ -10,13 +10,13 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
-import { getPlacementWarnings } from './placement-warnings.ts';
-import { createProgressAggregator } from './progress-aggregator.ts';
+import { getPlacementWarnings } from './plan/placement-warnings.ts';
+import { getSubnetWarnings, type ScaledService } from './plan/subnet-warnings.ts';
+import { warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
 import { changeServiceWithVersion } from './record-version.ts';
+import { createProgressAggregator } from './rollout/progress-aggregator.ts';
+import { isStuck } from './rollout/stuck.ts';
 import type { SwarmState } from './state.ts';
-import { isStuck } from './stuck.ts';
-import { getSubnetWarnings, type ScaledService } from './subnet-warnings.ts';
-import { warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const inputSchema = z.object({
   cluster: z.string(),

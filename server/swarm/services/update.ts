@@ -16,10 +16,7 @@ import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
-import { warnOfRemovedEntries } from './differences.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
-import { findIpvsWarnings } from './kernels.ts';
-import { type LocalDataDeps, warnOfLocalData } from './local-data-warnings.ts';
 import {
   getPlannedOptions,
   mergeSpecChange,
@@ -28,7 +25,14 @@ import {
   toSpecChange,
 } from './options.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
-import { getPlacementWarnings } from './placement-warnings.ts';
+import { warnOfRemovedEntries } from './plan/differences.ts';
+import { findIpvsWarnings } from './plan/kernels.ts';
+import { type LocalDataDeps, warnOfLocalData } from './plan/local-data-warnings.ts';
+import { getPlacementWarnings } from './plan/placement-warnings.ts';
+import { findPortDeadlock, warnIfAllAtOnce } from './plan/replacement.ts';
+import { getUpdateSubnetWarnings } from './plan/subnet-warnings.ts';
+import { findServiceValidationFailure } from './plan/validate-service.ts';
+import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
 import { changesWorkload, findHostAccess, getHostAccessGrants, pickHostAccessGrants } from './privileged.ts';
 import {
   applyLabelEdit,
@@ -39,13 +43,9 @@ import {
 } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
 import { changeServiceWithVersion } from './record-version.ts';
-import { findPortDeadlock, warnIfAllAtOnce } from './replacement.ts';
-import { isStuck } from './stuck.ts';
-import { getUpdateSubnetWarnings } from './subnet-warnings.ts';
+import { isStuck } from './rollout/stuck.ts';
 import { checkSwapSupport } from './swap.ts';
 import { getEnvName } from './swarm-service.ts';
-import { findServiceValidationFailure } from './validate-service.ts';
-import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './warnings.ts';
 
 const inputSchema = z.object({
   cluster: z.string(),

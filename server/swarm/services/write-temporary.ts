@@ -26,7 +26,7 @@ import { getServiceLock, type ServicesDeps } from './deps.ts';
 import { findHostAccess, getHostAccessGrants } from './privileged.ts';
 import type { ServiceRead } from './read.ts';
 import { saveBeforeWrite } from './record-version.ts';
-import { isJob } from './rollout-status.ts';
+import { isJob } from './rollout/rollout-status.ts';
 
 export type TemporaryWrite = {
   clusterId: string;

@@ -4,9 +4,9 @@ import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';
 import { builder, deprecateId } from '../../../graphql/builder.ts';
 import { OperationRef, WarningRef } from '../../../operations/schema/operation.ts';
-import type { DeploymentPlan } from '../plan-deployment.ts';
+import type { DeploymentPlan } from '../plan/plan-deployment.ts';
+import { createStep, isWriting, type StepReason, type StepSummary, stepReasons } from '../plan/step.ts';
 import { getStackReport, type StackReport } from '../report.ts';
-import { createStep, isWriting, type StepReason, type StepSummary, stepReasons } from '../step.ts';
 
 const StackStepKindEnum = builder.enumType('StackStepKind', {
   description: 'More values may be added.',

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { getTaskCause } from '../../../../server/swarm/nodes/task-cause.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { ServiceRead } from '../../../../server/swarm/services/read.ts';
-import { lacksImage } from '../../../../server/swarm/services/rollout-status.ts';
+import { lacksImage } from '../../../../server/swarm/services/rollout/rollout-status.ts';
 
 const image = 'reg.example/app:1';
 const about = {

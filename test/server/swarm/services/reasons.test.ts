@@ -1,8 +1,8 @@
 // An operation reports why a service has not converged while it waits, and stops waiting once the service can
 // no longer converge.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findPortDeadlock } from '../../../../server/swarm/services/replacement.ts';
-import { summarizeTaskErrors } from '../../../../server/swarm/services/task-errors.ts';
+import { findPortDeadlock } from '../../../../server/swarm/services/plan/replacement.ts';
+import { summarizeTaskErrors } from '../../../../server/swarm/services/rollout/task-errors.ts';
 import { readOperation, runIntoDeadline, startOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { gracefulCommand } from '../../../support/services.ts';

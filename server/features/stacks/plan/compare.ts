@@ -1,0 +1,92 @@
+// Compares a service with its spec from a stack file, and determines whether Docker will replace its tasks.
+import { isDeepStrictEqual } from 'node:util';
+import { getAtPath, isObject, type Json } from '../../../../shared/json.ts';
+import { redactFields } from '../../../../shared/redact.ts';
+import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
+import { imageLabel } from '../../../../stack-file/conversion.ts';
+import { diffValues } from '../../../platform/changes.ts';
+import type { Change } from '../../../platform/events/event.ts';
+import { getSpecImage } from '../../../swarm/versions/content.ts';
+import type { DeployedService } from '../stack-state.ts';
+import { withEngineDefaults } from './engine-defaults.ts';
+
+/** Flattens a spec. The environment becomes a map by name, so that each variable is a separate change. */
+const flattenSpec = (spec: Json): Json => {
+  const { TaskTemplate, ...rest } = spec;
+  const { ContainerSpec, ...task } = (isObject(TaskTemplate) ? TaskTemplate : {}) as Json;
+  const { Env, Labels, ...container } = (isObject(ContainerSpec) ? ContainerSpec : {}) as Json;
+  const variables = (Array.isArray(Env) ? Env : []).map((variable: string) => [
+    variable.split('=')[0],
+    variable,
+  ]);
+  return { ...rest, ...task, ...container, ContainerLabels: Labels, Env: Object.fromEntries(variables) };
+};
+
+/** Placement and replica count can change without replacing tasks. */
+const requiresNewTasks = (before: Json, after: Json): boolean => {
+  const pickTaskFields = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
+    const { Placement: _, ...rest } = (isObject(TaskTemplate) ? TaskTemplate : {}) as Json;
+    return [rest, EndpointSpec];
+  };
+  return !isDeepStrictEqual(pickTaskFields(before), pickTaskFields(after));
+};
+
+/** The label outlives `docker service update --image`, so the running image must have the name and tag too. */
+export const runsImageOf = (current: DeployedService | null | undefined, desired: Json): boolean => {
+  const getName = (spec: Json): string => toFamiliarImage(getSpecImage(spec).replace(/@.*/, ''));
+  return (
+    current != null &&
+    current.spec.Labels?.[imageLabel] === (desired.Labels as Json)[imageLabel] &&
+    getName(current.spec) === getName(desired)
+  );
+};
+
+/**
+ * If no registry was queried and the file names the same image, keeps the deployed image with its digest and
+ * platforms.
+ */
+export const withDeployedImage = (desired: Json, current: DeployedService | null): Json => {
+  if (getAtPath(desired, 'TaskTemplate.Placement.Platforms') != null) return desired;
+  const desiredImage = String(getAtPath(desired, 'TaskTemplate.ContainerSpec.Image'));
+  const image = current && getAtPath(current.spec, 'TaskTemplate.ContainerSpec.Image');
+  const Platforms = current && getAtPath(current.spec, 'TaskTemplate.Placement.Platforms');
+  const isSame = desiredImage.includes('@') ? desiredImage === image : runsImageOf(current, desired);
+  const task = desired.TaskTemplate as Json;
+  if (!image || !isSame) return desired;
+  const ContainerSpec = { ...(task.ContainerSpec as Json), Image: image };
+  const Placement = { ...Object(task.Placement), ...(Platforms != null && { Platforms }) };
+  return { ...desired, TaskTemplate: { ...task, ContainerSpec, Placement } };
+};
+
+/** An undefined spec stands for a service that does not exist. */
+export const isSameServiceSpec = (
+  a: Json | undefined,
+  b: Json | undefined,
+  networkName: (target: string) => string = (target) => target,
+): boolean =>
+  a && b
+    ? isDeepStrictEqual(
+        flattenSpec(withEngineDefaults(a, networkName)),
+        flattenSpec(withEngineDefaults(b, networkName)),
+      )
+    : a === b;
+
+export type SpecDiff = { changes: Change[]; restartsTasks: boolean };
+
+/** @param networkName resolves a network id or name to its name. */
+export const diffServiceSpec = (
+  current: { spec: Json },
+  desired: Json,
+  networkName: (target: string) => string,
+): SpecDiff => {
+  const [before, after] = [
+    withEngineDefaults(current.spec, networkName),
+    withEngineDefaults(desired, networkName),
+  ];
+  // The paths are flattened, so redaction needs a prefix that names the part of the spec.
+  const changes = diffValues(flattenSpec(before), flattenSpec(after)).map((change) => ({
+    ...redactFields({ ...change, path: `ContainerSpec.${change.path}` }),
+    path: change.path,
+  }));
+  return { changes, restartsTasks: requiresNewTasks(before, after) };
+};

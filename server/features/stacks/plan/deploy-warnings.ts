@@ -1,0 +1,71 @@
+// Warns about what Docker does silently when parts of a stack already exist: networks and volumes keep their
+// original settings, and a service without a replica count is scaled to 1. See
+// https://github.com/moby/moby/issues/37523 and docker/cli issues 1279 and 2235.
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Network } from '../../../../protocol/results/networks.ts';
+import { getAtPath, getListAt, isObject, type Json } from '../../../../shared/json.ts';
+import type { DesiredObject, Stack } from '../../../../stack-file/stack.ts';
+import type { Diagnostic } from '../../../../stack-file/value.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import { indexByName } from '../by-name.ts';
+import { getStackLabel, type StackState } from '../stack-state.ts';
+
+const findChangedNetworkFields = ({ spec }: DesiredObject, found: Network): string[] => {
+  const isEncrypted = isObject(spec.Options) && 'encrypted' in spec.Options;
+  const subnets = getListAt(spec, 'IPAM.Config').map((item) => String(getAtPath(item, 'Subnet')));
+  const fields: [name: string, isSame: boolean][] = [
+    ['attachable', (spec.Attachable ?? false) === found.attachable],
+    ['internal', (spec.Internal ?? false) === found.internal],
+    ['driver', found.driver === '' || spec.Driver === found.driver],
+    ['encrypted', isEncrypted === found.encrypted],
+    ['subnet', subnets.every((subnet) => found.subnets.some((item) => item.subnet === subnet))],
+  ];
+  return fields.filter(([, isSame]) => !isSame).map(([name]) => name);
+};
+
+/** Returns the driver settings with which each volume would be created, by volume name. */
+const getVolumeDrivers = (spec: Json): Map<string, unknown> =>
+  new Map(
+    getListAt(spec, 'TaskTemplate.ContainerSpec.Mounts').flatMap((mount): [string, unknown][] => {
+      const [Type, Source, driver] = [
+        getAtPath(mount, 'Type'),
+        getAtPath(mount, 'Source'),
+        getAtPath(mount, 'VolumeOptions.DriverConfig'),
+      ];
+      const { Name = 'local', Options = {} } = isObject(driver) ? driver : {};
+      return Type === 'volume' && typeof Source === 'string'
+        ? [[Source, { Name: Name || 'local', Options: Options ?? {} }]]
+        : [];
+    }),
+  );
+
+export const collectDeployWarnings = async (stack: Stack, current: StackState): Promise<Diagnostic[]> => {
+  const [networks, services] = [indexByName(current.networks), indexByName(current.services)];
+  const networkWarnings = stack.networks.flatMap((network) => {
+    const found = networks.get(network.name);
+    const fields =
+      found && getStackLabel(found) === stack.name ? findChangedNetworkFields(network, found) : [];
+    const message = `the network ${network.name} exists, and docker does not change it (${fields.join(', ')}); to get another one, set name:`;
+    return fields.length > 0 ? [{ ...network.place, path: `networks.${network.key}`, message }] : [];
+  });
+  const replicaWarnings = await mapInSlices(stack.services, ({ key, name, spec, place }) => {
+    const found = services.get(name)?.spec ?? {};
+    const replicas = Number(getAtPath(found, 'Mode.Replicated.Replicas') ?? 1);
+    const isUnset = isObject(spec.Mode) && isDeepStrictEqual(spec.Mode.Replicated, {});
+    const path = `services.${key}.deploy.replicas`;
+    const message = `is not set, so docker scales ${name} from ${replicas} to 1; to keep them, write replicas: ${replicas}`;
+    return isUnset && replicas !== 1 ? [{ ...place, path, message }] : [];
+  });
+  const volumeWarnings = await mapInSlices(stack.services, ({ key, name, spec, volumesPlace }) => {
+    const before = getVolumeDrivers(services.get(name)?.spec ?? {});
+    return [...getVolumeDrivers(spec)]
+      .filter(([volume, driver]) => before.has(volume) && !isDeepStrictEqual(before.get(volume), driver))
+      .map(([volume]) => ({
+        ...volumesPlace,
+        path: `services.${key}.volumes`,
+        message: `nodes that have the volume ${volume} keep it as it was made, with its earlier options; to get another one, set name:`,
+      }));
+  });
+  return [...networkWarnings, ...replicaWarnings.flat(), ...volumeWarnings.flat()];
+};

@@ -1,0 +1,118 @@
+// Plans the deployment of stack files, using the stack's versions. The planStack query shows this plan, and
+// deployStack executes it.
+
+import type { Stack } from '../../../../stack-file/stack.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { Failure } from '../../../platform/failure.ts';
+import type { LocalDataDeps } from '../../../swarm/services/plan/local-data-warnings.ts';
+import { toStackContent } from '../../../swarm/versions/content.ts';
+import { emptyContent, type VersionContent } from '../../../swarm/versions/version.ts';
+import { indexByName } from '../by-name.ts';
+import { withConcurrencyLimits } from '../concurrency.ts';
+import {
+  type Drift,
+  findDrift,
+  findLastGood,
+  findLatestChange,
+  readStackHistory,
+  type StackHistory,
+} from '../history.ts';
+import { type Baseline, planBaseline } from '../rollback/baseline.ts';
+import type { LoadedSource } from '../source.ts';
+import { toPlannedContent } from '../version-content.ts';
+import type { StacksDeps } from './checks.ts';
+import { warnOfLeftData } from './local-data.ts';
+import { refuseMissingImages } from './missing-images.ts';
+import { describeOverwrites, markOverwrites, warnOfRevertedRotations } from './overwrites.ts';
+import { type PlanStackOptions, planStack, readClusterState, type StackPlan } from './plan-stack.ts';
+import { changesService, isCleanupStep } from './step.ts';
+
+export type DeploymentPlan = StackPlan & { history: StackHistory; drift: Drift; baseline: Baseline };
+
+const assertBaseVersion = ({ subject, versions }: StackHistory, baseVersion: number | null): void => {
+  const [newest] = versions;
+  if (baseVersion === null || baseVersion === (newest?.number ?? 0)) return;
+  throw new Failure(
+    'OUTDATED_VERSION',
+    `this deployment is based on version ${baseVersion} of ${subject.name}, but ${newest ? `${newest.actor.name} has made version ${newest.number}` : 'no version is stored'}`,
+    `apply your changes to the current files; see: skep stack history ${subject.name}`,
+  );
+};
+
+/** Lists the versions to which an automatic or default rollback can return after this deployment. */
+const readRollbackTargets = async (
+  history: StackHistory,
+  { observed, restore }: Baseline,
+  isChange: boolean,
+): Promise<(VersionContent | null)[]> => {
+  if (observed?.outcome === 'SUCCEEDED') return [restore.content];
+  const before = isChange ? Infinity : (await findLatestChange(history))?.number;
+  const target =
+    findLastGood(history, before) ?? history.versions.find(({ number }) => number < (before ?? 0));
+  return [restore.content, await history.read(target)];
+};
+
+/** @throws Failure OUTDATED_VERSION, or if a read fails. */
+export const planDeployment = async (
+  unlimitedDeps: StacksDeps & LocalDataDeps,
+  clusterId: string,
+  { stack, missingImages }: LoadedSource,
+  options: PlanStackOptions & { baseVersion: number | null },
+): Promise<DeploymentPlan> => {
+  const deps = withConcurrencyLimits(unlimitedDeps);
+  const [state, history] = await Promise.all([
+    readClusterState(deps, clusterId, stack.name),
+    readStackHistory(deps.versions, clusterId, stack.name),
+  ]);
+  if (deps.versions.isEnabled) assertBaseVersion(history, options.baseVersion);
+  const readLastGoodServices = async () =>
+    indexByName((await history.read(findLastGood(history)))?.services ?? []);
+  const plan = await planStack(deps, clusterId, stack, { ...options, readLastGoodServices }, state);
+  const { current } = plan;
+  await refuseMissingImages(deps, clusterId, plan, missingImages);
+
+  const drift = await findDrift(history, current);
+  markOverwrites(plan.steps, current, drift);
+  const warnings = [
+    ...plan.warnings,
+    ...plan.steps
+      .filter(({ overwrites }) => overwrites.length > 0)
+      .map(
+        (step): Warning => ({
+          code: 'OVERWRITES_CHANGES',
+          message: `${describeOverwrites(step)}, and this deployment reverts that`,
+          target: step.id,
+        }),
+      ),
+    ...warnOfRevertedRotations(plan.steps, current, drift.newest && indexByName(drift.newest.services)),
+    ...(await warnOfLeftData(deps, clusterId, plan)),
+  ];
+
+  const isOverwritten = plan.steps.some(changesService);
+  const baseline = await planBaseline(deps, history, current, drift, { isOverwritten, verify: true });
+  const targets = plan.steps.some(isCleanupStep)
+    ? await readRollbackTargets(history, baseline, isOverwritten)
+    : [];
+  const retained = new Set(
+    targets.flatMap((content) => [
+      ...(content?.secrets ?? []).map(({ name }) => `SECRET ${name}`),
+      ...(content?.configs ?? []).map(({ name }) => `CONFIG ${name}`),
+    ]),
+  );
+  const steps = plan.steps.filter(
+    (step) => !isCleanupStep(step) || !retained.has(`${step.kind} ${step.name}`),
+  );
+  return { ...plan, steps, warnings, history, drift, baseline };
+};
+
+/** @param mayWriteConfigs without it, the files of configs were not compared and say nothing about their data. */
+export const toDeploymentContent = (
+  plan: DeploymentPlan,
+  { versionSource }: LoadedSource,
+  mayWriteConfigs: boolean,
+): Promise<VersionContent> => {
+  const stack: Stack = { ...plan.stack, ...(!mayWriteConfigs && { configs: [] }) };
+  const { networks, configs } = toStackContent(stack, null);
+  const declared = { ...emptyContent, networks, configs, source: versionSource };
+  return toPlannedContent(stack.name, plan, declared, plan.drift.newest);
+};

@@ -1,0 +1,182 @@
+// Plans a deployment and collects every known problem with it. Deployments and rollbacks both use it.
+import type { Stack } from '../../../../stack-file/stack.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { Failure } from '../../../platform/failure.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import { requiredAllowances } from '../../../swarm/clusters/object-rules/host-access.ts';
+import { readServiceOptions } from '../../../swarm/services/options.ts';
+import type { HostAccessGrants } from '../../../swarm/services/privileged.ts';
+import type { Service } from '../../../swarm/services/swarm-service.ts';
+import type { VersionContent } from '../../../swarm/versions/version.ts';
+import { indexByName } from '../by-name.ts';
+import { createVolumeCheck } from '../foreign-volume.ts';
+import {
+  createForeignPrefixTest,
+  filterOwnedObjects,
+  filterUsableObjects,
+  refuseForeignNames,
+} from '../stack-scope.ts';
+import { readStackState, type StackState } from '../stack-state.ts';
+import {
+  checkServiceAcceptable,
+  checkServiceAccess,
+  checkUpdateCanProgress,
+  countDisplacedTasks,
+  createClassifier,
+  explainPendingTasks,
+  normalizeStack,
+  type StacksDeps,
+} from './checks.ts';
+import { collectDeployWarnings } from './deploy-warnings.ts';
+import {
+  findUnusedVersions,
+  type ValueComparisonContext,
+  warnOfUncomparedValues,
+  withVersions,
+} from './file-versions.ts';
+import { planObjects } from './plan-objects.ts';
+import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
+import { createRemoveStep, type StackStep } from './step.ts';
+
+export type StackPlan = {
+  /** The stack, with the names that its secrets and configs have in the cluster. */
+  stack: Stack;
+  steps: StackStep[];
+  /** The first step that the cluster would reject. */
+  refusal: { step: StackStep; failure: Failure } | null;
+  /** The cluster state that the stack was compared with. */
+  current: StackState;
+  /** The warnings that are not about a line of the files. Those are in `stack`. */
+  warnings: Warning[];
+};
+
+export type PlanStackOptions = ServicePlanOptions &
+  HostAccessGrants &
+  Pick<ValueComparisonContext, 'mayWrite'> & {
+    /** The stacks that the caller is limited to, or null if there is no limit. */
+    stackScope: readonly string[] | null;
+    /** The version to which a rollback returns, if a key for stacks may use what it used. */
+    restoredContent?: VersionContent;
+  };
+
+export type ClusterState = { objects: StackState; allServices: Service[] };
+
+/** @throws Failure if a read fails. */
+export const readClusterState = async (
+  deps: StacksDeps,
+  clusterId: string,
+  stack: string,
+): Promise<ClusterState> => {
+  const [objects, allServices] = await Promise.all([
+    readStackState(deps, clusterId, stack),
+    deps.services.all(clusterId),
+  ]);
+  return { objects, allServices };
+};
+
+/**
+ * @param parsedStack the stack as the files declare it.
+ * @throws Failure if a read fails.
+ */
+export const planStack = async (
+  deps: StacksDeps,
+  clusterId: string,
+  parsedStack: Stack,
+  options: PlanStackOptions,
+  state?: ClusterState,
+): Promise<StackPlan> => {
+  const { objects: clusterObjects, allServices } =
+    state ?? (await readClusterState(deps, clusterId, parsedStack.name));
+  const current = filterUsableObjects(clusterObjects, options.stackScope, options.restoredContent);
+  // Comparing a value with another stack's secret would let the caller guess it.
+  const stack = await withVersions(
+    { deps, clusterId, ...options },
+    await normalizeStack(parsedStack),
+    filterOwnedObjects(clusterObjects, options.stackScope),
+  );
+  const classify = createClassifier(stack, current);
+  const steps = [
+    ...planObjects(stack, current),
+    ...(await planServices(deps, clusterId, stack, current, options)),
+  ];
+  if (options.stackScope)
+    refuseForeignNames(
+      steps,
+      clusterObjects,
+      options.stackScope,
+      createForeignPrefixTest(options.stackScope, allServices),
+    );
+  const findForeignVolume =
+    options.stackScope && !options.restoredContent
+      ? createVolumeCheck(parsedStack.name, options.stackScope, allServices)
+      : null;
+  const removed = new Set(steps.filter(({ does }) => does === 'REMOVE').map(({ id }) => id));
+  const remaining = allServices.filter(({ id }) => !removed.has(id));
+  // Each service's ports are checked against all other services as they will be after this deployment.
+  const desired = indexByName(stack.services);
+  const stackServiceIds = new Set(current.services.map(({ id }) => id));
+  const projected = await mapInSlices(remaining, (service) => {
+    const desiredService = stackServiceIds.has(service.id) ? desired.get(service.name) : undefined;
+    return desiredService ? { ...service, ...readServiceOptions(desiredService.spec, 'ports') } : service;
+  });
+  const projectedDeps = { ...deps, services: { ...deps.services, all: async () => projected } };
+  const serviceSteps = indexByName(steps.filter(({ kind }) => kind === 'SERVICE'));
+  const knownById = new Map(allServices.map((service) => [service.id, service]));
+  const orphans = findOrphanedServices(stack, current);
+  let refusal: StackPlan['refusal'] = null;
+  const warnings: Warning[] = [];
+  await mapInSlices(stack.services, async (service) => {
+    const planned = serviceSteps.get(service.name);
+    if (!planned?.write) return;
+    const before = knownById.get(planned.id ?? '') ?? null;
+    const findings = classify(service);
+    const denial = checkServiceAccess(deps, clusterId, findings, before !== null, options);
+    planned.write.needs = requiredAllowances(findings);
+    // An unchanged service that the caller may not write must not fail the deployment.
+    if (denial && (planned.reason === 'RENEW_CREDENTIALS' || planned.reason === 'RESUME_UPDATE')) {
+      Object.assign(planned, { does: 'KEEP', reason: null, write: null, restarts: 0, stops: 0 });
+      const message = `${service.name} is unchanged and is not sent again, so it keeps its registry credentials and update state: ${denial.message}`;
+      warnings.push({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: planned.id });
+    }
+    if (planned.does === 'KEEP') return;
+    const failure =
+      denial ??
+      (await checkServiceAcceptable(projectedDeps, clusterId, service, before, options.stackScope)) ??
+      (planned.id && planned.restarts > planned.stops
+        ? await checkUpdateCanProgress(deps, clusterId, service, planned.id)
+        : null);
+    if (failure) {
+      const orphan = orphans.find(({ name }) => name === failure.details.conflictingService);
+      const message = `${failure.message}${orphan ? ', which the files no longer have; remove it with --prune' : ''}`;
+      planned.problems.push(message);
+      refusal ??= { step: planned, failure: new Failure(failure.code, message, failure.hint) };
+    }
+    const foreign = findForeignVolume?.(service);
+    if (foreign)
+      planned.problems.push(
+        `a key for stacks cannot use the volume ${foreign}; give it a name that starts with ${parsedStack.name}_ and that no other stack can have`,
+      );
+    if (planned.id)
+      planned.restarts = Math.max(
+        planned.restarts,
+        countDisplacedTasks(deps, clusterId, service, planned.id),
+      );
+    const pendingReason = explainPendingTasks(deps, clusterId, service, planned.id, options.stackScope);
+    if (pendingReason) planned.waits = pendingReason;
+  });
+  // After the update, a service's current spec becomes its previous spec.
+  const updated = new Set(steps.filter(({ write }) => write).map(({ id }) => id));
+  const afterwards = remaining.map((service) =>
+    updated.has(service.id) ? { ...service, previous: service } : service,
+  );
+  const unused = findUnusedVersions(parsedStack, stack, current, afterwards).filter(
+    ({ kind }) => options.mayWrite[kind],
+  );
+  steps.push(...unused.map((object) => createRemoveStep(object.kind, object)));
+  const fileWarnings = [
+    ...stack.warnings,
+    ...warnOfUncomparedValues(stack, current, options.mayWrite),
+    ...(await collectDeployWarnings(stack, current)),
+  ];
+  return { stack: { ...stack, warnings: fileWarnings }, steps, refusal, current, warnings };
+};

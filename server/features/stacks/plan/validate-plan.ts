@@ -1,0 +1,27 @@
+// Turns the problems and warnings of a plan into the refusal and warnings of an operation.
+import type { Warning } from '../../../operations/operation.ts';
+import { Failure } from '../../../platform/failure.ts';
+import { findMissingPermissions, missingPermissionsFailure } from './checks.ts';
+import type { StackPlan } from './plan-stack.ts';
+import { withLocation } from './step.ts';
+
+export const findPlanRefusal = (
+  { steps, refusal }: StackPlan,
+  hasPermission: (permission: string) => boolean,
+): Failure | null => {
+  const missing = findMissingPermissions(steps, hasPermission);
+  if (missing.length > 0) return missingPermissionsFailure(missing);
+  if (refusal) {
+    const { code, message, hint } = refusal.failure;
+    return new Failure(code, withLocation(refusal.step.place, message), hint);
+  }
+  const messages = steps.flatMap(({ place, problems }) => problems.map((text) => withLocation(place, text)));
+  return messages.length > 0 ? new Failure('INVALID_ARGUMENT', messages.join('\n')) : null;
+};
+
+export const listPlanWarnings = ({ steps, warnings }: StackPlan): Warning[] => [
+  ...steps.flatMap(({ name, place, waits }) =>
+    waits ? [{ code: 'NO_NODE_FITS', message: withLocation(place, `${name}: ${waits}`), target: null }] : [],
+  ),
+  ...warnings,
+];

@@ -1,0 +1,102 @@
+// The state of a stack before a change: whether it must be saved, and to which state a failure returns.
+
+import type { Run } from '../../../operations/action.ts';
+import { ignoreFailure } from '../../../platform/failure.ts';
+import type { ServiceRead } from '../../../swarm/services/read.ts';
+import { hasConverged } from '../../../swarm/services/rollout/converge.ts';
+import { hasFailed, isPaused } from '../../../swarm/services/rollout/rollout-status.ts';
+import {
+  emptyContent,
+  isGoodVersion,
+  type ObservedOutcome,
+  type VersionContent,
+} from '../../../swarm/versions/version.ts';
+import { withConfigData } from '../config-data.ts';
+import { type Drift, findLastGood, type StackHistory } from '../history.ts';
+import type { StacksDeps } from '../plan/checks.ts';
+import { diffServiceSpec } from '../plan/compare.ts';
+import { createNetworkNameResolver, isJobSpec, type StackState } from '../stack-state.ts';
+import { toCurrentContent } from '../version-content.ts';
+
+export type Baseline = {
+  /** The current state, or null if Skep need not save it or mark it as good before the first write. */
+  observed: { content: VersionContent; outcome: ObservedOutcome; isStored: boolean } | null;
+  /** The state to return to. `number` is null if no version has it. */
+  restore: { number: number | null; content: VersionContent };
+};
+
+const isFailing = ({ service, tasks, upToDate }: ServiceRead): boolean =>
+  isPaused(service) || tasks.some((task) => upToDate.has(task.id) && hasFailed(task));
+
+/**
+ * Whether the newest version is good, and others have since deployed tasks that fail. A change that replaces no
+ * tasks, such as scaling, is not the cause of a failure.
+ */
+export const hasFailingDrift = async (
+  { services, clock }: StacksDeps,
+  { subject, versions: [newest] }: StackHistory,
+  current: StackState,
+  drift: Drift,
+): Promise<boolean> => {
+  if (!newest || !isGoodVersion(newest) || drift.newest === null) return false;
+  const networkName = createNetworkNameResolver(current);
+  const replaced = current.services.filter(({ name, spec }) => {
+    if (!drift.services.has(name) || isJobSpec(spec)) return false;
+    const stored = drift.services.get(name);
+    return !stored || diffServiceSpec({ spec: stored }, spec, networkName).restartsTasks;
+  });
+  const reads = await Promise.all(replaced.map(({ id }) => services.one(subject.clusterId, id)));
+  return reads.some((read) => read !== null && isFailing(read) && !hasConverged(clock, read));
+};
+
+/** @param verify whether to read the tasks of a state that is not known to be good. */
+export const planBaseline = async (
+  deps: StacksDeps,
+  history: StackHistory,
+  current: StackState,
+  drift: Drift,
+  { isOverwritten, verify }: { isOverwritten: boolean; verify: boolean },
+): Promise<Baseline> => {
+  if (current.services.length === 0)
+    return { observed: null, restore: { number: null, content: emptyContent } };
+  const { clusterId, name } = history.subject;
+  const [newest] = history.versions;
+  const isNewestGood = newest !== undefined && isGoodVersion(newest);
+  const content = await toCurrentContent(name, current, drift.newest);
+  if (isNewestGood && drift.isNewest) return { observed: null, restore: { number: newest.number, content } };
+
+  // What a failed deployment wrote only in part is no state to return to, even if it runs.
+  const isPartial = !drift.isNewest && drift.services.size === 0;
+  const unverified = current.services.filter((service) => !isNewestGood || drift.services.has(service.name));
+  const reads =
+    verify && isOverwritten && !isPartial
+      ? await Promise.all(unverified.map(({ id }) => deps.services.one(clusterId, id).catch(ignoreFailure)))
+      : null;
+  const isRunning = reads?.every((read) => read !== null && hasConverged(deps.clock, read)) ?? false;
+  const isBroken = reads?.some((read) => read !== null && isFailing(read)) ?? false;
+  // A version that failed keeps its outcome. If it runs by now, the running state is a version of its own.
+  const isStored = drift.isNewest && (!isRunning || newest?.outcome === 'UNVERIFIED');
+  const isSaved = isOverwritten && !isPartial && (isRunning || !isStored);
+  const outcome: ObservedOutcome = isRunning ? 'SUCCEEDED' : 'UNVERIFIED';
+  const observed = isSaved ? { content, outcome, isStored } : null;
+
+  // What docker changed in a good version is restored too, unless it fails. Its tasks may only be too young to tell.
+  const lastGood = isRunning || (isNewestGood && !isBroken) ? null : findLastGood(history);
+  const lastGoodContent = await history.read(lastGood);
+  if (lastGood && lastGoodContent)
+    return { observed, restore: { number: lastGood.number, content: lastGoodContent } };
+  const nextNumber = isSaved && deps.versions.isEnabled ? (newest?.number ?? 0) + 1 : null;
+  return { observed, restore: { number: isStored ? (newest?.number ?? null) : nextNumber, content } };
+};
+
+export const saveBaseline = async (
+  deps: StacksDeps,
+  run: Run,
+  { subject }: StackHistory,
+  { observed }: Baseline,
+): Promise<void> => {
+  if (!observed) return;
+  const { outcome, isStored } = observed;
+  const content = await withConfigData(deps, subject, observed.content);
+  await deps.versions.saveObserved(subject, run.operation, content, { outcome, matches: () => isStored });
+};

@@ -1,0 +1,114 @@
+// Chooses and plans the target of rollbackStack: a stored version, or else Docker's previous specs.
+import type { Guard, Operation, Warning } from '../../../operations/operation.ts';
+import type { Database } from '../../../platform/database/database.ts';
+import { Failure, ignoreFailure } from '../../../platform/failure.ts';
+import { isGoodVersion, type Version } from '../../../swarm/versions/version.ts';
+import { indexByName } from '../by-name.ts';
+import type { RollbackPlan } from '../deployment.ts';
+import { findLastGood, type StackHistory } from '../history.ts';
+import { findMissingPermissions, getCallerRights, type StacksDeps } from '../plan/checks.ts';
+import type { ClusterState, StackPlan } from '../plan/plan-stack.ts';
+import { isServiceStep } from '../plan/step.ts';
+import { listAddedNetworks, planRollback, type RollbackTarget } from './plan-rollback.ts';
+import {
+  findLastDeployment,
+  findServicesChangedSince,
+  listCreatedObjects,
+  toPreviousSpecsTarget,
+} from './previous-specs.ts';
+import { createRefusal, findDefaultTarget, findNumberedTarget } from './rollback-target.ts';
+
+export type RollbackDeps = StacksDeps & { db: Database };
+type TargetChoice = { target: RollbackTarget; guards: Guard[]; warnings: Warning[] };
+
+const chooseVersion = async ({ versions }: RollbackDeps, version: Version): Promise<TargetChoice> => {
+  const message = `version ${version.number} is not known to have run: its outcome is ${version.outcome.toLowerCase()}`;
+  return {
+    target: { number: version.number, content: await versions.readContent(version) },
+    guards: [],
+    warnings: isGoodVersion(version) ? [] : [{ code: 'VERSION_NOT_GOOD', message, target: null }],
+  };
+};
+
+/** @throws Failure NO_PREVIOUS_SPEC */
+const choosePreviousSpecs = async (
+  { db }: RollbackDeps,
+  plan: RollbackPlan,
+  { objects }: ClusterState,
+): Promise<TargetChoice> => {
+  const { clusterId, stack } = plan;
+  const { deployment, done, wasRolledBack } = await findLastDeployment(db, clusterId, stack, objects);
+  const target = await toPreviousSpecsTarget(stack, objects, done);
+  if (wasRolledBack && !done.some((change) => isServiceStep(change) && change.did !== 'REMOVE'))
+    throw createRefusal(stack, `the last change of ${stack} was a rollback`);
+  if (target.content.services.length === 0)
+    throw new Failure(
+      'NO_PREVIOUS_SPEC',
+      `${stack} has no earlier version`,
+      `see: skep stack history ${stack}`,
+    );
+  plan.done = done;
+  const changed = deployment ? await findServicesChangedSince(db, { ...deployment, done }) : [];
+  return {
+    target,
+    guards: [
+      ...changed.map((name) => ({
+        guard: 'CHANGED_SINCE' as const,
+        message: `${name} was changed after the deployment, and Docker keeps only the version before that change`,
+      })),
+      ...done
+        .filter((change) => isServiceStep(change) && change.did === 'REMOVE')
+        .map(({ name }) => ({
+          guard: 'SERVICE_NOT_STORED' as const,
+          message: `the deployment removed ${name}, which cannot be restored because its spec is not stored`,
+        })),
+    ],
+    warnings: [],
+  };
+};
+
+/**
+ * Chooses the target, and records it in `plan`.
+ * @param isDriftFailing whether a change made outside the stack file has broken the newest version, which is good.
+ * @throws Failure NO_PREVIOUS_SPEC
+ */
+export const chooseTarget = async (
+  deps: RollbackDeps,
+  plan: RollbackPlan,
+  state: ClusterState,
+  history: StackHistory,
+  isDriftFailing: boolean,
+): Promise<TargetChoice> => {
+  const findDefault = async (): Promise<Version | null> =>
+    isDriftFailing ? findLastGood(history) : findDefaultTarget(history);
+  const version = plan.to == null ? await findDefault() : findNumberedTarget(history, plan.to);
+  plan.version = version?.number ?? null;
+  plan.isDefaultTarget = plan.to == null || version === (await findDefault().catch(ignoreFailure));
+  return version ? chooseVersion(deps, version) : choosePreviousSpecs(deps, plan, state);
+};
+
+export const planTarget = (
+  deps: RollbackDeps,
+  operation: Operation,
+  plan: RollbackPlan,
+  {
+    state,
+    history,
+    target,
+    credentials,
+  }: { state: ClusterState; history: StackHistory; target: RollbackTarget; credentials: string | null },
+): Promise<StackPlan> => {
+  const rights = getCallerRights(deps, operation, plan.clusterId);
+  const added =
+    target.number === null
+      ? listCreatedObjects(plan.done, state.objects)
+      : listAddedNetworks(plan.stack, target, state.objects);
+  return planRollback(deps, plan.clusterId, plan.stack, state, target, {
+    ...rights,
+    credentials,
+    trustsReferences: plan.isDefaultTarget ?? true,
+    removable: added.filter((step) => findMissingPermissions([step], rights.hasPermission).length === 0),
+    readLastGoodServices: async () =>
+      indexByName(((await history.read(findLastGood(history))) ?? target.content).services),
+  });
+};

@@ -1,0 +1,117 @@
+// Resumes a deployment that an earlier process started. The values of its secrets and the caller's credentials
+// are lost, but the commands are stored: this waits for those that were sent, and the rest must be deployed again.
+import { parseResult } from '../../../../protocol/results.ts';
+import { toCommandFailure } from '../../../hosts/agents/command-result.ts';
+import type { PreviousCommand } from '../../../hosts/agents/commands.ts';
+import type { Run } from '../../../operations/action.ts';
+import type { Target } from '../../../operations/operation.ts';
+import type { Database } from '../../../platform/database/database.ts';
+import { interrupted } from '../../../platform/failure.ts';
+import type { AppliedChange, DeployPlan } from '../deployment.ts';
+import { readStackHistory } from '../history.ts';
+import type { StacksDeps } from '../plan/checks.ts';
+import { updateReport } from '../report.ts';
+import type { RollbackTarget } from '../rollback/plan-rollback.ts';
+import { readRolledBackIds, toPreviousSpecsTarget } from '../rollback/previous-specs.ts';
+import { rollBackFailedDeployment } from '../rollback/rollback-on-failure.ts';
+import type { StackState } from '../stack-state.ts';
+import { toResolvedContent } from '../version-content.ts';
+import { getDeployDeadline } from './execute-deployment.ts';
+import { awaitTasks, createTaskProgress, isFailedTarget, toVersionOutcome } from './execute-steps.ts';
+
+/** Finds a target's last command by the step name that `sendDeployCommand` assigns. */
+const findLastCommand = (
+  sent: readonly PreviousCommand[],
+  { kind: targetKind, name }: Target,
+): PreviousCommand | undefined =>
+  sent.findLast(
+    ({ kind, step }) => kind.toUpperCase().endsWith(targetKind) && `${step}:`.startsWith(`${kind}:${name}:`),
+  );
+
+const toChangeType = (kind: string): AppliedChange['did'] =>
+  kind.startsWith('Create') ? 'CREATE' : kind.startsWith('Remove') ? 'REMOVE' : 'UPDATE';
+
+const getObjectId = ({ kind, args, result }: PreviousCommand): string => {
+  if (kind === 'CreateNetwork') return parseResult(kind, result).networkId;
+  if (kind === 'CreateService' || kind === 'CreateSecret' || kind === 'CreateConfig')
+    return parseResult(kind, result).id;
+  return String(args.service ?? args.id);
+};
+
+export const resumeAfterRestart = async (
+  deps: StacksDeps & { db: Database },
+  run: Run,
+  plan: DeployPlan,
+): Promise<void> => {
+  const sent = await deps.commands.listPrevious(run);
+  const { id: operationId, targets } = run.operation;
+  const changedByOthers = new Set(plan.done.filter(({ isChanged }) => isChanged).map(({ id }) => id));
+  // A write that only renews credentials or resumes an update leaves no previous spec to return to.
+  const rewritten = new Set(plan.rewritten);
+  plan.done = targets.flatMap((target) => {
+    const lastCommand = findLastCommand(sent, target);
+    if (lastCommand?.outcome !== 'DONE') return [];
+    const id = getObjectId(lastCommand);
+    target.id = id;
+    if (target.kind === 'SERVICE' && rewritten.has(target.name)) return [];
+    const change = {
+      kind: target.kind as AppliedChange['kind'],
+      id,
+      name: target.name,
+      did: toChangeType(lastCommand.kind),
+    };
+    return [{ ...change, ...(changedByOthers.has(id) && { isChanged: true }) }];
+  });
+  const onProgress = createTaskProgress(run);
+  const deadline = getDeployDeadline(run, plan);
+  await run.forEachTarget(
+    async (target) => {
+      const lastCommand = findLastCommand(sent, target);
+      const unchanged =
+        !lastCommand && plan.kept.some(({ kind, name }) => kind === target.kind && name === target.name);
+      if (lastCommand ? lastCommand.failure?.code === 'EXPIRED' : !unchanged)
+        throw interrupted(`the server restarted before it sent ${target.name}`);
+      if (lastCommand && lastCommand.outcome !== 'DONE') throw toCommandFailure(lastCommand);
+      if (target.kind !== 'SERVICE' || lastCommand?.kind === 'RemoveService') return;
+      await awaitTasks(
+        { deps, run, plan, deadline },
+        target,
+        { previousTaskIds: new Set(), unchanged },
+        onProgress,
+      );
+    },
+    { parallel: true },
+  );
+
+  const history = await readStackHistory(deps.versions, plan.clusterId, plan.stack);
+  const version = history.versions.find(
+    (item) => item.operationId === operationId && item.cause === 'DEPLOY',
+  );
+  if (version?.outcome === 'IN_PROGRESS') {
+    const content = await history.read(version);
+    const resolved = content ? toResolvedContent(content, targets, new Map()) : undefined;
+    await deps.versions.finish(version, toVersionOutcome(targets, plan.detach), resolved);
+    updateReport(run, { version: version.number });
+  }
+  // The server may have stopped before it saved the earlier state.
+  const from = history.versions.find(({ number }) => number === plan.fromVersion);
+  plan.fromVersion = from?.number ?? null;
+  if (!plan.rollbackOnFailure || !targets.some(isFailedTarget)) return;
+  const findTarget = async (current: StackState): Promise<RollbackTarget> => {
+    const content = await history.read(from);
+    if (from && content) return { number: from.number, content };
+    const rolledBack = new Set(await readRolledBackIds(deps.db, operationId));
+    for (const { id, name } of plan.done.filter(({ did }) => did === 'REMOVE'))
+      run.warn({
+        code: 'NOT_RESTORED',
+        message: `${name} was removed, and its spec is not stored`,
+        target: id,
+      });
+    return toPreviousSpecsTarget(
+      plan.stack,
+      current,
+      plan.done.filter(({ id }) => !rolledBack.has(id)),
+    );
+  };
+  await rollBackFailedDeployment(deps, run, plan, findTarget, sent.length);
+};

@@ -1,0 +1,218 @@
+// rollbackService: like `docker service rollback`, reverts to the previous spec. Housekeeping writes do not
+// count, and `to` selects a stored version. https://docs.docker.com/reference/cli/docker/service/rollback/
+
+import * as z from 'zod';
+import { defineAction } from '../../../operations/action.ts';
+import { optional } from '../../../operations/input.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { computeDeadline } from '../../../operations/wait.ts';
+import { Failure, interrupted } from '../../../platform/failure.ts';
+import { findWritableCluster, getWritableCluster } from '../../clusters/find.ts';
+import { emptyNetworksOnFailure, readNetworks } from '../../networks/network.ts';
+import { imageInputFields } from '../../registries/credentials.ts';
+import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from '../deps.ts';
+import { deadlineSchema, detachSchema, serviceRefSchema } from '../input.ts';
+import { warnOfRollbackChanges } from '../plan/differences.ts';
+import { type LocalDataDeps, warnOfLocalData } from '../plan/local-data-warnings.ts';
+import { warnIfAllAtOnce } from '../plan/replacement.ts';
+import { warnOfMixedEngines } from '../plan/warnings.ts';
+import {
+  getHostAccessGrants,
+  type HostAccessGrants,
+  pickHostAccessGrants,
+  type StoredSpec,
+} from '../privileged.ts';
+import type { ServiceRead } from '../read.ts';
+import { changeServiceWithVersion } from '../record-version.ts';
+import { converge } from '../rollout/converge.ts';
+import { isStuck } from '../rollout/stuck.ts';
+import { parseSettableFields } from '../swarm-service.ts';
+import { assertCanRollBack } from './authorize-rollback.ts';
+import { restoreSpec, validateRestore } from './restore-spec.ts';
+import {
+  cannotRollBack,
+  chooseRollbackMethod,
+  findPreviousSource,
+  findRequestedSource,
+  type RollbackMethod,
+  type RollbackSource,
+  readRollbackTarget,
+} from './rollback-target.ts';
+
+const inputSchema = z.object({
+  cluster: z.string(),
+  service: serviceRefSchema,
+  to: optional(z.number().int().min(1)),
+  credentials: imageInputFields.credentials,
+  deadlineSeconds: deadlineSchema,
+  detach: detachSchema,
+});
+
+/** The optional fields are absent in plans of earlier versions. Validation fills in the last three. */
+type RollbackPlan = HostAccessGrants & {
+  clusterId: string;
+  /** Null if the service was removed. */
+  serviceId: string | null;
+  deadlineSeconds: number;
+  detach?: boolean;
+  to?: number | null;
+  credentialsGiven?: boolean;
+  source?: RollbackSource | null;
+  method?: RollbackMethod;
+  allowances?: string[];
+};
+
+const updateActions: ReadonlySet<string> = new Set([
+  'updateService',
+  'scaleService',
+  'rotateSecret',
+  'rotateConfig',
+]);
+
+const warnOfChanges = async (
+  deps: ServicesDeps,
+  { clusterId, to = null, method }: RollbackPlan,
+  { service }: ServiceRead,
+  { spec }: StoredSpec,
+): Promise<Warning[]> => {
+  const { networks } = await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure);
+  const previous = parseSettableFields(spec);
+  return [
+    ...warnOfRollbackChanges({ ...service, previous }, networks, to === null ? undefined : `version ${to}`),
+    ...(method === 'NATIVE'
+      ? warnIfAllAtOnce(service, 'rollbackConfig')
+      : warnIfAllAtOnce({ ...service, ...previous }, 'updateConfig')),
+  ];
+};
+
+export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
+  defineAction({
+    name: 'rollbackService',
+    permission: 'service:write',
+    input: inputSchema,
+    secrets: ['credentials'],
+    namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
+    resolve: async ({ cluster: clusterRef, service: ref, to, credentials, ...options }, requester) => {
+      const cluster = findWritableCluster(deps, clusterRef, requester);
+      const clusterId = cluster.id;
+      const found = await (to === null
+        ? findServiceByRef(deps, cluster, ref)
+        : deps.services.one(clusterId, ref));
+      const { id = null, name = ref } = found?.service ?? {};
+      const plan: RollbackPlan = {
+        clusterId,
+        serviceId: id,
+        to,
+        credentialsGiven: credentials !== null,
+        ...getHostAccessGrants(deps, requester, clusterId),
+        ...options,
+      };
+      const lock = id === null ? `service-name:${clusterId}:${name}` : getServiceLock(id);
+      return { clusterId, plan, targets: [{ kind: 'SERVICE', id, name }], locks: [lock] };
+    },
+    // The update that is rolled back may never finish on its own.
+    interrupts: (other) => updateActions.has(other.action) || isStuck(deps)(other),
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    validate: async (plan, { targets, actor }) => {
+      const { clusterId, serviceId, to = null } = plan;
+      const cluster = getWritableCluster(deps, clusterId);
+      const current = serviceId === null ? null : await requireService(deps, clusterId, serviceId, targets);
+      const subject = { clusterId, name: targets[0]?.name ?? '' };
+      plan.source =
+        to === null
+          ? current && (await findPreviousSource(deps, clusterId, current))
+          : await findRequestedSource(deps, subject, to, actor);
+      const target = await readRollbackTarget(deps, subject, plan.source, current);
+      plan.method = chooseRollbackMethod(current, target.spec, plan.credentialsGiven ?? false);
+      if (plan.method === 'NONE') {
+        // A rollback to a chosen version can be repeated, so that a script can be retried.
+        if (to === null)
+          throw cannotRollBack(subject.name, 'has this spec already, so a rollback would change nothing');
+        const message = `${subject.name} already has the spec of version ${to}, so nothing changes`;
+        return { warnings: [{ code: 'NOTHING_CHANGED', message, target: serviceId }] };
+      }
+      if (current && plan.method === 'NATIVE') {
+        const { name, missingToRollBack: missing } = current.service;
+        if (missing.length > 0)
+          throw cannotRollBack(
+            name,
+            `cannot roll back, because its previous spec needs objects that no longer exist: ${missing.join(', ')}`,
+          );
+        assertCanRollBack(deps, clusterId, current, plan);
+      } else {
+        const stacks = deps.principals.getStackScope(actor);
+        plan.allowances = await validateRestore(deps, { ...subject, target, current }, plan, stacks);
+      }
+      const changeWarnings = current
+        ? [
+            ...(await warnOfChanges(deps, plan, current, target)),
+            ...(await warnOfLocalData(deps, cluster, current, target.spec, false)),
+          ]
+        : [];
+      return { warnings: [...changeWarnings, ...warnOfMixedEngines(cluster)] };
+    },
+    execute: (run, plan) =>
+      run.forEachTarget(async (target) => {
+        const {
+          clusterId,
+          serviceId,
+          deadlineSeconds,
+          detach = false,
+          source = null,
+          method = 'NATIVE',
+        } = plan;
+        const options = { clusterId, deadlineSeconds, detach, restoredFrom: plan.to ?? null };
+        if (serviceId !== null && method === 'NONE') {
+          const deadline = computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);
+          const expected = {
+            clusterId,
+            serviceId,
+            deadline,
+            previousTaskIds: new Set<string>(),
+            unchanged: true,
+            detach,
+          };
+          await run.step('converge', serviceId, (updateStep) =>
+            converge(deps.services, run, target, expected, updateStep, (done, total) =>
+              run.progress({ done, total, unit: 'tasks' }),
+            ),
+          );
+          return;
+        }
+        if (serviceId !== null && method === 'NATIVE')
+          return changeServiceWithVersion(deps, run, target, {
+            ...options,
+            cause: 'ROLLBACK',
+            step: `rollback:${serviceId}`,
+            body: { kind: 'RollBackService', service: serviceId, ...pickHostAccessGrants(plan) },
+            rollingBack: true,
+          });
+        const credentials = run.secrets.credentials ?? null;
+        if (plan.credentialsGiven && credentials === null) throw createLostCredentialsFailure(run.resumed);
+        const current =
+          serviceId === null ? null : await requireService(deps, clusterId, serviceId, [target]);
+        const subject = { clusterId, name: target.name };
+        const restore = {
+          ...subject,
+          current,
+          target: await readRollbackTarget(deps, subject, source, current),
+        };
+        return restoreSpec(deps, run, target, restore, {
+          ...options,
+          ...pickHostAccessGrants(plan),
+          allowances: plan.allowances ?? [],
+          credentials,
+        });
+      }),
+  });
+
+const createLostCredentialsFailure = (hasStarted: boolean): Failure => {
+  const message = 'the server restarted and does not store the credentials of callers';
+  return hasStarted
+    ? new Failure(
+        'OUTCOME_UNKNOWN',
+        `${message}, so it is unknown whether the rollback was made`,
+        'check the service, then decide',
+      )
+    : interrupted(message);
+};

@@ -1,0 +1,79 @@
+// The failures of an operation that waits for a service's tasks.
+import { Failure, type FailureCode } from '../../../platform/failure.ts';
+import type { Task } from '../../nodes/tasks.ts';
+import type { ServiceRead } from '../read.ts';
+import { getRolloutStatus, getUpdateState, isComplete, isJob } from './rollout-status.ts';
+import { type DescribeFullSubnet, findFailedTask, summarizeTaskErrors } from './task-errors.ts';
+
+/** `tasks` are those of `read` that are relevant to the change. */
+export type RolloutEvidence = {
+  read: ServiceRead;
+  tasks: readonly Task[];
+  isOverdue(task: Task): boolean;
+  describeFullSubnet: DescribeFullSubnet;
+};
+
+const createFailure = (
+  { read: { service }, tasks, isOverdue, describeFullSubnet }: RolloutEvidence,
+  code: FailureCode,
+  message: string,
+  hint = `see its tasks: skep service ps ${service.name}`,
+): Failure => {
+  const reasons = summarizeTaskErrors(service, tasks, isOverdue, describeFullSubnet);
+  const task = findFailedTask(service, tasks);
+  return new Failure(code, reasons.length > 0 ? `${message}: ${reasons.join('; ')}` : message, hint, {
+    ...(task && { task }),
+  });
+};
+
+/**
+ * Describes an update that Docker has paused or rolled back.
+ * @param reason Docker's message.
+ */
+export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): Failure => {
+  const { service } = evidence.read;
+  const { name } = service;
+  const state = getUpdateState(service);
+  const [code, summary, hint] =
+    state === 'rollback_completed'
+      ? (['ROLLED_BACK', `${name} was rolled back`, undefined] as const)
+      : state === 'paused'
+        ? ([
+            'UPDATE_PAUSED',
+            `the update of ${name} is paused`,
+            `roll it back: skep service rollback ${name}; or correct it; or try again: skep service update --force ${name}`,
+          ] as const)
+        : (['UPDATE_PAUSED', `the rollback of ${name} is paused`, 'update it again'] as const);
+  const isCausedByCompletion =
+    !findFailedTask(service, evidence.tasks) && evidence.tasks.some((task) => isComplete(service, task));
+  // Docker's message only names the id of the task, so it is left out if the tasks show the cause.
+  const hasCause = summarizeTaskErrors(service, evidence.tasks, evidence.isOverdue).length > 0;
+  return isCausedByCompletion
+    ? new Failure(
+        code,
+        `${summary}: a task ended with exit code 0, which Swarm counts as a failure during an update`,
+        `make it a job, or let its updates continue: skep service update --update-failure-action continue ${name}`,
+      )
+    : createFailure(evidence, code, hasCause ? summary : `${summary}: ${reason}`, hint);
+};
+
+/** @param reason why the wait ends. */
+export const createNotConvergedFailure = (evidence: RolloutEvidence, reason: string): Failure => {
+  const { service } = evidence.read;
+  const { done, desired, isReached } = getRolloutStatus(evidence.read);
+  const state = getUpdateState(service);
+  const verb = isJob(service) ? 'have completed' : 'run';
+  const unstable = isReached ? ' before they stayed up for the monitor time' : '';
+  return createFailure(
+    evidence,
+    'NOT_CONVERGED',
+    `${done} of ${desired} tasks of ${service.name} ${verb}, but ${reason}${unstable}${state ? ` (${state})` : ''}`,
+  );
+};
+
+export const createJobFailure = (evidence: RolloutEvidence): Failure => {
+  const { name } = evidence.read.service;
+  const { done, desired } = getRolloutStatus(evidence.read);
+  const completions = desired > 1 ? ` after ${done} of ${desired} completions` : '';
+  return createFailure(evidence, 'JOB_FAILED', `the job ${name} failed${completions}`);
+};
