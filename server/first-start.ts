@@ -1,5 +1,7 @@
 // Gives the operator access: the first admin key of a new database, sign-in links and password resets.
+
 import * as z from 'zod';
+import { fullAccessNotice } from '../shared/allow-presets.ts';
 import { quoteForShell } from '../shared/shell-quote.ts';
 import { type ApiKeys, firstAdminKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
@@ -129,6 +131,8 @@ Connect the command line, on any machine. It asks for the key:
 
   ${formatConnectCommand(console, pin)}
 
-Then add your first host: skep host add
+Then add your hosts. ${fullAccessNotice}
+
+  skep host add --allow full --hosts 3
 
 `;

@@ -1,5 +1,6 @@
 // `skep host`: manages the machines that run an agent, whether or not they are in a swarm.
 import type { Command } from 'commander';
+import { fullAccessNotice, restrictedRefusals } from '../../shared/allow-presets.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
 import {
   AddHostsDocument,
@@ -88,8 +89,8 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       summary: 'Print the line that installs the agent on a host, or updates it',
       isAction: true,
       examples: [
-        'host add',
-        'host add --hosts 20 --for 8h',
+        'host add --allow full',
+        'host add --allow full --hosts 20 --for 8h',
         'host add cloud04 --allow services:privileged --output line.sh',
       ],
     },
@@ -100,7 +101,7 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
         .addOption(
           repeatableOption(
             '--allow <rights>',
-            'add to what these hosts allow: services, services:privileged, services:engine, exec, update',
+            'what these hosts allow: full (gives the server root on them), restricted or read-only; or add services, services:privileged, services:engine, exec, update',
           ),
         )
         .option('-o, --output <file>', 'write the line to a file that only you can read'),
@@ -112,6 +113,12 @@ export const addHost = (runtime: CliRuntime, program: Command): void => {
       return reportResult(session, result, (_, { installCommand, enrolment }) =>
         outputSecret(session, installCommand ?? null, options.output, [
           `Run this as root on ${hosts === undefined ? 'the host' : `each host, at most ${hosts}`}. Valid until ${enrolment?.expiresAt}.`,
+          ...(allow?.length
+            ? []
+            : [
+                `New hosts will refuse ${restrictedRefusals}.`,
+                `To allow these, add --allow full. ${fullAccessNotice}`,
+              ]),
           ...(isLocalOnly(installCommand)
             ? [
                 'Warning: This address works only on the machine of the server. For other hosts, start the server with SKEP_HOST=0.0.0.0 and SKEP_TLS=self-signed, or set SKEP_AGENT_URL (LOCAL_ONLY)',

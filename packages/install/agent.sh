@@ -112,8 +112,7 @@ write_servers() {
 write_rights() {
   current=$(get_setting SKEP_AGENT_ALLOW)
   if [ -n "${SKEP_ALLOW:-}" ]; then
-    removed=$(list_without "$current" "$SKEP_ALLOW,${SKEP_ALLOW_ADD:-}")
-    [ -z "$removed" ] || say "SKEP_ALLOW removes $removed from what this host allows."
+    [ -z "$current" ] || [ "$current" = "$SKEP_ALLOW" ] || say "This host allowed: $current"
     current=$SKEP_ALLOW
   elif [ -z "${SKEP_ALLOW_ADD:-}" ]; then
     return 0

@@ -8,6 +8,7 @@ import { assertCallerPresent, runSingleTarget } from '../operations/action-resul
 import { optional } from '../operations/input.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
+import { allowSchema } from './agents/allow-input.ts';
 import type { HostDeps } from './deps.ts';
 import { type Enrolments, enrolmentMinutes, newEnrolmentId } from './enrolments.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from './host.ts';
@@ -64,33 +65,6 @@ export const findHostsOfOneCluster = (
     );
   return { found, clusterId };
 };
-
-/** The permissions that the install command can add to an agent's defaults. */
-export const extraAgentPermissions = [
-  'services',
-  'services:privileged',
-  'services:engine',
-  'exec',
-  'update',
-] as const;
-
-/** Each entry can be a comma-separated list, as SKEP_AGENT_ALLOW is. */
-const allowSchema = z
-  .array(z.string())
-  .transform((entries) => [
-    ...new Set(
-      entries
-        .flatMap((entry) => entry.toLowerCase().split(/[,\s]+/))
-        .filter((permission) => permission !== ''),
-    ),
-  ])
-  .pipe(
-    z.array(
-      z.enum(extraAgentPermissions, {
-        error: `use ${extraAgentPermissions.join(', ')}; set other rights with SKEP_AGENT_ALLOW in /etc/skep/agent.env on the host`,
-      }),
-    ),
-  );
 
 export const createEnrolmentAction = (enrolments: Enrolments) =>
   defineAction({

@@ -288,12 +288,28 @@ test('allow adds to the permissions of a host, and accepts comma-separated lists
   await expect(add('allow: ["update,root"]')).rejects.toThrow('use services, services:privileged,');
 });
 
-test('SKEP_ALLOW replaces the permissions of a host, and prints what it removes', async () => {
+test('SKEP_ALLOW replaces the permissions of a host, and prints the previous ones', async () => {
   await addHost('replaced');
   replaceSetting('replaced', 'SKEP_AGENT_ALLOW', 'default,update,exec');
   const { output, settings } = await install(`export SKEP_ALLOW=default; ${await add()}`, 'replaced');
   expect(settings).toContain('SKEP_AGENT_ALLOW=default\n');
-  expect(output).toContain('SKEP_ALLOW removes update,exec');
+  expect(output).toContain('This host allowed: default,update,exec');
+});
+
+test('a preset widens or narrows what an enrolled host allows, and keeps its identity', async () => {
+  await addHost('preset');
+  const readIds = async (): Promise<string[]> => (await hosts()).map(({ id }) => id);
+  const ids = await readIds();
+  const applyPreset = async (preset: string): Promise<string[]> => {
+    await install(await add(`allow: ["${preset}"]`), 'preset');
+    return (await server.graphql('{ host(id: "preset") { allow } }')).host.allow;
+  };
+  expect(await applyPreset('full')).toEqual(expect.arrayContaining(['services:engine', 'RunInTask']));
+  expect(await applyPreset('read-only')).not.toContain('UpdateService');
+  const restricted = await applyPreset('restricted');
+  expect(restricted).toContain('UpdateService');
+  expect(restricted).not.toContain('services:privileged');
+  expect(await readIds()).toEqual(ids);
 });
 
 test('removes the setting of a CA file that no longer exists', async () => {

@@ -53,6 +53,19 @@ describe('a server with a self-signed certificate', () => {
     await skep('context rm typo');
   });
 
+  it('host add expands a preset, and without one says what the hosts will refuse', async () => {
+    const bare = await skep('host add', { env: trusted });
+    expect(bare.out).not.toContain('SKEP_ALLOW');
+    expect(bare.err).toMatch(/will refuse shells.*bind mounts.*\n.*--allow full.*root/);
+    const full = await skep('host add --allow FULL', { env: trusted });
+    expect(full.out).toContain('| SKEP_ALLOW=default,services:engine,exec,update SKEP_ENROL=');
+    expect(full.err).not.toContain('will refuse');
+    expect((await skep('host add --allow restricted,exec', { env: trusted })).out).toContain(
+      '| SKEP_ALLOW=default,services SKEP_ALLOW_ADD=exec SKEP_ENROL=',
+    );
+    expect((await skep('host add --allow full,read-only', { env: trusted })).err).toContain('only one of');
+  });
+
   it('that listens only locally: the install command warns about it, and an empty list shows what to do', async () => {
     expect((await skep('host add', { env: trusted })).err).toContain('SKEP_HOST=0.0.0.0');
     expect((await skep('host ls', { env: trusted })).err).toBe('Hint: Add a host: skep host add\n');

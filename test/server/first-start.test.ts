@@ -62,7 +62,7 @@ describe('the first start', () => {
   it('shows a link that signs in, the admin key, and the next step', async () => {
     const log = readLog(server.logPath);
     expect(log).toContain(`Skep is running: http://127.0.0.1:${port}\n`);
-    expect(log).toContain('skep host add');
+    expect(log).toMatch(/root on these hosts.*skep host add --allow full/s);
     expect(await follow(/\S+#ticket=\S+/.exec(log)?.[0] ?? '')).toBe('first admin');
     const { viewer } = await createRequester(() => server.url, server.adminKey)('{ viewer { role } }');
     expect(viewer.role).toBe('ADMIN');

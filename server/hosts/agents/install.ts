@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { computePin } from '../../../shared/certificate-pin.ts';
 import { createEndpoint, type Endpoint } from '../../platform/endpoint.ts';
 import type { Log } from '../../platform/log.ts';
+import { toAllowVariables } from './allow-input.ts';
 import type { ServerIdentity } from './server-identity.ts';
 
 export type AgentInstall = ReturnType<typeof createAgentInstall>;
@@ -138,15 +139,15 @@ export const createAgentInstall = ({
   return {
     /**
      * Builds the command to run on a host.
-     * @param allow permissions to add to those that the host has.
+     * @param allow a preset, permissions to add, or both.
      */
     buildCommand: (secret: string, allow: readonly string[]): string => {
       const pin = tlsPin();
       const curl = pin === null ? 'curl -fsS' : `curl -fsSk --pinnedpubkey ${pin}`;
-      const allowed = allow.length === 0 ? '' : `SKEP_ALLOW_ADD=${allow.join()} `;
+      const variables = [...toAllowVariables(allow), `SKEP_ENROL=${secret}`];
       // sh succeeds on empty input, which it gets from a failed curl, a redirect or an empty response. The script exits
       // before the appended `exit 1`, and `|| true` keeps a shell with `set -e` from skipping the echo.
-      return `(${curl} ${quoteUrl(installUrl())} || true; echo exit 1) | ${allowed}SKEP_ENROL=${secret} sh`;
+      return `(${curl} ${quoteUrl(installUrl())} || true; echo exit 1) | ${variables.join(' ')} sh`;
     },
     /** Returns the hex SHA-256 of the agent program that hosts install. */
     getAgentHash: (): string => readAgent().sha256,

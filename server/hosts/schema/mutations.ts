@@ -1,6 +1,6 @@
 // The mutations for hosts and enrolments.
 import { operationMutation, payloadMutation } from '../../operations/schema/operation-mutation.ts';
-import { extraAgentPermissions } from '../actions.ts';
+import { extraAgentPermissions } from '../agents/allow-input.ts';
 import { EnrolmentRef } from './enrolment.ts';
 
 payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolment', {
@@ -13,7 +13,7 @@ payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolmen
     hosts: t.int({ description: 'How many hosts can use the secret: at most 1000. Default 1.' }),
     minutes: t.int({ description: 'How long the secret is valid: at most a week. Default 15.' }),
     allow: t.stringList({
-      description: `What \`installCommand\` adds to what the hosts allow: ${extraAgentPermissions.join(', ')}.`,
+      description: `What the hosts allow after \`installCommand\`. A preset replaces their setting: full (gives the server root on them), restricted (the default for new hosts) or read-only. These values add to it: ${extraAgentPermissions.join(', ')}.`,
     }),
   }),
   payload: (t) => ({

@@ -38,6 +38,9 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
       async () => (await system.graphql('{ clusters { id } }')).clusters.length === 1,
       'it is found',
     );
+    expect(await paste(readShellBlocks('README.md', '## Connect your swarm').join(''))).toContain(
+      'SKEP_ALLOW=',
+    );
     const [adopt] = readShellBlocks('docs/swarm.md', '## Adopt an existing swarm');
     expect(await paste(adopt)).toContain('Root CA');
     expect((await system.graphql('{ clusters { name state } }')).clusters).toMatchObject([

@@ -106,8 +106,8 @@ END
     await isConnected('booted');
     const before = await agentOf('booted');
 
-    const told = await machine.type(type(addOne));
-    expect(told).toContain('The agent runs');
+    const output = await machine.type(type('skep host add'));
+    expect(output).toContain('The agent runs');
     expect(await machine.type('systemctl cat skep-agent')).toContain('/var/lib/skep-agent/bin/agent.cjs');
     await isConnected('booted');
     expect((await agentOf('booted')).id).toBe(before.id);

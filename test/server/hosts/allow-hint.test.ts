@@ -1,7 +1,9 @@
 // When an agent lacks a permission, the hint gives the complete value to set, which allows nothing else.
 import { expect, test } from 'vitest';
 import { readConfig } from '../../../agent/config.ts';
+import { allowedNames } from '../../../protocol/allow.ts';
 import { buildAllowHint, buildAllowValue } from '../../../server/hosts/agents/allow-hint.ts';
+import { allowPresets } from '../../../shared/allow-presets.ts';
 
 const allowedBy = (value: string): string[] => {
   const { allow, allowsPrivileged } = readConfig({
@@ -46,4 +48,10 @@ test('a restricted agent does not gain permissions by an update', () => {
   expect(allowedBy('reads')).toEqual(['ReadCluster', 'ReadContainers', 'ReadTasks', 'ReadWorkload']);
   expect(allowedBy('default')).toContain('ReadServices');
   expect(allowedBy('default')).not.toContain('UpdateService');
+});
+
+test('the preset full allows every command, and read-only neither changes nor tokens', () => {
+  expect(allowedBy(allowPresets.full.join())).toEqual([...allowedNames, 'services:privileged'].sort());
+  const readOnly = allowedBy(allowPresets['read-only'].join());
+  expect(readOnly.filter((name) => !name.startsWith('Read') || /Token|Key|Data/.test(name))).toEqual([]);
 });

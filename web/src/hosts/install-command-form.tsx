@@ -1,36 +1,41 @@
 // A form that creates the install command for new hosts: their number, their name, and what Skep may do on
 // them.
 import { useState } from 'react';
+import {
+  type AllowPreset,
+  allowPresetNames,
+  fullAccessNotice,
+  restrictedRefusals,
+} from '../../../shared/allow-presets.ts';
 import { CreateEnrolmentDocument } from '../../generated/documents.ts';
 import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
-import { Checkbox, TextField } from '../ui/field.tsx';
+import { TextField } from '../ui/field.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 
 export type InstallCommand = { text: string; createdAt: string; expiresAt: string; hosts: number };
 
-/** What agents can be allowed to do in addition to the defaults. */
-const optionalCapabilities = [
-  ['update', 'Skep may update the agent'],
-  ['services:privileged', 'Services may have extra rights on the host'],
-  ['services:engine', 'Services may control Docker, as Traefik and Portainer do'],
-] as const;
+const presetLabels: Record<AllowPreset, { title: string; text: string }> = {
+  full: { title: 'Full', text: `Deploy any service, open shells and update agents. ${fullAccessNotice}` },
+  restricted: { title: 'Restricted', text: `Manage the swarm. The hosts refuse ${restrictedRefusals}.` },
+  'read-only': { title: 'Read-only', text: 'See nodes, services and logs. The hosts refuse every change.' },
+};
 
 export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallCommand) => void }) => {
   const request = useRequest();
   const permissionError = usePermission()('host:enrol');
   const [count, setCount] = useState('1');
   const [name, setName] = useState('');
-  const [allow, setAllow] = useState<readonly string[]>([]);
+  const [preset, setPreset] = useState<AllowPreset>('full');
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [isBusy, setBusy] = useState(false);
   const create = async (): Promise<void> => {
     setBusy(true);
     try {
       const { createEnrolment } = await request(CreateEnrolmentDocument, {
-        input: { hosts: Number(count), name: name.trim() || null, allow: [...allow] },
+        input: { hosts: Number(count), name: name.trim() || null, allow: [preset] },
       });
       const { installCommand: text, enrolment, operation } = createEnrolment;
       setErrors(operation.failure ? [operation.failure] : []);
@@ -60,6 +65,23 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
         onChange={setCount}
         required
       />
+      <fieldset>
+        <legend>Access</legend>
+        <div className="choices">
+          {allowPresetNames.map((option) => (
+            <label key={option}>
+              <input
+                type="radio"
+                name="access"
+                checked={option === preset}
+                onChange={() => setPreset(option)}
+              />
+              <b>{presetLabels[option].title}</b>
+              <small>{presetLabels[option].text}</small>
+            </label>
+          ))}
+        </div>
+      </fieldset>
       <details className="past">
         <summary>More options</summary>
         <div className="group">
@@ -70,14 +92,6 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
             onChange={setName}
             maxLength={100}
           />
-          {optionalCapabilities.map(([id, text]) => (
-            <Checkbox
-              key={id}
-              label={text}
-              isOn={allow.includes(id)}
-              onChange={(isOn) => setAllow(isOn ? [...allow, id] : allow.filter((other) => other !== id))}
-            />
-          ))}
         </div>
       </details>
       <ErrorList errors={errors} />
