@@ -1,7 +1,8 @@
 // The temporary constraints and replicas that Skep adds to a service while it moves tasks. Each is recorded in a
 // service label that is written and removed together with it, so the record cannot disagree with the spec, even
 // after a crash, a restored backup or Docker's own rollback. Service labels do not restart tasks.
-import { getAtPath, isObject, type Json } from './json.ts';
+import { isObject, type Json } from './json.ts';
+import type { ServiceSpec } from './service-spec.ts';
 
 /** EXCLUSION keeps tasks off a node, and PIN keeps them on it. */
 export type TemporaryConstraint = { kind: 'EXCLUSION' | 'PIN'; nodeId: string; operationId: string };
@@ -9,11 +10,7 @@ export type TemporaryConstraint = { kind: 'EXCLUSION' | 'PIN'; nodeId: string; o
 export type TemporaryReplica = { kind: 'REPLICA'; replicas: number; operationId: string };
 export type TemporaryChange = TemporaryConstraint | TemporaryReplica;
 
-type Labels = Readonly<Record<string, unknown>>;
-
 const labelPattern = /^skep\.temporary\.(?:(exclusion|pin)\.([a-z0-9]+)|replica\.(\d{1,9}))$/;
-const constraintsPath = 'TaskTemplate.Placement.Constraints';
-const replicasPath = 'Mode.Replicated.Replicas';
 
 export const isTemporaryLabel = (key: string): boolean => labelPattern.test(key);
 
@@ -41,35 +38,31 @@ export const listTemporaryChanges = (labels: unknown): TemporaryChange[] =>
       : [{ kind: kind === 'pin' ? 'PIN' : 'EXCLUSION', nodeId, operationId }];
   });
 
-const getLabels = (spec: Json): Labels => (isObject(spec.Labels) ? spec.Labels : {});
-
-const getConstraints = (spec: Json): unknown[] => {
-  const constraints = getAtPath(spec, constraintsPath);
-  return Array.isArray(constraints) ? constraints : [];
-};
+const getConstraints = (spec: ServiceSpec): readonly string[] =>
+  spec.TaskTemplate?.Placement?.Constraints ?? [];
 
 /** The engine omits an empty list. The Placement always stays: see spec-policy/placement.ts. */
-const withConstraints = (spec: Json, constraints: readonly unknown[]): Json => {
-  const { Constraints: _, ...placement } = Object(getAtPath(spec, 'TaskTemplate.Placement') ?? {});
+const withConstraints = (spec: ServiceSpec, constraints: readonly string[]): ServiceSpec => {
+  const { Constraints: _, ...placement } = spec.TaskTemplate?.Placement ?? {};
   const Placement = constraints.length > 0 ? { ...placement, Constraints: constraints } : placement;
-  return { ...spec, TaskTemplate: { ...Object(spec.TaskTemplate), Placement } };
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
 };
 
-const withReplicas = (spec: Json, Replicas: number): Json => ({
+const withReplicas = (spec: ServiceSpec, Replicas: number): ServiceSpec => ({
   ...spec,
-  Mode: { Replicated: { ...Object(getAtPath(spec, 'Mode.Replicated')), Replicas } },
+  Mode: { Replicated: { ...spec.Mode?.Replicated, Replicas } },
 });
 
 /** False if a user has removed the constraint or scaled the service, so that only the label is left. */
-export const isInEffect = (spec: Json, change: TemporaryChange): boolean =>
+export const isInEffect = (spec: ServiceSpec, change: TemporaryChange): boolean =>
   change.kind === 'REPLICA'
-    ? getAtPath(spec, replicasPath) === change.replicas + 1
+    ? spec.Mode?.Replicated?.Replicas === change.replicas + 1
     : getConstraints(spec).includes(toConstraint(change));
 
-export const addTemporaryChange = (spec: Json, change: TemporaryChange): Json => {
+export const addTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): ServiceSpec => {
   const labelled = {
     ...spec,
-    Labels: { ...getLabels(spec), [toTemporaryLabel(change)]: change.operationId },
+    Labels: { ...spec.Labels, [toTemporaryLabel(change)]: change.operationId },
   };
   if (isInEffect(spec, change)) return labelled;
   return change.kind === 'REPLICA'
@@ -78,8 +71,8 @@ export const addTemporaryChange = (spec: Json, change: TemporaryChange): Json =>
 };
 
 /** A replica count that a user has changed meanwhile stays. */
-export const removeTemporaryChange = (spec: Json, change: TemporaryChange): Json => {
-  const { [toTemporaryLabel(change)]: _, ...Labels } = getLabels(spec);
+export const removeTemporaryChange = (spec: ServiceSpec, change: TemporaryChange): ServiceSpec => {
+  const { [toTemporaryLabel(change)]: _, ...Labels } = spec.Labels ?? {};
   const unlabelled = { ...spec, Labels };
   if (!isInEffect(spec, change)) return unlabelled;
   if (change.kind === 'REPLICA') return withReplicas(unlabelled, change.replicas);
@@ -91,17 +84,17 @@ export const removeTemporaryChange = (spec: Json, change: TemporaryChange): Json
 };
 
 /** Returns the spec as its user wrote it, for comparisons, versions and exports. */
-export const stripTemporaryChanges = (spec: Json): Json =>
+export const stripTemporaryChanges = (spec: ServiceSpec): ServiceSpec =>
   listTemporaryChanges(spec.Labels).reduce(removeTemporaryChange, spec);
 
 /**
  * Returns `next` with the temporary changes of `current` and no others. A new replica count ends a temporary
  * replica. Read `current` while holding the service's lock, which Skep also holds to add and remove them.
  */
-export const carryOverTemporaryChanges = (current: Json, next: Json): Json => {
+export const carryOverTemporaryChanges = (current: Json, next: Json): ServiceSpec => {
   const stripped = stripTemporaryChanges(next);
   return listTemporaryChanges(current.Labels)
     .filter((change) => isInEffect(current, change))
-    .filter((change) => change.kind !== 'REPLICA' || getAtPath(stripped, replicasPath) === change.replicas)
+    .filter((change) => change.kind !== 'REPLICA' || stripped.Mode?.Replicated?.Replicas === change.replicas)
     .reduce(addTemporaryChange, stripped);
 };

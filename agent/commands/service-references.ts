@@ -1,6 +1,7 @@
 // Resolves the networks, secrets and configs that a service spec refers to, before anything is written.
 
-import { getAtPath, isObject, type Json } from '../../shared/json.ts';
+import { isObject, type Json } from '../../shared/json.ts';
+import type { ContainerSpec, ServiceSpec } from '../../shared/service-spec.ts';
 import { listSpecNetworks } from '../../shared/spec-policy/classify.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import { CommandFailure } from './failure.ts';
@@ -18,7 +19,7 @@ const predefinedNetworks: ReadonlySet<string> = new Set(['host', 'bridge', 'none
  *
  * @throws CommandFailure INVALID_ARGUMENT if a referenced object does not exist.
  */
-export async function resolveReferences(engine: Engine, spec: Json): Promise<Json> {
+export async function resolveReferences(engine: Engine, spec: ServiceSpec): Promise<Json> {
   const resolveFile = async (kind: 'Secret' | 'Config', entry: unknown): Promise<unknown> => {
     // A config that the engine itself uses has no file.
     if (!isObject(entry) || (!isObject(entry.File) && entry.ConfigID !== undefined)) return entry;
@@ -35,28 +36,26 @@ export async function resolveReferences(engine: Engine, spec: Json): Promise<Jso
     };
     return { ...entry, [`${kind}ID`]: found.id, [`${kind}Name`]: found.name, File };
   };
-  const resolveNetwork = async (entry: unknown): Promise<unknown> => {
-    const ref = String(getAtPath(entry, 'Target'));
+  const resolveNetwork = async (entry: Json): Promise<unknown> => {
+    const ref = String(entry.Target);
     // An engine either has these networks built in or has none of that name, and it resolves the swarm's
     // network by this name.
     if (predefinedNetworks.has(ref)) return entry;
     const found = await findNetwork(engine, ref);
     if (found === null) throw missing('Network', ref);
-    return { ...Object(entry), Target: found.Scope === 'swarm' ? found.Id : ref };
+    return { ...entry, Target: found.Scope === 'swarm' ? found.Id : ref };
   };
   const task = spec.TaskTemplate;
-  if (!isObject(task)) return spec;
+  if (!task) return spec;
   const { ContainerSpec: container, Networks: networks } = task;
-  const resolveList = async (
-    list: unknown,
-    resolve: (entry: unknown) => Promise<unknown>,
-  ): Promise<unknown> => (Array.isArray(list) ? await Promise.all(list.map(resolve)) : list);
+  const resolveList = async (list: unknown, resolve: (entry: Json) => Promise<unknown>): Promise<unknown> =>
+    Array.isArray(list) ? await Promise.all(list.map(resolve)) : list;
   const [Secrets, Configs, Networks] = await Promise.all([
-    resolveList(getAtPath(container, 'Secrets'), (entry) => resolveFile('Secret', entry)),
-    resolveList(getAtPath(container, 'Configs'), (entry) => resolveFile('Config', entry)),
+    resolveList(container?.Secrets, (entry) => resolveFile('Secret', entry)),
+    resolveList(container?.Configs, (entry) => resolveFile('Config', entry)),
     resolveList(networks, resolveNetwork),
   ]);
-  const Privileges = resolveCredentialSpec(getAtPath(container, 'Privileges'), Configs);
+  const Privileges = resolveCredentialSpec(container?.Privileges, Configs);
   return {
     ...spec,
     TaskTemplate: {
@@ -70,11 +69,11 @@ export async function resolveReferences(engine: Engine, spec: Json): Promise<Jso
 }
 
 /** A credential spec refers to its config only by id. */
-function resolveCredentialSpec(privileges: unknown, configs: unknown): unknown {
-  const name = getAtPath(privileges, 'CredentialSpec.Config');
+function resolveCredentialSpec(privileges: ContainerSpec['Privileges'], configs: unknown): unknown {
+  const name = privileges?.CredentialSpec?.Config;
   const config = (Array.isArray(configs) ? configs : []).find(({ ConfigName }) => ConfigName === name);
   if (typeof name !== 'string' || config === undefined) return privileges;
-  return { ...Object(privileges), CredentialSpec: { Config: config.ConfigID } };
+  return { ...privileges, CredentialSpec: { Config: config.ConfigID } };
 }
 
 function present(values: Json): Json {
@@ -119,10 +118,12 @@ export async function findMissingForRollback(
   return missingNames.flat();
 }
 
-function listReferences(spec: object): { kind: 'Network' | 'Secret' | 'Config'; id: string; name: string }[] {
-  const container = getObject(getObject(spec, 'TaskTemplate'), 'ContainerSpec');
+function listReferences(
+  spec: ServiceSpec,
+): { kind: 'Network' | 'Secret' | 'Config'; id: string; name: string }[] {
+  const container = spec.TaskTemplate?.ContainerSpec;
   const listFiles = (kind: 'Secret' | 'Config') =>
-    (Array.isArray(container[`${kind}s`]) ? (container[`${kind}s`] as Json[]) : []).map((file) => ({
+    (container?.[`${kind}s`] ?? []).map((file) => ({
       kind,
       id: String(file[`${kind}ID`]),
       name: String(file[`${kind}Name`]),
@@ -132,11 +133,6 @@ function listReferences(spec: object): { kind: 'Network' | 'Secret' | 'Config'; 
     ...listFiles('Secret'),
     ...listFiles('Config'),
   ];
-}
-
-function getObject(source: object, key: string): Json {
-  const value = (source as Json)[key];
-  return typeof value === 'object' && value !== null ? (value as Json) : {};
 }
 
 function missing(kind: string, ref: string): CommandFailure {

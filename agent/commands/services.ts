@@ -4,7 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ServiceAnnotations, ServiceWriteResult } from '../../protocol/results/services.ts';
 import type { ResultOf } from '../../protocol/results.ts';
-import { getAtPath, type Json } from '../../shared/json.ts';
+import type { Json } from '../../shared/json.ts';
+import type { ServiceSpec } from '../../shared/service-spec.ts';
 import { applySpecChange } from '../../shared/spec-policy/apply-change.ts';
 import { applyEnvChanges, applySpecDifference } from '../../shared/spec-policy/apply-difference.ts';
 import { changesHostAccess, listSpecNetworks } from '../../shared/spec-policy/classify.ts';
@@ -65,7 +66,7 @@ export async function readServices(
 }
 
 /** The environment is sent separately from the spec, because it is secret. */
-function withEnv(spec: Json, env: readonly string[] | null | undefined): Json {
+function withEnv(spec: ServiceSpec, env: readonly string[] | null | undefined): Json {
   return env == null ? spec : applySpecChange(spec, { TaskTemplate: { ContainerSpec: { Env: env } } });
 }
 
@@ -131,7 +132,7 @@ export async function updateService(
   const before = body.before && normalizeService(body.before);
   return await writeWithRetry(engine, body.service, async (service, attempts) => {
     const version = service.Version.Index;
-    const ForceUpdate = Number(getAtPath(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0) + 1;
+    const ForceUpdate = getForceUpdate(service.Spec) + 1;
     const restart = body.forceUpdate ? { TaskTemplate: { ForceUpdate } } : {};
     const changed = before
       ? applySpecDifference(service.Spec, before, change)
@@ -155,7 +156,7 @@ export async function replaceService(
 ): Promise<ServiceWriteResult> {
   const desired = await resolveReferences(engine, withEnv(normalizeService(body.spec), body.env));
   const write = async (service: EngineService, attempts: number): Promise<ServiceWriteResult> => {
-    const ForceUpdate = Number(getAtPath(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0);
+    const ForceUpdate = getForceUpdate(service.Spec);
     const spec = withPlacement(applySpecChange(desired, { TaskTemplate: { ForceUpdate } }));
     return await checkAndWrite(engine, rules, { service, spec, attempts }, body);
   };
@@ -169,24 +170,29 @@ export async function replaceService(
 async function checkAndWrite(
   engine: Engine,
   rules: ServiceRules,
-  { service, spec, attempts }: { service: EngineService; spec: Json; attempts: number },
+  { service, spec, attempts }: { service: EngineService; spec: ServiceSpec; attempts: number },
   body: CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'>,
 ): Promise<ServiceWriteResult> {
   if (changesHostAccess(service.Spec, spec))
     rules.check(spec, await findHostNetworks(engine, [spec]), body, service.Spec);
+  const previous: ServiceSpec = service.PreviousSpec ?? {};
   const usesPreviousAuth =
     body.kind === 'ReplaceService' &&
     body.previousAuthImage != null &&
-    body.previousAuthImage === getAtPath(service.PreviousSpec, 'TaskTemplate.ContainerSpec.Image');
+    body.previousAuthImage === previous.TaskTemplate?.ContainerSpec?.Image;
   const warnings = await writeSpec(engine, service, spec, body.registryAuth, usesPreviousAuth);
   return { changed: true, version: service.Version.Index, attempts, warnings };
+}
+
+function getForceUpdate(spec: ServiceSpec): number {
+  return spec.TaskTemplate?.ForceUpdate ?? 0;
 }
 
 /** Writes a checked spec over the version that was read. @returns the engine's warnings */
 async function writeSpec(
   engine: Engine,
   { ID, Spec, Version }: EngineService,
-  spec: Json,
+  spec: ServiceSpec,
   registryAuth: string | null | undefined,
   usesPreviousAuth: boolean,
 ): Promise<string[]> {

@@ -1,7 +1,7 @@
 // `skep service create` and `skep service update`, with the flags of the Docker CLI.
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import { getAtPath, isObject, type Json } from '../../shared/json.ts';
+import type { InspectedService, ServiceSpec } from '../../shared/service-spec.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import {
@@ -13,7 +13,6 @@ import {
 import { readRegistryCredentials } from '../registry-auth.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
-import { containerSpecPath } from '../service/draft.ts';
 import { toEnvironmentInput } from '../service/environment.ts';
 import { withNetworkIds } from '../service/network-ids.ts';
 import { addServiceFlags, toFlagValues } from '../service/options.ts';
@@ -117,10 +116,10 @@ const addCreate = (runtime: CliRuntime, service: Command): void => {
  * Fetches the service's current spec from Docker.
  * @throws CliError if the service does not exist
  */
-const fetchSpec = async (session: Session, cluster: string, name: string): Promise<Json> => {
+const fetchSpec = async (session: Session, cluster: string, name: string): Promise<ServiceSpec> => {
   const { service } = await session.request(ServiceInDockerDocument, { cluster, id: name });
-  const spec = getAtPath(service?.docker, 'Spec');
-  if (!isObject(spec)) throw notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
+  const spec = (service?.docker as InspectedService | undefined)?.Spec;
+  if (!spec) throw notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
   return spec;
 };
 
@@ -170,7 +169,7 @@ const addUpdate = (runtime: CliRuntime, service: Command): void => {
         ...getNoOpRemovalWarnings(currentSpec, resolvedFlags),
       ];
       for (const text of warnings) createWarn(session)(text);
-      const effectiveImage = image ?? String(getAtPath(currentSpec, `${containerSpecPath}.Image`) ?? '');
+      const effectiveImage = image ?? currentSpec.TaskTemplate?.ContainerSpec?.Image ?? '';
       const input = {
         ...common,
         ...change,

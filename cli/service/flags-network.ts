@@ -1,6 +1,4 @@
-// The flags for a service's networks, ports and labels.
-
-import { getAtPath } from '../../shared/json.ts';
+import type { ServiceSpec } from '../../shared/service-spec.ts';
 import { type SpecDraft, setAtPath } from './draft.ts';
 import { createListFlags, createMapFlags, type Flag, singleValueFlag } from './flag.ts';
 import {
@@ -44,10 +42,9 @@ const portFlags = createListFlags<PortConfig>({
 });
 
 /** Services created before API 1.25 have their networks outside the task template. */
-const moveNetworksToTaskTemplate = (draft: SpecDraft): void => {
+const moveNetworksToTaskTemplate = (draft: ServiceSpec): void => {
   if (!Array.isArray(draft.Networks)) return;
-  if (getAtPath(draft, 'TaskTemplate.Networks') === undefined)
-    setAtPath(draft, 'TaskTemplate.Networks', draft.Networks);
+  if (draft.TaskTemplate?.Networks === undefined) setAtPath(draft, 'TaskTemplate.Networks', draft.Networks);
   setAtPath(draft, 'Networks', undefined);
 };
 

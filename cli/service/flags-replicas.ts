@@ -1,6 +1,6 @@
 // The flags for the number and placement of a service's tasks.
 
-import { getAtPath, isObject } from '../../shared/json.ts';
+import type { ServiceSpec } from '../../shared/service-spec.ts';
 import { type SpecDraft, setAtPath } from './draft.ts';
 import { createListFlags, type Flag, type FlagValues, singleValueFlag } from './flag.ts';
 import { oneOf, parseUnsignedInteger } from './units.ts';
@@ -26,13 +26,12 @@ const setMode = (draft: SpecDraft, text: string, flagValues: FlagValues): void =
   setAtPath(draft, 'Mode', { [mode]: {} });
 };
 
-const setReplicas = (draft: SpecDraft, count: number): void => {
-  if (isObject(getAtPath(draft, 'Mode.ReplicatedJob'))) {
+const setReplicas = (draft: ServiceSpec, count: number): void => {
+  if (draft.Mode?.ReplicatedJob) {
     setAtPath(draft, 'Mode.ReplicatedJob.TotalCompletions', count);
-    if (getAtPath(draft, 'Mode.ReplicatedJob.MaxConcurrent') === undefined)
+    if (draft.Mode?.ReplicatedJob?.MaxConcurrent === undefined)
       setAtPath(draft, 'Mode.ReplicatedJob.MaxConcurrent', count);
-  } else if (isObject(getAtPath(draft, 'Mode.Replicated')))
-    setAtPath(draft, 'Mode.Replicated.Replicas', count);
+  } else if (draft.Mode?.Replicated) setAtPath(draft, 'Mode.Replicated.Replicas', count);
   else throw new Error('applies to a replicated service only');
 };
 
@@ -54,9 +53,8 @@ export const replicaFlags: readonly Flag[] = [
     name: 'max-concurrent',
     value: '<count>',
     help: 'number of tasks of a job that run at the same time; default: --replicas',
-    change: (draft, texts) => {
-      if (!isObject(getAtPath(draft, 'Mode.ReplicatedJob')))
-        throw new Error('applies to a replicated job only');
+    change: (draft: ServiceSpec, texts) => {
+      if (!draft.Mode?.ReplicatedJob) throw new Error('applies to a replicated job only');
       setAtPath(draft, 'Mode.ReplicatedJob.MaxConcurrent', parseUnsignedInteger(texts.at(-1) ?? ''));
     },
   },

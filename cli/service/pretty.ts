@@ -1,14 +1,19 @@
 // Formats a service like `docker service inspect --pretty`.
 
 import { formatBytes } from '../../shared/format-bytes.ts';
-import { getAtPath, isObject, type Json } from '../../shared/json.ts';
+import type {
+  FileReference,
+  InspectedService,
+  ModeSpec,
+  ResourceAmounts,
+  UpdateConfig,
+} from '../../shared/service-spec.ts';
 import { formatDuration } from '../../stack-file/string-formats.ts';
 import { formatGoValue } from '../go-format.ts';
 import { formatTimeAgo } from '../print.ts';
 
 type Line = string | false | undefined | null;
 
-const toList = (value: unknown): Json[] => (Array.isArray(value) ? value : []);
 const hasContent = (value: unknown): boolean =>
   Boolean(value) && (typeof value !== 'object' || Object.keys(value as object).length > 0);
 
@@ -25,8 +30,8 @@ const formatPairs = (map: unknown, separator: string): Line[] =>
     .sort()
     .map(([key, value]) => ` ${key}${value ? `${separator}${value}` : ''}`);
 
-const formatPolicy = (title: string, order: string, config: unknown): Line[] =>
-  isObject(config)
+const formatPolicy = (title: string, order: string, config?: UpdateConfig | null): Line[] =>
+  config
     ? [
         `${title}:`,
         ` Parallelism:   ${config.Parallelism ?? 0}`,
@@ -38,109 +43,110 @@ const formatPolicy = (title: string, order: string, config: unknown): Line[] =>
       ]
     : [];
 
-const formatMode = (config: unknown): Line[] => {
-  const [name = '', settings] = Object.entries(Object(config))[0] ?? [];
+const formatMode = (mode?: ModeSpec | null): Line[] => {
+  const [name = ''] = Object.keys(mode ?? {});
   return [
     `Service Mode:   ${name.replace('Job', ' Job')}`,
-    row(' Replicas', getAtPath(settings, 'Replicas')),
-    row(' Max Concurrent', getAtPath(settings, 'MaxConcurrent')),
-    row(' Total Completions', getAtPath(settings, 'TotalCompletions')),
+    row(' Replicas', mode?.Replicated?.Replicas),
+    row(' Max Concurrent', mode?.ReplicatedJob?.MaxConcurrent),
+    row(' Total Completions', mode?.ReplicatedJob?.TotalCompletions),
   ];
 };
 
-const formatResources = (title: string, config: unknown): Line[] =>
+const formatResources = (title: string, config?: ResourceAmounts | null): Line[] =>
   section(` ${title}`, [
-    row('  CPU', getAtPath(config, 'NanoCPUs'), (cpus: number) => String(cpus / 1e9)),
-    row('  Memory', getAtPath(config, 'MemoryBytes'), (bytes: number) => formatBytes(bytes).replace(' ', '')),
-    row('  PIDs', getAtPath(config, 'Pids')),
+    row('  CPU', config?.NanoCPUs, (cpus: number) => String(cpus / 1e9)),
+    row('  Memory', config?.MemoryBytes, (bytes: number) => formatBytes(bytes).replace(' ', '')),
+    row('  PIDs', config?.Pids),
   ]);
 
-const formatFiles = (title: string, kind: string, list: unknown): Line[] =>
+const formatFiles = (
+  title: string,
+  kind: 'Secret' | 'Config',
+  list?: readonly FileReference[] | null,
+): Line[] =>
   section(
     title,
-    toList(list).flatMap((file) => [
-      ` Target:        ${getAtPath(file, 'File.Name') ?? ''}`,
+    (list ?? []).flatMap((file) => [
+      ` Target:        ${file.File?.Name ?? ''}`,
       `  Source:       ${file[`${kind}Name`]}`,
     ]),
   );
 
 /** @param service the object from Docker's API, with network ids replaced by names */
-export const formatPrettyService = (service: Json): string => {
-  const getField = (path: string): unknown => getAtPath(service, path);
-  const getTaskField = (path: string): unknown => getField(`Spec.TaskTemplate.${path}`);
-  const getContainerField = (path: string): unknown => getTaskField(`ContainerSpec.${path}`);
-  const joinWords = (value: unknown): string => toList(value).join(' ');
-  const status = getField('UpdateStatus');
+export const formatPrettyService = (service: InspectedService): string => {
+  const task = service.Spec?.TaskTemplate;
+  const container = task?.ContainerSpec;
+  const joinWords = (words: string[]): string => words.join(' ');
+  const status = service.UpdateStatus;
   const lines: Line[] = [
     '',
-    row('ID', getField('ID')),
-    row('Name', getField('Spec.Name')),
-    ...section('Labels', formatPairs(getField('Spec.Labels'), '=')),
-    ...formatMode(getField('Spec.Mode')),
+    row('ID', service.ID),
+    row('Name', service.Spec?.Name),
+    ...section('Labels', formatPairs(service.Spec?.Labels, '=')),
+    ...formatMode(service.Spec?.Mode),
     ...section('UpdateStatus', [
-      row(' State', getAtPath(status, 'State')),
-      row(' Started', getAtPath(status, 'StartedAt'), formatTimeAgo),
-      row(' Completed', getAtPath(status, 'CompletedAt'), formatTimeAgo),
-      row(' Message', getAtPath(status, 'Message')),
+      row(' State', status?.State),
+      row(' Started', status?.StartedAt, formatTimeAgo),
+      row(' Completed', status?.CompletedAt, formatTimeAgo),
+      row(' Message', status?.Message),
     ]),
     'Placement:',
-    row(' Constraints', getTaskField('Placement.Constraints')),
+    row(' Constraints', task?.Placement?.Constraints),
     row(
       ' Preferences',
-      toList(getTaskField('Placement.Preferences')).map((preference) =>
-        getAtPath(preference, 'Spread.SpreadDescriptor'),
-      ),
+      (task?.Placement?.Preferences ?? []).map((preference) => preference.Spread?.SpreadDescriptor),
     ),
-    row(' Max Replicas Per Node', getTaskField('Placement.MaxReplicas')),
-    ...formatPolicy('UpdateConfig', 'Update', getField('Spec.UpdateConfig')),
-    ...formatPolicy('RollbackConfig', 'Rollback', getField('Spec.RollbackConfig')),
+    row(' Max Replicas Per Node', task?.Placement?.MaxReplicas),
+    ...formatPolicy('UpdateConfig', 'Update', service.Spec?.UpdateConfig),
+    ...formatPolicy('RollbackConfig', 'Rollback', service.Spec?.RollbackConfig),
     'ContainerSpec:',
-    row(' Image', getContainerField('Image')),
-    row(' Args', getContainerField('Args'), joinWords),
-    row(' Env', getContainerField('Env'), joinWords),
-    row(' Dir', getContainerField('Dir')),
-    getContainerField('Init') !== undefined && ` Init:          ${getContainerField('Init')}`,
-    row(' User', getContainerField('User')),
+    row(' Image', container?.Image),
+    row(' Args', container?.Args, joinWords),
+    row(' Env', container?.Env, joinWords),
+    row(' Dir', container?.Dir),
+    container?.Init !== undefined && ` Init:          ${container?.Init}`,
+    row(' User', container?.User),
     ...section('Capabilities', [
-      row(' Add', getContainerField('CapabilityAdd'), (list: string[]) => list.join(', ')),
-      row(' Drop', getContainerField('CapabilityDrop'), (list: string[]) => list.join(', ')),
+      row(' Add', container?.CapabilityAdd, (list: string[]) => list.join(', ')),
+      row(' Drop', container?.CapabilityDrop, (list: string[]) => list.join(', ')),
     ]),
-    ...section('SysCtls', formatPairs(getContainerField('Sysctls'), ': ')),
+    ...section('SysCtls', formatPairs(container?.Sysctls, ': ')),
     ...section(
       'Ulimits',
-      toList(getContainerField('Ulimits')).map(({ Name, Soft = 0, Hard = 0 }) => ` ${Name}: ${Soft}:${Hard}`),
+      (container?.Ulimits ?? []).map(({ Name, Soft = 0, Hard = 0 }) => ` ${Name}: ${Soft}:${Hard}`),
     ),
     ...section(
       'Mounts',
-      toList(getContainerField('Mounts')).flatMap(({ Target, Source, ReadOnly, Type }) => [
+      (container?.Mounts ?? []).flatMap(({ Target, Source, ReadOnly, Type }) => [
         ` Target:        ${Target}`,
         `  Source:       ${Source ?? ''}`,
         `  ReadOnly:     ${ReadOnly ?? false}`,
         `  Type:         ${Type}`,
       ]),
     ),
-    ...formatFiles('Configs', 'Config', getContainerField('Configs')),
-    ...formatFiles('Secrets', 'Secret', getContainerField('Secrets')),
+    ...formatFiles('Configs', 'Config', container?.Configs),
+    ...formatFiles('Secrets', 'Secret', container?.Secrets),
     ...section('Log Driver', [
-      row(' Name', getTaskField('LogDriver.Name')),
+      row(' Name', task?.LogDriver?.Name),
       ...section(
         ' LogOpts',
-        formatPairs(getTaskField('LogDriver.Options'), ': ').map((line) => ` ${line}`),
+        formatPairs(task?.LogDriver?.Options, ': ').map((line) => ` ${line}`),
       ),
     ]),
     ...section('Resources', [
-      ...formatResources('Reservations', getTaskField('Resources.Reservations')),
-      ...formatResources('Limits', getTaskField('Resources.Limits')),
+      ...formatResources('Reservations', task?.Resources?.Reservations),
+      ...formatResources('Limits', task?.Resources?.Limits),
     ]),
     row(
       'Networks',
-      toList(getTaskField('Networks')).map(({ Target }) => Target),
+      (task?.Networks ?? []).map(({ Target }) => Target),
       joinWords,
     ),
-    row('Endpoint Mode', getField('Endpoint.Spec.Mode') ?? getField('Spec.EndpointSpec.Mode')),
+    row('Endpoint Mode', service.Endpoint?.Spec?.Mode ?? service.Spec?.EndpointSpec?.Mode),
     ...section(
       'Ports',
-      toList(getField('Endpoint.Ports') ?? getField('Spec.EndpointSpec.Ports')).flatMap((port) => [
+      (service.Endpoint?.Ports ?? service.Spec?.EndpointSpec?.Ports ?? []).flatMap((port) => [
         ` PublishedPort = ${port.PublishedPort ?? 0}`,
         `  Protocol = ${port.Protocol}`,
         `  TargetPort = ${port.TargetPort}`,
@@ -148,13 +154,13 @@ export const formatPrettyService = (service: Json): string => {
       ]),
     ),
     ...section(' Healthcheck', [
-      row('  Interval', getContainerField('Healthcheck.Interval'), formatDuration),
-      row('  Retries', getContainerField('Healthcheck.Retries')),
-      row('  StartPeriod', getContainerField('Healthcheck.StartPeriod'), formatDuration),
-      row('  Timeout', getContainerField('Healthcheck.Timeout'), formatDuration),
+      row('  Interval', container?.Healthcheck?.Interval, formatDuration),
+      row('  Retries', container?.Healthcheck?.Retries),
+      row('  StartPeriod', container?.Healthcheck?.StartPeriod, formatDuration),
+      row('  Timeout', container?.Healthcheck?.Timeout, formatDuration),
       ...section(
         '  Tests',
-        toList(getContainerField('Healthcheck.Test')).map((text) => `   Test = ${text}`),
+        (container?.Healthcheck?.Test ?? []).map((text) => `   Test = ${text}`),
       ),
     ]),
   ];

@@ -1,32 +1,31 @@
 // Fills in the swarm's defaults for unset fields of a service, as `docker service inspect` does.
 
-import { getAtPath, type Json } from '../../shared/json.ts';
+import type { Json } from '../../shared/json.ts';
 import {
   defaultRestartPolicy,
   defaultStopGracePeriodNs,
   defaultUpdateConfig,
 } from '../../shared/service-defaults.ts';
+import type { InspectedService } from '../../shared/service-spec.ts';
 
 /** For display only: if the result were sent back, the defaults would become explicit settings. */
-export const withDockerDefaults = (service: Json): Json => {
-  const getObject = (path: string): object | undefined => Object(getAtPath(service, path) ?? undefined);
-  const container = getAtPath(service, 'Spec.TaskTemplate.ContainerSpec');
+export const withDockerDefaults = (service: InspectedService): Json => {
   if (!service.Spec) return service;
-  const resolveConfig = (path: string, defaults: object, fieldDefaults: object): object =>
-    getAtPath(service, path) == null ? defaults : { ...fieldDefaults, ...getObject(path) };
+  const { TaskTemplate: task, UpdateConfig: update, RollbackConfig: rollback } = service.Spec;
+  const container = task?.ContainerSpec;
   const { Delay } = defaultRestartPolicy;
   const { Monitor } = defaultUpdateConfig;
   return {
     ...service,
     Spec: {
-      ...getObject('Spec'),
+      ...service.Spec,
       TaskTemplate: {
-        ...getObject('Spec.TaskTemplate'),
+        ...task,
         ...(container ? { ContainerSpec: { StopGracePeriod: defaultStopGracePeriodNs, ...container } } : {}),
-        RestartPolicy: resolveConfig('Spec.TaskTemplate.RestartPolicy', defaultRestartPolicy, { Delay }),
+        RestartPolicy: task?.RestartPolicy ? { Delay, ...task?.RestartPolicy } : defaultRestartPolicy,
       },
-      UpdateConfig: resolveConfig('Spec.UpdateConfig', defaultUpdateConfig, { Monitor }),
-      RollbackConfig: resolveConfig('Spec.RollbackConfig', defaultUpdateConfig, { Monitor }),
+      UpdateConfig: update ? { Monitor, ...update } : defaultUpdateConfig,
+      RollbackConfig: rollback ? { Monitor, ...rollback } : defaultUpdateConfig,
     },
   };
 };

@@ -1,6 +1,5 @@
 // Finds the files in which running tasks still have the values of secrets and configs.
 import { posix } from 'node:path';
-import { getListAt, getObjectAt } from '../../../shared/json.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import type { LastKnownDeps } from '../stacks/export/last-known.ts';
 import { parseDeployedService } from '../stacks/stack-state.ts';
@@ -31,8 +30,8 @@ export const listMountedFiles = async (
   return referenceKinds.flatMap(({ kind, list, nameField, folder }) => {
     const files = new Map<string, MountedFile>();
     for (const { name: service, spec } of deployed)
-      for (const reference of getListAt(spec, `TaskTemplate.ContainerSpec.${list}`)) {
-        const [name, target] = [String(reference[nameField]), getObjectAt(reference, 'File').Name];
+      for (const reference of spec.TaskTemplate?.ContainerSpec?.[list] ?? []) {
+        const [name, target] = [String(reference[nameField]), reference.File?.Name];
         if (typeof target === 'string' && !files.has(name))
           files.set(name, { name, service, path: posix.resolve(folder, target) });
       }

@@ -1,29 +1,30 @@
 // The networks, secrets and configs that a service spec references.
-import { getAtPath, getListAt, type Json } from '../../../shared/json.ts';
+import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { isPredefinedNetwork } from '../../../stack-file/conversion.ts';
 
 export type ReferenceKind = 'NETWORK' | 'SECRET' | 'CONFIG';
 
 /** The ids that a spec stored by the engine references. Labels and other text do not count. */
-export const getReferencedIds = (spec: Json): string[] =>
+export const getReferencedIds = (spec: ServiceSpec): string[] =>
   [
     // Services created before API 1.25 have their networks outside the task template.
-    ...[...getListAt(spec, 'TaskTemplate.Networks'), ...getListAt(spec, 'Networks')].map(
-      ({ Target }) => Target,
-    ),
-    ...getListAt(spec, 'TaskTemplate.ContainerSpec.Secrets').map(({ SecretID }) => SecretID),
-    ...getListAt(spec, 'TaskTemplate.ContainerSpec.Configs').map(({ ConfigID }) => ConfigID),
+    ...[...(spec.TaskTemplate?.Networks ?? []), ...(spec.Networks ?? [])].map(({ Target }) => Target),
+    ...(spec.TaskTemplate?.ContainerSpec?.Secrets ?? []).map(({ SecretID }) => SecretID),
+    ...(spec.TaskTemplate?.ContainerSpec?.Configs ?? []).map(({ ConfigID }) => ConfigID),
   ].map(String);
 
 /** Lists the references of a spec that has the names of its networks. A spec from a stack file has no ids. */
-export const listReferences = (spec: Json): { kind: ReferenceKind; name: string; id: string | null }[] => [
-  ...getListAt(spec, 'TaskTemplate.Networks').map(({ Target }) => ({
+export const listReferences = (
+  spec: ServiceSpec,
+): { kind: ReferenceKind; name: string; id: string | null }[] => [
+  ...(spec.TaskTemplate?.Networks ?? []).map(({ Target }) => ({
     kind: 'NETWORK' as const,
     name: String(Target),
     id: null,
   })),
   ...(['Secret', 'Config'] as const).flatMap((type) =>
-    getListAt(spec, `TaskTemplate.ContainerSpec.${type}s`).map((file) => ({
+    (spec.TaskTemplate?.ContainerSpec?.[`${type}s`] ?? []).map((file) => ({
       kind: type === 'Secret' ? ('SECRET' as const) : ('CONFIG' as const),
       name: String(file[`${type}Name`]),
       id: String(file[`${type}ID`] ?? '') || null,
@@ -35,18 +36,21 @@ export const listReferences = (spec: Json): { kind: ReferenceKind; name: string;
  * Pins each reference of a spec from a stack file to an id. Agents and engines try a reference as an id first, so a
  * name could lead to another object than the one that the plan checked.
  */
-export const withReferenceIds = (spec: Json, findId: (kind: ReferenceKind, name: string) => string): Json => {
-  const task: Json = Object(spec.TaskTemplate);
-  const container: Json = Object(getAtPath(task, 'ContainerSpec'));
-  const Networks = getListAt(task, 'Networks').map((network) => {
+export const withReferenceIds = (
+  spec: ServiceSpec,
+  findId: (kind: ReferenceKind, name: string) => string,
+): Json => {
+  const task = spec.TaskTemplate ?? {};
+  const container = task.ContainerSpec ?? {};
+  const Networks = (task.Networks ?? []).map((network) => {
     const name = String(network.Target);
     return isPredefinedNetwork(name) ? network : { ...network, Target: findId('NETWORK', name) };
   });
-  const Secrets = getListAt(container, 'Secrets').map((secret) => ({
+  const Secrets = (container.Secrets ?? []).map((secret) => ({
     ...secret,
     SecretID: findId('SECRET', String(secret.SecretName)),
   }));
-  const Configs = getListAt(container, 'Configs').map((config) => ({
+  const Configs = (container.Configs ?? []).map((config) => ({
     ...config,
     ConfigID: findId('CONFIG', String(config.ConfigName)),
   }));

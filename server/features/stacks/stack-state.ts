@@ -4,7 +4,8 @@
 import * as z from 'zod';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
-import { getListAt, type Json } from '../../../shared/json.ts';
+import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts';
 import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import { isPredefinedNetwork, namespaceLabel } from '../../../stack-file/conversion.ts';
@@ -37,7 +38,7 @@ const serviceSchema = z
   }));
 
 /** A service as the engine stores it, including its environment. */
-export type DeployedService = z.output<typeof serviceSchema>;
+export type DeployedService = Omit<z.output<typeof serviceSchema>, 'spec'> & { spec: ServiceSpec };
 export const parseDeployedService = (raw: unknown): DeployedService => serviceSchema.parse(raw);
 export type StackState = {
   services: DeployedService[];
@@ -49,7 +50,7 @@ export type StackState = {
 
 /** Docker's name of the mode, such as `ReplicatedJob`. */
 export const getSpecMode = ({ Mode }: Json): string => Object.keys(Object(Mode))[0] ?? '';
-export const isJobSpec = (spec: Json): boolean => getSpecMode(spec).endsWith('Job');
+export const isJobSpec = (spec: ServiceSpec): boolean => getSpecMode(spec).endsWith('Job');
 
 export const getStackLabel = ({ labels }: { labels: Readonly<Record<string, string>> }): string | null =>
   labels[namespaceLabel] ?? null;
@@ -62,7 +63,7 @@ export const createNetworkNameResolver = ({
   const names = new Map(networks.map(({ id, name }) => [id, name]));
   // The swarm's predefined host and bridge networks are not listed, but services reference them by id.
   for (const { spec, isInHostNetwork } of services)
-    for (const { Target } of getListAt(spec, 'TaskTemplate.Networks'))
+    for (const { Target } of spec.TaskTemplate?.Networks ?? [])
       if (!names.has(String(Target)) && !isPredefinedNetwork(String(Target)))
         names.set(String(Target), isInHostNetwork ? 'host' : 'bridge');
   return (target) => names.get(target) ?? target;

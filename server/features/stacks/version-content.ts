@@ -1,7 +1,8 @@
 // Builds the content of a stack's version. Its specs refer to networks by name, because ids change when a
 // network is created again.
 import type { Network } from '../../../protocol/results/networks.ts';
-import { getListAt, type Json } from '../../../shared/json.ts';
+import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { isPredefinedNetwork, omitEmpty } from '../../../stack-file/conversion.ts';
 import type { Target } from '../../operations/operation.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -11,8 +12,8 @@ import { isServiceStep, type StackStep } from './plan/step.ts';
 import { listReferences, type ReferenceKind } from './references.ts';
 import { createNetworkNameResolver, getStackLabel, type StackState } from './stack-state.ts';
 
-export const withNetworkNames = (spec: Json, networkName: (target: string) => string): Json => {
-  const Networks = getListAt(spec, 'TaskTemplate.Networks').map((network) => ({
+export const withNetworkNames = (spec: ServiceSpec, networkName: (target: string) => string): Json => {
+  const Networks = (spec.TaskTemplate?.Networks ?? []).map((network) => ({
     ...network,
     Target: networkName(String(network.Target)),
   }));

@@ -1,5 +1,6 @@
 // Compares the contents of two versions.
-import { getAtPath, type Json } from '../../../shared/json.ts';
+import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { VersionContent } from '../../swarm/versions/version.ts';
@@ -35,7 +36,7 @@ export const decodeText = (base64: string | null): string | null => {
 };
 
 /** Gives a spec the short paths of a deployment plan, with one path for each environment variable. */
-const toServiceFields = (spec: Json, networkName: (target: string) => string): Json => {
+const toServiceFields = (spec: ServiceSpec, networkName: (target: string) => string): Json => {
   const { TaskTemplate, ...service } = withEngineDefaults(spec, networkName);
   const { ContainerSpec, ...task } = Object(TaskTemplate);
   const { Env = [], Labels: ContainerLabels, ...container } = Object(ContainerSpec);
@@ -48,7 +49,7 @@ const toServiceFields = (spec: Json, networkName: (target: string) => string): J
     ...task,
     ...container,
     ContainerLabels,
-    ForceUpdate: getAtPath(spec, 'TaskTemplate.ForceUpdate') ?? 0,
+    ForceUpdate: spec.TaskTemplate?.ForceUpdate ?? 0,
     Env: Object.fromEntries(variables),
   };
 };

@@ -1,6 +1,4 @@
-// Extracts a task's scheduling requirements from a ServiceSpec or a task of Docker's API. All functions are
-// pure.
-import { getAtPath, type Json } from '../../../shared/json.ts';
+import type { TaskSpec } from '../../../shared/service-spec.ts';
 import { countGenericResources, type GenericResources } from '../clusters/observe/generic-resources.ts';
 
 export type TaskRequirements = {
@@ -18,7 +16,6 @@ export type TaskRequirements = {
   hostPorts?: readonly string[];
 };
 
-const asList = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
 const asString = (value: unknown): string => (typeof value === 'string' ? value : '');
 const asNumber = (value: unknown): number => (typeof value === 'number' ? value : 0);
 
@@ -30,11 +27,11 @@ export const getHostPorts = (ports: readonly Port[]): string[] =>
     mode === 'host' && published ? [`${published}/${protocol}`] : [],
   );
 
-const getRequiredPlugins = (template: Json): string[] => {
-  const drivers = asList(getAtPath(template, 'ContainerSpec.Mounts')).map(({ Type, VolumeOptions }) =>
-    Type === 'volume' ? asString(getAtPath(VolumeOptions, 'DriverConfig.Name')) : '',
+const getRequiredPlugins = (template: TaskSpec): string[] => {
+  const drivers = (template.ContainerSpec?.Mounts ?? []).map(({ Type, VolumeOptions }) =>
+    Type === 'volume' ? asString(VolumeOptions?.DriverConfig?.Name) : '',
   );
-  const log = asString(getAtPath(template, 'LogDriver.Name'));
+  const log = asString(template.LogDriver?.Name);
   return [
     ...drivers.filter((name) => name !== '' && name !== 'local').map((name) => `Volume/${name}`),
     ...(log === '' || log === 'none' ? [] : [`Log/${log}`]),
@@ -45,18 +42,18 @@ const getRequiredPlugins = (template: Json): string[] => {
  * @param template the `TaskTemplate` of a ServiceSpec, or the `Spec` of a task.
  * @param ports the service's ports, which tasks do not carry.
  */
-export const getTaskRequirements = (template: Json, ports: readonly Port[]): TaskRequirements => {
-  const reserved = getAtPath(template, 'Resources.Reservations');
+export const getTaskRequirements = (template: TaskSpec, ports: readonly Port[]): TaskRequirements => {
+  const reserved = template.Resources?.Reservations;
   return {
-    constraints: asList(getAtPath(template, 'Placement.Constraints')).map(String),
-    platforms: asList(getAtPath(template, 'Placement.Platforms')).map(({ Architecture, OS }) => ({
+    constraints: (template.Placement?.Constraints ?? []).map(String),
+    platforms: (template.Placement?.Platforms ?? []).map(({ Architecture, OS }) => ({
       architecture: asString(Architecture),
       os: asString(OS),
     })),
-    maxReplicas: asNumber(getAtPath(template, 'Placement.MaxReplicas')),
-    nanoCpus: asNumber(getAtPath(reserved, 'NanoCPUs')),
-    memoryBytes: asNumber(getAtPath(reserved, 'MemoryBytes')),
-    generic: countGenericResources(getAtPath(reserved, 'GenericResources')),
+    maxReplicas: asNumber(template.Placement?.MaxReplicas),
+    nanoCpus: asNumber(reserved?.NanoCPUs),
+    memoryBytes: asNumber(reserved?.MemoryBytes),
+    generic: countGenericResources(reserved?.GenericResources),
     plugins: getRequiredPlugins(template),
     hostPorts: getHostPorts(ports),
   };

@@ -1,7 +1,7 @@
 // Selects the registry credentials to send with a service change, which the nodes use to pull its image.
 import * as z from 'zod';
 import type { CommandName } from '../../../protocol/commands.ts';
-import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { optional } from '../../operations/input.ts';
 import type { Registries } from './saved.ts';
@@ -38,10 +38,9 @@ export const savedCredentialsLabel = 'skep.saved-credentials';
 /** An image and its service's labels. */
 export type ServiceImage = { image: string; labels: Readonly<Record<string, unknown>> };
 
-/** @param spec Docker's ServiceSpec */
-export const getServiceImage = (spec: Json): ServiceImage => ({
-  image: String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image') ?? ''),
-  labels: isObject(spec.Labels) ? spec.Labels : {},
+export const getServiceImage = (spec: ServiceSpec): ServiceImage => ({
+  image: String(spec.TaskTemplate?.ContainerSpec?.Image ?? ''),
+  labels: spec.Labels ?? {},
 });
 
 /** Whether the service uses the saved credentials for its registry. */

@@ -2,6 +2,7 @@
 
 import type * as z from 'zod';
 import { getAtPath, type Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { optional } from '../../operations/input.ts';
 
 /** Creates a ServiceSpec that contains only `value` at `path`. */
@@ -13,8 +14,8 @@ export const readString = (value: unknown): string | null =>
 export const readNumber = (value: unknown): number | null => (typeof value === 'number' ? value : null);
 export const readFromNanos = (value: unknown): number | null =>
   typeof value === 'number' ? value / 1e9 : null;
-export const readArray = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
-export const readStrings = (value: unknown): string[] => readArray(value).map(String);
+export const readArray = <Item>(value?: readonly Item[] | null): readonly Item[] => value ?? [];
+export const readStrings = (value?: readonly unknown[] | null): string[] => readArray(value).map(String);
 export const toNanos = (value: number | null): number | null =>
   value === null ? null : Math.round(value * 1e9);
 /** Drops the null values, so that those fields stay unchanged. */
@@ -37,10 +38,15 @@ type Option<Input, Output> = {
   read(spec: Json): Output;
 };
 
-export const defineOption = <Schema extends z.ZodType, Output>(
+/** The type of the value at a dotted path, or never if there is no such field. */
+type ValueAt<Source, Path extends string> = Path extends `${infer Key}.${infer Rest}`
+  ? ValueAt<ValueAt<Source, Key>, Rest>
+  : NonNullable<Source>[Path & keyof NonNullable<Source>];
+
+export const defineOption = <Schema extends z.ZodType, Path extends string, Output>(
   schema: Schema,
-  at: string,
-  read: (value: unknown) => Output,
+  at: Path,
+  read: (value: ValueAt<ServiceSpec, Path>) => Output,
   write: (value: z.output<Schema>) => unknown = (value) => value,
 ): Option<z.output<Schema>, Output> => ({
   specPath: at,
@@ -49,5 +55,5 @@ export const defineOption = <Schema extends z.ZodType, Output>(
     const written = write(value);
     return written === undefined ? {} : createPartialSpec(at, written);
   },
-  read: (spec) => read(getAtPath(spec, at)),
+  read: (spec) => read(getAtPath(spec, at) as ValueAt<ServiceSpec, Path>),
 });

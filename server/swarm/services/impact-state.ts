@@ -1,5 +1,6 @@
 // Builds the input of an impact analysis from the cached services and tasks, without reading an engine.
-import { getAtPath, type Json } from '../../../shared/json.ts';
+import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec, TaskSpec } from '../../../shared/service-spec.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import {
@@ -21,7 +22,7 @@ const converted = new WeakMap<Service, { template: Json | undefined; service: Im
  * Tasks keep their old placement when it changes, so that comes from the service.
  */
 export const toCachedImpactService = (service: Service, tasks: readonly Task[]): ImpactService => {
-  const template = tasks.reduce<Task | undefined>(
+  const template: TaskSpec | undefined = tasks.reduce<Task | undefined>(
     (newest, task) => (newest && newest.createdAt >= task.createdAt ? newest : task),
     undefined,
   )?.spec;
@@ -29,12 +30,12 @@ export const toCachedImpactService = (service: Service, tasks: readonly Task[]):
   if (cached && cached.template === template) return cached.service;
   const { id, name, mode, labels, ports, constraints, maxReplicasPerNode, preferences, updateConfig } =
     service;
-  const { Labels, EndpointSpec, UpdateConfig } = toSpecChange({ labels, ports, updateConfig });
+  const { Labels, EndpointSpec, UpdateConfig }: ServiceSpec = toSpecChange({ labels, ports, updateConfig });
   const Placement = {
-    Platforms: getAtPath(template, 'Placement.Platforms'),
+    Platforms: template?.Placement?.Platforms,
     Constraints: constraints,
     MaxReplicas: maxReplicasPerNode,
-    Preferences: preferences,
+    Preferences: preferences.map((SpreadDescriptor) => ({ Spread: { SpreadDescriptor } })),
   };
   const spec = { Name: name, Labels, EndpointSpec, UpdateConfig, TaskTemplate: { ...template, Placement } };
   const result = { ...toImpactService(id, spec), mode };

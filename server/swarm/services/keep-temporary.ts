@@ -1,6 +1,7 @@
 // Keeps a service's temporary constraints and their labels when an update replaces its constraints or labels.
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
-import { getAtPath, type Json } from '../../../shared/json.ts';
+import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
 import { applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
 import {
@@ -12,18 +13,16 @@ import {
 
 type Update = CommandBodyOf<'UpdateService'>;
 
-const constraintsPath = 'TaskTemplate.Placement.Constraints';
-
-const pickLabelsAndConstraints = (spec: Json): Json => ({
+const pickLabelsAndConstraints = (spec: ServiceSpec): Json => ({
   Labels: spec.Labels ?? {},
-  TaskTemplate: { Placement: { Constraints: getAtPath(spec, constraintsPath) ?? [] } },
+  TaskTemplate: { Placement: { Constraints: spec.TaskTemplate?.Placement?.Constraints ?? [] } },
 });
 
 /** An edit removes a temporary constraint on purpose if it removes the label too. */
 export const keepTemporaryChanges = (update: Update, current: Json): Update => {
   const { before, change } = update;
   const result = before ? applySpecDifference(current, before, change) : applySpecChange(current, change);
-  const hasLabel = (spec: Json | null | undefined, label: string): boolean =>
+  const hasLabel = (spec: ServiceSpec | null | undefined, label: string): boolean =>
     label in Object(spec?.Labels ?? {});
   const dropped = listTemporaryChanges(current.Labels).filter((temporary) => {
     if (temporary.kind === 'REPLICA' || !isInEffect(current, temporary)) return false;

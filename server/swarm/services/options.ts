@@ -4,6 +4,7 @@
 
 import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { dedupeLabels, labelInputSchema } from '../nodes/labels.ts';
@@ -37,12 +38,11 @@ const dockerEnumSchema = <const Values extends readonly [string, ...string[]]>(v
 
 const containerSpecPath = 'TaskTemplate.ContainerSpec';
 
-const defineLabelsOption = (at: string) =>
+const defineLabelsOption = (at: 'Labels' | 'TaskTemplate.ContainerSpec.Labels') =>
   defineOption(
     z.array(labelInputSchema).max(1_000).transform(dedupeLabels),
     at,
-    (found) =>
-      Object.entries((found ?? {}) as Record<string, string>).map(([key, value]) => ({ key, value })),
+    (found) => Object.entries(found ?? {}).map(([key, value]) => ({ key, value })),
     (list) => Object.fromEntries(list.map(({ key, value }) => [key, value])),
   );
 
@@ -65,10 +65,10 @@ const defineFilesOption = (kind: 'Secret' | 'Config') =>
       readArray(found).map((item) => ({
         id: String(item[`${kind}ID`]),
         name: String(item[`${kind}Name`]),
-        fileName: readString(getAtPath(item, 'File.Name')),
-        uid: readString(getAtPath(item, 'File.UID')),
-        gid: readString(getAtPath(item, 'File.GID')),
-        mode: readNumber(getAtPath(item, 'File.Mode')),
+        fileName: readString(item.File?.Name),
+        uid: readString(item.File?.UID),
+        gid: readString(item.File?.GID),
+        mode: readNumber(item.File?.Mode),
       })),
     (list) =>
       list.map(({ ref, fileName, uid, gid, mode }) => ({
@@ -77,7 +77,7 @@ const defineFilesOption = (kind: 'Secret' | 'Config') =>
       })),
   );
 
-const definePolicyOption = (at: string) =>
+const definePolicyOption = (at: 'UpdateConfig' | 'RollbackConfig') =>
   defineOption(
     z.object({
       parallelism: optional(countSchema),
@@ -92,12 +92,12 @@ const definePolicyOption = (at: string) =>
       found == null
         ? null
         : {
-            parallelism: readNumber(getAtPath(found, 'Parallelism')),
-            delaySeconds: readFromNanos(getAtPath(found, 'Delay')),
-            failureAction: readString(getAtPath(found, 'FailureAction')),
-            monitorSeconds: readFromNanos(getAtPath(found, 'Monitor')),
-            maxFailureRatio: readNumber(getAtPath(found, 'MaxFailureRatio')),
-            order: readString(getAtPath(found, 'Order')),
+            parallelism: readNumber(found.Parallelism),
+            delaySeconds: readFromNanos(found.Delay),
+            failureAction: readString(found.FailureAction),
+            monitorSeconds: readFromNanos(found.Monitor),
+            maxFailureRatio: readNumber(found.MaxFailureRatio),
+            order: readString(found.Order),
           },
     (input) =>
       omitNullsOrUndefined({
@@ -202,8 +202,7 @@ export const serviceOptions = {
   preferences: defineOption(
     z.array(preferenceSchema).max(100),
     'TaskTemplate.Placement.Preferences',
-    (found) =>
-      readArray(found).flatMap((item) => readString(getAtPath(item, 'Spread.SpreadDescriptor')) ?? []),
+    (found) => readArray(found).flatMap((item) => readString(item.Spread?.SpreadDescriptor) ?? []),
     (list) => list.map((SpreadDescriptor) => ({ Spread: { SpreadDescriptor } })),
   ),
   /** Docker uses 0 for unlimited. */
@@ -215,9 +214,7 @@ export const serviceOptions = {
   replicas: defineOption(
     countSchema,
     'Mode',
-    (found) =>
-      readNumber(getAtPath(found, 'Replicated.Replicas')) ??
-      readNumber(getAtPath(found, 'ReplicatedJob.TotalCompletions')),
+    (found) => readNumber(found?.Replicated?.Replicas) ?? readNumber(found?.ReplicatedJob?.TotalCompletions),
     (Replicas) => ({ Replicated: { Replicas } }),
   ),
   resources: defineOption(
@@ -229,10 +226,10 @@ export const serviceOptions = {
     }),
     'TaskTemplate.Resources',
     (found) => ({
-      cpuLimit: readFromNanos(getAtPath(found, 'Limits.NanoCPUs')),
-      memoryLimitBytes: readNumber(getAtPath(found, 'Limits.MemoryBytes')),
-      cpuReservation: readFromNanos(getAtPath(found, 'Reservations.NanoCPUs')),
-      memoryReservationBytes: readNumber(getAtPath(found, 'Reservations.MemoryBytes')),
+      cpuLimit: readFromNanos(found?.Limits?.NanoCPUs),
+      memoryLimitBytes: readNumber(found?.Limits?.MemoryBytes),
+      cpuReservation: readFromNanos(found?.Reservations?.NanoCPUs),
+      memoryReservationBytes: readNumber(found?.Reservations?.MemoryBytes),
     }),
     (input) => {
       const toResourceAmounts = (cpuCount: number | null, memory: number | null) =>
@@ -255,10 +252,10 @@ export const serviceOptions = {
       found == null
         ? null
         : {
-            condition: readString(getAtPath(found, 'Condition')),
-            delaySeconds: readFromNanos(getAtPath(found, 'Delay')),
-            maxAttempts: readNumber(getAtPath(found, 'MaxAttempts')),
-            windowSeconds: readFromNanos(getAtPath(found, 'Window')),
+            condition: readString(found.Condition),
+            delaySeconds: readFromNanos(found.Delay),
+            maxAttempts: readNumber(found.MaxAttempts),
+            windowSeconds: readFromNanos(found.Window),
           },
     (input) =>
       omitNullsOrUndefined({
@@ -275,8 +272,8 @@ export const serviceOptions = {
       refs.map((Target) => ({ Target })),
     ),
     // Services from before API 1.25 have their networks outside the task template.
-    read: (spec: Json): string[] =>
-      [readArray(getAtPath(spec, 'TaskTemplate.Networks')), readArray(spec.Networks)]
+    read: (spec: ServiceSpec): string[] =>
+      [readArray(spec.TaskTemplate?.Networks), readArray(spec.Networks)]
         .find((list) => list.length > 0)
         ?.map(({ Target }) => String(Target)) ?? [],
   },
@@ -328,7 +325,7 @@ export const emptyOptionsInput = mapOptions(() => null) as ServiceOptionsInput;
  * @param only the options to read. Default: all.
  */
 export const readServiceOptions = <Name extends OptionName = OptionName>(
-  spec: Json,
+  spec: ServiceSpec,
   ...only: readonly Name[]
 ): Pick<ServiceOptionValues, Name> =>
   Object.fromEntries(

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { findSensitiveValues, redactFields } from '../../../shared/redact.ts';
+import type { FileReference, ServiceSpec } from '../../../shared/service-spec.ts';
 import { listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../shared/spec-policy/fields.ts';
 import { optional } from '../../operations/input.ts';
@@ -18,11 +19,10 @@ import {
   serviceOptions,
 } from './options.ts';
 
-const envPath = 'TaskTemplate.ContainerSpec.Env';
 /** Environment variables may be secrets, and the spec is stored. */
 const rawSpecSchema = createSpecInputSchema(serviceFields).refine(
-  (spec) => getAtPath(spec, envPath) === undefined,
-  `must not have ${envPath}; use env or setEnv`,
+  (spec: ServiceSpec) => spec.TaskTemplate?.ContainerSpec?.Env === undefined,
+  'must not have TaskTemplate.ContainerSpec.Env; use env or setEnv',
 );
 
 /** Null if the caller omitted it. */
@@ -40,9 +40,9 @@ export const assertSpecOnly = (fields: Readonly<Record<string, unknown>>): void 
 };
 
 const toFileReferences = (kind: 'Secret' | 'Config', list: unknown): unknown =>
-  (Array.isArray(list) ? (list as Json[]) : []).map((entry) => ({
+  (Array.isArray(list) ? (list as FileReference[]) : []).map((entry) => ({
     ref: entry[`${kind}ID`] ?? entry[`${kind}Name`],
-    fileName: getAtPath(entry, 'File.Name') ?? null,
+    fileName: entry.File?.Name ?? null,
     uid: null,
     gid: null,
     mode: null,
@@ -52,7 +52,7 @@ const toFileReferences = (kind: 'Secret' | 'Config', list: unknown): unknown =>
  * Converts a spec to the equivalent input fields. The result is only for checks and is never sent.
  * @param from the spec that it changes.
  */
-export const specToOptions = (spec: Json, from: Json = {}): ServiceOptionsInput => {
+export const specToOptions = (spec: ServiceSpec, from: Json = {}): ServiceOptionsInput => {
   const found = Object.entries(serviceOptions).flatMap(([name, { specPath, read }]) => {
     // A list whose entries were all removed counts as empty.
     const value = getAtPath(spec, specPath) ?? (Array.isArray(getAtPath(from, specPath)) ? [] : null);
@@ -73,7 +73,7 @@ export const changesTaskTemplate = (...specs: readonly Json[]): boolean =>
   specs.some(({ TaskTemplate }) => isObject(TaskTemplate) && Object.keys(TaskTemplate).length > 0);
 
 /** Returns all labels of a service after an edit, which names only those that differ. */
-export const applyLabelEdit = (current: readonly Label[], from: Json, spec: Json): Label[] => {
+export const applyLabelEdit = (current: readonly Label[], from: Json, spec: ServiceSpec): Label[] => {
   const [old, desired] = [Object(from.Labels), Object(spec.Labels)] as [object, Record<string, string>];
   return [
     ...current.filter(({ key }) => !Object.hasOwn(old, key) && !Object.hasOwn(desired, key)),
@@ -91,7 +91,7 @@ const changesSensitiveValues = ({ path, old, new: next }: Change): boolean =>
  * Returns the changes of an edit that no input field covers. The fields for mounts and networks leave out
  * driver options.
  */
-export const diffUnmappedFields = (from: Json, spec: Json): Change[] =>
+export const diffUnmappedFields = (from: Json, spec: ServiceSpec): Change[] =>
   redactFields(
     diffValues(from, spec).filter((change) => !hasField(change) || changesSensitiveValues(change)),
   );

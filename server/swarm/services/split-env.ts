@@ -1,9 +1,8 @@
-// Separates the environment from a service's spec, because commands carry it as a secret.
-import { getObjectAt, type Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 
-export const splitEnv = (spec: Json): { spec: Json; env: string[] | null } => {
-  const task = spec.TaskTemplate as Json;
-  const { Env, ...ContainerSpec } = getObjectAt(task, 'ContainerSpec');
-  const env = Array.isArray(Env) ? (Env as string[]) : null;
+export const splitEnv = (spec: ServiceSpec): { spec: ServiceSpec; env: string[] | null } => {
+  const task = spec.TaskTemplate;
+  const { Env, ...ContainerSpec } = task?.ContainerSpec ?? {};
+  const env = Env ? [...Env] : null;
   return { spec: { ...spec, TaskTemplate: { ...task, ContainerSpec } }, env };
 };

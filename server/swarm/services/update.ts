@@ -2,7 +2,8 @@
 // completes when the update has ended. https://docs.docker.com/engine/swarm/services/#update-a-service
 
 import * as z from 'zod';
-import { getAtPath, type Json } from '../../../shared/json.ts';
+import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
 import { applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
 import { changesHostAccess } from '../../../shared/spec-policy/classify.ts';
@@ -62,11 +63,11 @@ const inputSchema = z.object({
   detach: detachSchema,
 });
 
-type SpecEdit = { from: Json; spec: Json };
+type SpecEdit = { from: Json; spec: ServiceSpec };
 
 /** An edit never removes the Placement, because older agents would write the spec without one. */
 const keepPlacement = ({ from, spec }: SpecEdit): Json =>
-  hasPlacement(from) || getAtPath(spec, 'TaskTemplate.Placement') === null ? withPlacement(spec) : spec;
+  hasPlacement(from) || spec.TaskTemplate?.Placement === null ? withPlacement(spec) : spec;
 
 /** Builds the change. The same value is validated and sent. */
 const buildChange = (

@@ -1,14 +1,15 @@
 // Builds the content of a version from the engine's specs and from the files of a deployment.
 import { isDeepStrictEqual } from 'node:util';
-import { getAtPath, getListAt, type Json } from '../../../shared/json.ts';
+import type { Json } from '../../../shared/json.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toAbsolutePath } from '../../../stack-file/path.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { VersionContent, VersionSecret, VersionService, VersionSource } from './version.ts';
 
-export const getSpecImage = (spec: Json): string =>
-  String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image') ?? '');
+export const getSpecImage = (spec: ServiceSpec): string =>
+  String(spec.TaskTemplate?.ContainerSpec?.Image ?? '');
 
 const uniqueByName = <Item extends { name: string }>(items: readonly Item[]): Item[] => [
   ...new Map(items.map((item) => [item.name, item])).values(),
@@ -20,7 +21,7 @@ const listFileReferences = (
 ): VersionSecret[] =>
   uniqueByName(
     services.flatMap(({ spec }) =>
-      getListAt(spec, `TaskTemplate.ContainerSpec.${type}s`).map((reference) => ({
+      (spec.TaskTemplate?.ContainerSpec?.[`${type}s`] ?? []).map((reference) => ({
         name: String(reference[`${type}Name`]),
         id: String(reference[`${type}ID`] ?? '') || null,
       })),

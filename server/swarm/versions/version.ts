@@ -1,5 +1,6 @@
 // The types of a version, which records one state of a stack or service.
 import type { Json } from '../../../shared/json.ts';
+import type { ConfigSpec, NetworkSpec, ServiceSpec } from '../../../shared/service-spec.ts';
 import type { Actor } from '../../audit/actor.ts';
 
 /** A service is identified by its name, so that its versions outlive its removal. */
@@ -32,11 +33,11 @@ export type Version = VersionSubject & {
 };
 
 /** `spec` is a complete ServiceSpec, including its environment. An id is null until the object exists. */
-export type VersionService = { name: string; id: string | null; spec: Json };
+export type VersionService = { name: string; id: string | null; spec: ServiceSpec };
 /** `spec` is the request that creates the network, or null if the subject only uses it. */
-export type VersionNetwork = { name: string; id: string | null; spec: Json | null };
+export type VersionNetwork = { name: string; id: string | null; spec: NetworkSpec | null };
 /** `data` is in base64, and null if Skep never had it. `spec` is null if the subject only uses the config. */
-export type VersionConfig = { name: string; id: string | null; spec: Json | null; data: string | null };
+export type VersionConfig = { name: string; id: string | null; spec: ConfigSpec | null; data: string | null };
 export type VersionSecret = { name: string; id: string | null };
 
 /** What the caller of a deployment sent, without the contents of secrets. */

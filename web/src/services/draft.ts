@@ -1,6 +1,7 @@
 // The state of the service form. Converts a service to a draft, and an edited draft to mutation input and a
 // list of changes.
 import { getAtPath } from '../../../shared/json.ts';
+import type { InspectedService } from '../../../shared/service-spec.ts';
 import type { ServiceOptionsQuery } from '../../generated/documents.ts';
 import type { OptionChange } from './change-preview.tsx';
 import { type FieldCodec, fieldCodecs, splitLines } from './field-codecs.ts';
@@ -19,23 +20,19 @@ const formatOption = (service: ServiceOptions, { path, kind, choices }: ServiceO
   return choices ? text.toUpperCase().replaceAll('-', '_') : text;
 };
 
-type DockerPort = { PublishedPort?: number; TargetPort: number; Protocol?: string; PublishMode?: string };
-
 /**
  * Returns the ports as the spec requests them, so a port that Docker assigned stays unspecified. If the spec
  * was not fetched, returns the actual ports.
  */
 const getRequestedPorts = ({ docker, ports }: ServiceOptions): ServiceOptions['ports'] => {
   if (!docker) return ports;
-  const specPorts = getAtPath(docker, 'Spec.EndpointSpec.Ports') as readonly DockerPort[] | null | undefined;
-  return (specPorts ?? []).map(
-    ({ PublishedPort, TargetPort, Protocol = 'tcp', PublishMode = 'ingress' }) => ({
-      published: PublishedPort || null,
-      target: TargetPort,
-      protocol: Protocol,
-      mode: PublishMode,
-    }),
-  );
+  const specPorts = (docker as InspectedService).Spec?.EndpointSpec?.Ports;
+  return (specPorts ?? []).map(({ PublishedPort, TargetPort, Protocol, PublishMode }) => ({
+    published: PublishedPort || null,
+    target: TargetPort ?? 0,
+    protocol: Protocol ?? 'tcp',
+    mode: PublishMode ?? 'ingress',
+  }));
 };
 
 /** @param getNetworkName resolves a network id to its name. */

@@ -1,6 +1,7 @@
 // Converts Docker's ContainerSpec to the keys of a service in a stack file. It reverses container-spec.ts.
 import { Scalar } from 'yaml';
-import { getListAt, getObjectAt, type Json } from '../../../../shared/json.ts';
+import type { Json } from '../../../../shared/json.ts';
+import type { ContainerSpec, Healthcheck, Mount } from '../../../../shared/service-spec.ts';
 import { omitEmpty, omitEmptyMap } from '../../../../stack-file/conversion.ts';
 import { formatDuration } from '../../../../stack-file/string-formats.ts';
 import type { Declarations } from './declarations.ts';
@@ -17,7 +18,7 @@ const toEnvironment = (variables: readonly string[]): Json =>
     }),
   );
 
-const toHealthcheck = (check: Json): Json =>
+const toHealthcheck = (check: Healthcheck): Json =>
   compact({
     test: check.Test,
     interval: toDuration(check.Interval || null),
@@ -38,10 +39,10 @@ const toShortVolume = ({ type, source, target, read_only, ...options }: Json): s
   return isPlain ? `${source}:${target}${read_only ? ':ro' : ''}` : null;
 };
 
-const toVolume = (mount: Json, declarations: Declarations): Json | string => {
+const toVolume = (mount: Mount, declarations: Declarations): Json | string => {
   const type = mount.Type || 'bind';
   const source = String(mount.Source ?? '');
-  const options = getObjectAt(mount, 'VolumeOptions');
+  const options = mount.VolumeOptions ?? {};
   const isDeclared =
     source !== '' && (type === 'volume' || (type === 'cluster' && !source.startsWith('group:')));
   const volume = omitEmpty({
@@ -50,8 +51,8 @@ const toVolume = (mount: Json, declarations: Declarations): Json | string => {
     target: mount.Target,
     read_only: mount.ReadOnly,
     volume: omitEmptyMap(omitEmpty({ nocopy: options.NoCopy, subpath: options.Subpath })),
-    bind: mount.BindOptions && omitEmpty({ propagation: getObjectAt(mount, 'BindOptions').Propagation }),
-    tmpfs: mount.TmpfsOptions && omitEmpty({ size: getObjectAt(mount, 'TmpfsOptions').SizeBytes }),
+    bind: mount.BindOptions && omitEmpty({ propagation: mount.BindOptions.Propagation }),
+    tmpfs: mount.TmpfsOptions && omitEmpty({ size: mount.TmpfsOptions.SizeBytes }),
   });
   return toShortVolume(volume) ?? volume;
 };
@@ -66,44 +67,44 @@ const toFileReference = (source: string, { Name, UID, GID, Mode = 0 }: Json): Js
   return omitEmptyMap(options) ? { source, ...options } : source;
 };
 
-const toCredentialSpec = (container: Json, declarations: Declarations): Json => {
-  const { Config, File, Registry } = getObjectAt(container, 'Privileges.CredentialSpec');
-  const used = getListAt(container, 'Configs').find(({ ConfigID, ConfigName }) =>
-    [ConfigID, ConfigName].includes(Config || null),
+const toCredentialSpec = (container: ContainerSpec, declarations: Declarations): Json => {
+  const { Config, File, Registry } = container.Privileges?.CredentialSpec ?? {};
+  const used = (container.Configs ?? []).find(
+    ({ ConfigID, ConfigName }) => Config && [ConfigID, ConfigName].includes(Config),
   );
   const config = used && declarations.declareConfig(String(used.ConfigName));
   return compact({ config, file: File, registry: Registry });
 };
 
-export const toContainerKeys = (container: Json, declarations: Declarations): Json => ({
+export const toContainerKeys = (container: ContainerSpec, declarations: Declarations): Json => ({
   ...omitEmpty({
     entrypoint: container.Command,
     command: container.Args,
     hostname: container.Hostname,
     user: container.User,
     working_dir: container.Dir,
-    environment: omitEmptyMap(toEnvironment(getListAt<string>(container, 'Env'))),
+    environment: omitEmptyMap(toEnvironment(container.Env ?? [])),
     labels: toUserLabels(container.Labels),
-    volumes: getListAt(container, 'Mounts').map((mount) => toVolume(mount, declarations)),
-    secrets: getListAt(container, 'Secrets').map((secret) =>
-      toFileReference(declarations.declareSecret(String(secret.SecretName)), getObjectAt(secret, 'File')),
+    volumes: (container.Mounts ?? []).map((mount) => toVolume(mount, declarations)),
+    secrets: (container.Secrets ?? []).map((secret) =>
+      toFileReference(declarations.declareSecret(String(secret.SecretName)), secret.File ?? {}),
     ),
-    configs: getListAt(container, 'Configs')
+    configs: (container.Configs ?? [])
       .filter(({ File }) => File != null)
       .map((config) =>
-        toFileReference(declarations.declareConfig(String(config.ConfigName)), getObjectAt(config, 'File')),
+        toFileReference(declarations.declareConfig(String(config.ConfigName)), config.File ?? {}),
       ),
     credential_spec: omitEmptyMap(toCredentialSpec(container, declarations)),
-    healthcheck: container.Healthcheck && toHealthcheck(getObjectAt(container, 'Healthcheck')),
-    extra_hosts: getListAt<string>(container, 'Hosts').map((line) => line.replace(/^(\S*) (.*)$/, '$2:$1')),
-    dns: getListAt(container, 'DNSConfig.Nameservers'),
-    dns_search: getListAt(container, 'DNSConfig.Search'),
+    healthcheck: container.Healthcheck && toHealthcheck(container.Healthcheck),
+    extra_hosts: (container.Hosts ?? []).map((line) => line.replace(/^(\S*) (.*)$/, '$2:$1')),
+    dns: container.DNSConfig?.Nameservers ?? [],
+    dns_search: container.DNSConfig?.Search ?? [],
     cap_add: container.CapabilityAdd,
     cap_drop: container.CapabilityDrop,
-    sysctls: omitEmptyMap(getObjectAt(container, 'Sysctls')),
+    sysctls: omitEmptyMap(container.Sysctls ?? {}),
     ulimits: omitEmptyMap(
       Object.fromEntries(
-        getListAt(container, 'Ulimits').map(({ Name, Soft = 0, Hard = 0 }) => [
+        (container.Ulimits ?? []).map(({ Name, Soft = 0, Hard = 0 }) => [
           Name,
           Soft === Hard ? Soft : { soft: Soft, hard: Hard },
         ]),

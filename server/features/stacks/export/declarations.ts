@@ -1,14 +1,15 @@
 // Collects the top-level networks, volumes, secrets and configs that the exported services use.
-import { getListAt, getObjectAt, type Json } from '../../../../shared/json.ts';
+import type { Json } from '../../../../shared/json.ts';
+import type { ConfigSpec, NetworkSpec, VolumeOptions } from '../../../../shared/service-spec.ts';
 import { namespaceLabel, omitEmpty, omitEmptyMap } from '../../../../stack-file/conversion.ts';
 import { compact, toUserLabels } from './fields.ts';
 
 /** `spec` is a network creation request. Without it, the network is external. */
-export type ExportedNetwork = { name: string; id: string | null; spec: Json | null };
+export type ExportedNetwork = { name: string; id: string | null; spec: NetworkSpec | null };
 /** `data` is in base64. Without `spec` and `data`, the config is external. */
 export type ExportedConfig = {
   name: string;
-  spec: Json | null;
+  spec: ConfigSpec | null;
   data: string | null;
   /** The name of its first version, if a deployment has replaced its value since. */
   baseName?: string;
@@ -24,12 +25,12 @@ type SectionName = (typeof sectionNames)[number];
 
 const external = { external: true };
 
-const toNetworkDeclaration = (spec: Json): Json => {
-  const { Driver } = getObjectAt(spec, 'IPAM');
-  const config = getListAt(spec, 'IPAM.Config').map(({ Subnet }) => ({ subnet: Subnet }));
+const toNetworkDeclaration = (spec: NetworkSpec): Json => {
+  const { Driver } = spec.IPAM ?? {};
+  const config = (spec.IPAM?.Config ?? []).map(({ Subnet }) => ({ subnet: Subnet }));
   return omitEmpty({
     driver: spec.Driver === 'overlay' ? undefined : spec.Driver,
-    driver_opts: omitEmptyMap(getObjectAt(spec, 'Options')),
+    driver_opts: omitEmptyMap(spec.Options ?? {}),
     attachable: spec.Attachable,
     internal: spec.Internal,
     ipam: omitEmptyMap(compact({ driver: Driver === 'default' ? undefined : Driver, config })),
@@ -37,10 +38,10 @@ const toNetworkDeclaration = (spec: Json): Json => {
   });
 };
 
-const toVolumeDeclaration = (options: Json): Json => {
+const toVolumeDeclaration = (options: VolumeOptions): Json => {
   // A volume that a stack declares has labels in each mount.
-  if (!omitEmptyMap(getObjectAt(options, 'Labels')) && options.DriverConfig == null) return external;
-  const { Name, Options } = getObjectAt(options, 'DriverConfig');
+  if (!omitEmptyMap(options.Labels ?? {}) && options.DriverConfig == null) return external;
+  const { Name, Options } = options.DriverConfig ?? {};
   const driverOptions = Options ?? (options.DriverConfig != null && !Name ? {} : undefined);
   return compact({ driver: Name, driver_opts: driverOptions, labels: toUserLabels(options.Labels) });
 };
@@ -54,8 +55,8 @@ export const createDeclarations = ({ name: stack, networks, configs }: ExportedO
     networks.flatMap((network) => [network.name, network.id].map((reference) => [reference, network])),
   );
   const configByName = new Map(configs.map((config) => [config.name, config]));
-  const isOwn = (spec: Json | null | undefined): spec is Json =>
-    getObjectAt(spec, 'Labels')[namespaceLabel] === stack;
+  const isOwn = (spec?: NetworkSpec | ConfigSpec | null): spec is NonNullable<typeof spec> =>
+    spec?.Labels?.[namespaceLabel] === stack;
 
   const declare = (section: SectionName, name: string, declaration: Json): string => {
     const identity = JSON.stringify([section, name, declaration]);
@@ -78,7 +79,7 @@ export const createDeclarations = ({ name: stack, networks, configs }: ExportedO
       const { name = reference, spec } = networkByReference.get(reference) ?? {};
       return declare('networks', name, isOwn(spec) ? toNetworkDeclaration(spec) : external);
     },
-    declareVolume: (name: string, options: Json): string =>
+    declareVolume: (name: string, options: VolumeOptions): string =>
       declare('volumes', name, toVolumeDeclaration(options)),
     /** Docker never returns the value of a secret, so the file can only refer to it. */
     declareSecret: (name: string): string => declare('secrets', name, external),
@@ -87,7 +88,7 @@ export const createDeclarations = ({ name: stack, networks, configs }: ExportedO
       if (!isOwn(spec) || data == null) return declare('configs', name, external);
       const file = `configs/${name}`;
       attachments.set(file, data);
-      const template_driver = getObjectAt(spec, 'Templating').Name;
+      const template_driver = spec.Templating?.Name;
       const labels = toUserLabels(spec.Labels);
       return declare('configs', baseName, compact({ file: `./${file}`, template_driver, labels }));
     },

@@ -1,7 +1,6 @@
 // Assembles a stack for the export while no manager can be read: its last known services, networks and configs,
 // and what only its newest version has.
 import type { Network } from '../../../../protocol/results/networks.ts';
-import { getObjectAt } from '../../../../shared/json.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
@@ -53,7 +52,7 @@ export const readLastKnownStack = async (
   const networks = (await lastKnown.listObjects<Network>(clusterId, 'NETWORK')).map((network) => {
     if (!isOwn(network)) return network;
     const spec = stored.networks.find(({ id }) => id === network.id)?.spec;
-    if (spec) return { ...network, driverOptions: getObjectAt(spec, 'Options') as Record<string, string> };
+    if (spec) return { ...network, driverOptions: spec.Options ?? {} };
     const message = `if the network ${network.name} had driver options, the file lacks them`;
     limitations.push({ name: network.name, fields: ['Options'], message });
     return network;
@@ -61,7 +60,7 @@ export const readLastKnownStack = async (
   const allConfigs = withConfigs ? await lastKnown.listObjects<SecretOrConfig>(clusterId, 'CONFIG') : [];
   const configs = allConfigs.filter(isOwn).flatMap((config) => {
     const { spec, data } = stored.configs.find(({ id }) => id === config.id) ?? {};
-    const templateDriver = getObjectAt(spec, 'Templating').Name as string | undefined;
+    const templateDriver = spec?.Templating?.Name ?? undefined;
     if (data != null) return toExportedConfig(config, { data, templateDriver });
     const message = `the content of the config ${config.name} is not stored, so the file refers to it as external`;
     limitations.push({ name: config.name, fields: ['Data'], message });

@@ -1,6 +1,5 @@
 // Reads the running services of a stack, and its networks and configs, in the form that the export converts.
 import type { Network } from '../../../../protocol/results/networks.ts';
-import { getListAt } from '../../../../shared/json.ts';
 import { subnetContains } from '../../../platform/subnet.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
@@ -45,7 +44,7 @@ const isFromPool = (subnet: string, { defaultAddrPool, subnetSize }: AddressPool
  */
 const listOwnSubnets = ({ name, subnets }: Network, pool: AddressPool, stored: VersionContent): string[] => {
   const spec = stored.networks.find((network) => network.name === name)?.spec ?? {};
-  const declared = getListAt(spec, 'IPAM.Config').flatMap(({ Subnet }) =>
+  const declared = (spec.IPAM?.Config ?? []).flatMap(({ Subnet }) =>
     typeof Subnet === 'string' ? Subnet : [],
   );
   // The network may have been observed before the managers allocated it.

@@ -1,13 +1,13 @@
 // Converts the specs of a stack to a stack file. The specs may come from the engine or from a stored version.
 import { isScalar } from 'yaml';
-import { getObjectAt, type Json } from '../../../../shared/json.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { stripTemporaryChanges } from '../../../../shared/temporary-changes.ts';
 import { compareUtf8 } from '../../../../stack-file/value.ts';
 import { createYamlDocument, formatYamlDocument } from '../../../../stack-file/write-yaml.ts';
 import { createDeclarations, type ExportedObjects } from './declarations.ts';
 import { toFileService } from './service.ts';
 
-export type StackSpecs = ExportedObjects & { services: readonly { name: string; spec: Json }[] };
+export type StackSpecs = ExportedObjects & { services: readonly { name: string; spec: ServiceSpec }[] };
 
 export type ExportedStackFile = {
   content: string;
@@ -31,7 +31,7 @@ export const toStackFile = (stack: StackSpecs): ExportedStackFile => {
   );
   for (const { key, spec } of services) {
     const node = document.getIn(['services', key, 'image'], true);
-    const digest = /@(\w+:\w+)$/.exec(String(getObjectAt(spec, 'TaskTemplate.ContainerSpec').Image))?.[1];
+    const digest = /@(\w+:\w+)$/.exec(String(spec.TaskTemplate?.ContainerSpec?.Image))?.[1];
     if (digest && isScalar(node) && !String(node.value).includes('@'))
       node.comment = ` exported at ${digest}`;
   }

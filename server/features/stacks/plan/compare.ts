@@ -1,7 +1,8 @@
 // Compares a service with its spec from a stack file, and determines whether Docker will replace its tasks.
 import { isDeepStrictEqual } from 'node:util';
-import { getAtPath, isObject, type Json } from '../../../../shared/json.ts';
+import { isObject, type Json } from '../../../../shared/json.ts';
 import { redactFields } from '../../../../shared/redact.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
 import { imageLabel } from '../../../../stack-file/conversion.ts';
 import { diffValues } from '../../../platform/changes.ts';
@@ -11,7 +12,7 @@ import type { DeployedService } from '../stack-state.ts';
 import { withEngineDefaults } from './engine-defaults.ts';
 
 /** Flattens a spec. The environment becomes a map by name, so that each variable is a separate change. */
-const flattenSpec = (spec: Json): Json => {
+const flattenSpec = (spec: ServiceSpec): Json => {
   const { TaskTemplate, ...rest } = spec;
   const { ContainerSpec, ...task } = (isObject(TaskTemplate) ? TaskTemplate : {}) as Json;
   const { Env, Labels, ...container } = (isObject(ContainerSpec) ? ContainerSpec : {}) as Json;
@@ -33,7 +34,7 @@ const requiresNewTasks = (before: Json, after: Json): boolean => {
 
 /** The label outlives `docker service update --image`, so the running image must have the name and tag too. */
 export const runsImageOf = (current: DeployedService | null | undefined, desired: Json): boolean => {
-  const getName = (spec: Json): string => toFamiliarImage(getSpecImage(spec).replace(/@.*/, ''));
+  const getName = (spec: ServiceSpec): string => toFamiliarImage(getSpecImage(spec).replace(/@.*/, ''));
   return (
     current != null &&
     current.spec.Labels?.[imageLabel] === (desired.Labels as Json)[imageLabel] &&
@@ -45,16 +46,16 @@ export const runsImageOf = (current: DeployedService | null | undefined, desired
  * If no registry was queried and the file names the same image, keeps the deployed image with its digest and
  * platforms.
  */
-export const withDeployedImage = (desired: Json, current: DeployedService | null): Json => {
-  if (getAtPath(desired, 'TaskTemplate.Placement.Platforms') != null) return desired;
-  const desiredImage = String(getAtPath(desired, 'TaskTemplate.ContainerSpec.Image'));
-  const image = current && getAtPath(current.spec, 'TaskTemplate.ContainerSpec.Image');
-  const Platforms = current && getAtPath(current.spec, 'TaskTemplate.Placement.Platforms');
+export const withDeployedImage = (desired: ServiceSpec, current: DeployedService | null): Json => {
+  if (desired.TaskTemplate?.Placement?.Platforms != null) return desired;
+  const desiredImage = String(desired.TaskTemplate?.ContainerSpec?.Image);
+  const image = current?.spec.TaskTemplate?.ContainerSpec?.Image;
+  const Platforms = current?.spec.TaskTemplate?.Placement?.Platforms;
   const isSame = desiredImage.includes('@') ? desiredImage === image : runsImageOf(current, desired);
-  const task = desired.TaskTemplate as Json;
+  const task = desired.TaskTemplate;
   if (!image || !isSame) return desired;
-  const ContainerSpec = { ...(task.ContainerSpec as Json), Image: image };
-  const Placement = { ...Object(task.Placement), ...(Platforms != null && { Platforms }) };
+  const ContainerSpec = { ...task?.ContainerSpec, Image: image };
+  const Placement = { ...task?.Placement, ...(Platforms != null && { Platforms }) };
   return { ...desired, TaskTemplate: { ...task, ContainerSpec, Placement } };
 };
 
@@ -75,7 +76,7 @@ export type SpecDiff = { changes: Change[]; restartsTasks: boolean };
 
 /** @param networkName resolves a network id or name to its name. */
 export const diffServiceSpec = (
-  current: { spec: Json },
+  current: { spec: ServiceSpec },
   desired: Json,
   networkName: (target: string) => string,
 ): SpecDiff => {

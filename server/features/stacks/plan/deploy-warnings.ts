@@ -4,16 +4,17 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../../protocol/results/networks.ts';
-import { getAtPath, getListAt, isObject, type Json } from '../../../../shared/json.ts';
-import type { DesiredObject, Stack } from '../../../../stack-file/stack.ts';
+import { isObject } from '../../../../shared/json.ts';
+import type { NetworkSpec, ServiceSpec } from '../../../../shared/service-spec.ts';
+import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { indexByName } from '../by-name.ts';
 import { getStackLabel, type StackState } from '../stack-state.ts';
 
-const findChangedNetworkFields = ({ spec }: DesiredObject, found: Network): string[] => {
+const findChangedNetworkFields = (spec: NetworkSpec, found: Network): string[] => {
   const isEncrypted = isObject(spec.Options) && 'encrypted' in spec.Options;
-  const subnets = getListAt(spec, 'IPAM.Config').map((item) => String(getAtPath(item, 'Subnet')));
+  const subnets = (spec.IPAM?.Config ?? []).map((item) => String(item.Subnet));
   const fields: [name: string, isSame: boolean][] = [
     ['attachable', (spec.Attachable ?? false) === found.attachable],
     ['internal', (spec.Internal ?? false) === found.internal],
@@ -25,15 +26,11 @@ const findChangedNetworkFields = ({ spec }: DesiredObject, found: Network): stri
 };
 
 /** Returns the driver settings with which each volume would be created, by volume name. */
-const getVolumeDrivers = (spec: Json): Map<string, unknown> =>
+const getVolumeDrivers = (spec: ServiceSpec): Map<string, unknown> =>
   new Map(
-    getListAt(spec, 'TaskTemplate.ContainerSpec.Mounts').flatMap((mount): [string, unknown][] => {
-      const [Type, Source, driver] = [
-        getAtPath(mount, 'Type'),
-        getAtPath(mount, 'Source'),
-        getAtPath(mount, 'VolumeOptions.DriverConfig'),
-      ];
-      const { Name = 'local', Options = {} } = isObject(driver) ? driver : {};
+    (spec.TaskTemplate?.ContainerSpec?.Mounts ?? []).flatMap((mount): [string, unknown][] => {
+      const { Type, Source } = mount;
+      const { Name, Options } = mount.VolumeOptions?.DriverConfig ?? {};
       return Type === 'volume' && typeof Source === 'string'
         ? [[Source, { Name: Name || 'local', Options: Options ?? {} }]]
         : [];
@@ -45,13 +42,13 @@ export const collectDeployWarnings = async (stack: Stack, current: StackState): 
   const networkWarnings = stack.networks.flatMap((network) => {
     const found = networks.get(network.name);
     const fields =
-      found && getStackLabel(found) === stack.name ? findChangedNetworkFields(network, found) : [];
+      found && getStackLabel(found) === stack.name ? findChangedNetworkFields(network.spec, found) : [];
     const message = `the network ${network.name} exists, and docker does not change it (${fields.join(', ')}); to get another one, set name:`;
     return fields.length > 0 ? [{ ...network.place, path: `networks.${network.key}`, message }] : [];
   });
   const replicaWarnings = await mapInSlices(stack.services, ({ key, name, spec, place }) => {
     const found = services.get(name)?.spec ?? {};
-    const replicas = Number(getAtPath(found, 'Mode.Replicated.Replicas') ?? 1);
+    const replicas = Number(found.Mode?.Replicated?.Replicas ?? 1);
     const isUnset = isObject(spec.Mode) && isDeepStrictEqual(spec.Mode.Replicated, {});
     const path = `services.${key}.deploy.replicas`;
     const message = `is not set, so docker scales ${name} from ${replicas} to 1; to keep them, write replicas: ${replicas}`;

@@ -1,12 +1,13 @@
 // Normalizes a ServiceSpec to the form that an engine returns: with its defaults filled in, and with names
 // instead of ids. Otherwise a service would differ from the spec that created it.
 
-import { getListAt, getObjectAt, isObject, type Json } from '../../../../shared/json.ts';
+import { isObject, type Json } from '../../../../shared/json.ts';
 import {
   defaultRestartPolicy,
   defaultStopGracePeriodNs,
   defaultUpdateConfig,
 } from '../../../../shared/service-defaults.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { omitEmpty } from '../../../../stack-file/conversion.ts';
 
 const modeDefaults: Record<string, Json> = {
@@ -42,28 +43,28 @@ const sortByJson = (list: readonly Json[]): Json[] =>
   list.toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 
 /** @param networkName resolves a network id or name to its name. */
-export const withEngineDefaults = (spec: Json, networkName: (target: string) => string): Json => {
-  const container = getObjectAt(spec, 'TaskTemplate.ContainerSpec');
-  const [[mode, modeSettings] = []] = Object.entries(getObjectAt(spec, 'Mode'));
-  const normalizeFiles = (kind: string): Json[] =>
-    sortByJson(getListAt(container, `${kind}s`).map((file) => omit(file, `${kind}ID`)));
+export const withEngineDefaults = (spec: ServiceSpec, networkName: (target: string) => string): Json => {
+  const container = spec.TaskTemplate?.ContainerSpec ?? {};
+  const [[mode, modeSettings] = []] = Object.entries(spec.Mode ?? {});
+  const normalizeFiles = (kind: 'Secret' | 'Config'): Json[] =>
+    sortByJson((container[`${kind}s`] ?? []).map((file) => omit(file, `${kind}ID`)));
   return removeEmptyValues({
     ...spec,
     TaskTemplate: {
       Runtime: 'container',
-      ...omit(getObjectAt(spec, 'TaskTemplate'), 'ForceUpdate'),
+      ...omit(spec.TaskTemplate ?? {}, 'ForceUpdate'),
       ContainerSpec: {
         StopGracePeriod: defaultStopGracePeriodNs,
         Isolation: 'default',
         ...container,
-        Privileges: removeEmptyValues(omitEmpty(getObjectAt(container, 'Privileges'))),
+        Privileges: removeEmptyValues(omitEmpty(container.Privileges ?? {})),
         // The managers have no such field.
-        Mounts: getListAt(container, 'Mounts').map((mount) => omit(mount, 'Consistency')),
+        Mounts: (container.Mounts ?? []).map((mount) => omit(mount, 'Consistency')),
         Secrets: normalizeFiles('Secret'),
         Configs: normalizeFiles('Config'),
       },
-      RestartPolicy: { ...defaultRestartPolicy, ...getObjectAt(spec, 'TaskTemplate.RestartPolicy') },
-      Networks: getListAt(spec, 'TaskTemplate.Networks').map(({ Target, ...rest }) => ({
+      RestartPolicy: { ...defaultRestartPolicy, ...spec.TaskTemplate?.RestartPolicy },
+      Networks: (spec.TaskTemplate?.Networks ?? []).map(({ Target, ...rest }) => ({
         ...rest,
         Target: networkName(String(Target)),
       })),
@@ -71,13 +72,13 @@ export const withEngineDefaults = (spec: Json, networkName: (target: string) => 
     Mode: mode,
     ...modeDefaults[mode ?? ''],
     ...(isObject(modeSettings) && modeSettings),
-    UpdateConfig: withUpdateDefaults(getObjectAt(spec, 'UpdateConfig')),
-    RollbackConfig: withUpdateDefaults(getObjectAt(spec, 'RollbackConfig')),
+    UpdateConfig: withUpdateDefaults(spec.UpdateConfig ?? {}),
+    RollbackConfig: withUpdateDefaults(spec.RollbackConfig ?? {}),
     EndpointSpec: {
       Mode: 'vip',
-      ...getObjectAt(spec, 'EndpointSpec'),
+      ...spec.EndpointSpec,
       Ports: sortByJson(
-        getListAt(spec, 'EndpointSpec.Ports').map((port) => ({
+        (spec.EndpointSpec?.Ports ?? []).map((port) => ({
           Protocol: 'tcp',
           PublishMode: 'ingress',
           ...port,

@@ -1,7 +1,8 @@
 // Versions secrets and configs, because Docker cannot change their values. A new value becomes a new object,
 // such as shop_key-v2, and the services move to it. An unchanged value keeps its object, so that no task
 // restarts.
-import { getAtPath, getListAt, isObject, type Json } from '../../../../shared/json.ts';
+import type { Json } from '../../../../shared/json.ts';
+import type { FileReference, ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { DesiredSecretOrConfig, Stack } from '../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -43,8 +44,8 @@ const isVersionOf = (base: string, stack: string, { name, ...object }: SecretOrC
     name.startsWith(`${base}-v`) &&
     /^\d{1,9}$/.test(name.slice(base.length + 2)));
 
-export const getFileReferences = (spec: Json, kind: SecretOrConfigKind): readonly Json[] =>
-  getListAt(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].typeName}s`);
+export const getFileReferences = (spec: ServiceSpec, kind: SecretOrConfigKind): readonly FileReference[] =>
+  spec.TaskTemplate?.ContainerSpec?.[`${fileKinds[kind].typeName}s`] ?? [];
 
 /** Lists the existing versions, with those in use first: if one of them matches, no task restarts. */
 const findVersions = (
@@ -136,11 +137,11 @@ const resolveVersion = async (
 
 type RenamesByKind = Record<SecretOrConfigKind, ReadonlyMap<string, string>>;
 
-const renameReferences = (spec: Json, names: RenamesByKind): Json => {
+const renameReferences = (spec: ServiceSpec, names: RenamesByKind): Json => {
   const task = spec.TaskTemplate as Json;
   const container = { ...Object(task.ContainerSpec) };
   for (const kind of kinds) {
-    const key = `${fileKinds[kind].typeName}Name`;
+    const key = `${fileKinds[kind].typeName}Name` as const;
     const files = getFileReferences(spec, kind);
     if (files.length === 0) continue;
     container[`${fileKinds[kind].typeName}s`] = files.map((file) => ({
@@ -148,8 +149,8 @@ const renameReferences = (spec: Json, names: RenamesByKind): Json => {
       [key]: names[kind].get(String(file[key])) ?? file[key],
     }));
   }
-  const credentials = getAtPath(container, 'Privileges.CredentialSpec');
-  const config = isObject(credentials) ? names.CONFIG.get(String(credentials.Config)) : undefined;
+  const credentials = spec.TaskTemplate?.ContainerSpec?.Privileges?.CredentialSpec;
+  const config = credentials ? names.CONFIG.get(String(credentials.Config)) : undefined;
   if (config !== undefined)
     container.Privileges = { ...container.Privileges, CredentialSpec: { Config: config } };
   return { ...spec, TaskTemplate: { ...task, ContainerSpec: container } };

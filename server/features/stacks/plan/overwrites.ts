@@ -1,6 +1,5 @@
-// Finds what a plan would revert: changes made outside the stack file, and rotations of secrets and configs.
-import { isDeepStrictEqual } from 'node:util';
-import { getAtPath, type Json } from '../../../../shared/json.ts';
+import type { Json } from '../../../../shared/json.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import { rotationLabel } from '../../../swarm/secrets/secret-or-config.ts';
@@ -45,7 +44,7 @@ export const describeOverwrites = ({ name, does, overwrites }: StackStep): strin
 export const warnOfRevertedRotations = (
   steps: readonly StackStep[],
   current: StackState,
-  deployed: ReadonlyMap<string, { spec: Json }> | null,
+  deployed: ReadonlyMap<string, { spec: ServiceSpec }> | null,
 ): Warning[] => {
   const live = indexByName(current.services);
   // A failed deployment that is rolled back takes its own secrets and configs with it. They were no rotation.
@@ -54,7 +53,7 @@ export const warnOfRevertedRotations = (
     const { listKey, typeName } = fileKinds[kind];
     const objects = indexByName(current[listKey]);
     const getName = (reference: Json): string => String(reference[`${typeName}Name`]);
-    const listNames = (spec: Json): string[] => getFileReferences(spec, kind).map(getName);
+    const listNames = (spec: ServiceSpec): string[] => getFileReferences(spec, kind).map(getName);
     return steps.filter(changesService).flatMap(({ id, name, desired }) => {
       const found = live.get(name);
       if (!found || !desired) return [];
@@ -67,8 +66,8 @@ export const warnOfRevertedRotations = (
           listNames(desired).includes(rotated.name)
         )
           return [];
-        const replacement = getFileReferences(desired, kind).find((other) =>
-          isDeepStrictEqual(getAtPath(other, 'File.Name'), getAtPath(reference, 'File.Name')),
+        const replacement = getFileReferences(desired, kind).find(
+          (other) => other.File?.Name === reference.File?.Name,
         );
         if (!replacement) return [];
         const existing = objects.get(getName(replacement));

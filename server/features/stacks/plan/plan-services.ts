@@ -1,6 +1,7 @@
 // Decides for each service of a stack whether it is written, with which spec and credentials, and how many of
 // its tasks that ends.
-import { getAtPath, isObject, type Json } from '../../../../shared/json.ts';
+import type { Json } from '../../../../shared/json.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { carryOverTemporaryChanges } from '../../../../shared/temporary-changes.ts';
 import { getImageRegistry } from '../../../../stack-file/registry.ts';
 import type { DesiredObject, Stack } from '../../../../stack-file/stack.ts';
@@ -37,7 +38,7 @@ export type ServicePlanOptions = {
   /** A rollback deploys its specs exactly, leaves jobs alone, and never writes only for credentials. */
   isRollback?: boolean;
   /** Returns the services of the last good version, whose tasks an unfinished update has left running. */
-  readLastGoodServices?: () => Promise<ReadonlyMap<string, { spec: Json }>>;
+  readLastGoodServices?: () => Promise<ReadonlyMap<string, { spec: ServiceSpec }>>;
 };
 
 const hasUnfinishedUpdate = ({ updateState }: DeployedService): boolean =>
@@ -64,9 +65,9 @@ const findPreviousAuthImage = (image: string, { spec, previous }: DeployedServic
   return matches ? previousImage : undefined;
 };
 
-const countStoppedTasks = (spec: Json, { runningTasks }: DeployedService): number => {
-  const mode = getAtPath(spec, 'Mode.Replicated');
-  return isObject(mode) ? Math.max(0, runningTasks - Number(mode.Replicas ?? 1)) : 0;
+const countStoppedTasks = (spec: ServiceSpec, { runningTasks }: DeployedService): number => {
+  const mode = spec.Mode?.Replicated;
+  return mode ? Math.max(0, runningTasks - Number(mode.Replicas ?? 1)) : 0;
 };
 
 /** Returns the stack's services that are no longer in the file. */

@@ -1,8 +1,9 @@
 // Decides which mounts of a service hold data that stays on a node when a task moves. All functions are pure.
 
 import type { ResultOf } from '../../../../protocol/results.ts';
-import { getAtPath, type Json } from '../../../../shared/json.ts';
+import type { Json } from '../../../../shared/json.ts';
 import { isNetworkVolume } from '../../../../shared/network-storage.ts';
+import type { Mount } from '../../../../shared/service-spec.ts';
 import { canonicalizePath, isEnginePath } from '../../../../shared/spec-policy/host-paths.ts';
 import type { LocalData } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
@@ -55,7 +56,7 @@ const isDisposable = (label: string | undefined, { Source, Target }: Json): bool
  * @param mounts the `Mounts` of a ContainerSpec.
  * @param disposable the value of the service's `disposableLabel`.
  */
-export const classifyMounts = (mounts: readonly Json[], disposable: string | undefined): StorageMount[] =>
+export const classifyMounts = (mounts: readonly Mount[], disposable: string | undefined): StorageMount[] =>
   mounts.flatMap((mount): StorageMount[] => {
     const source = typeof mount.Source === 'string' ? mount.Source : '';
     // The engine's default type is bind.
@@ -70,12 +71,12 @@ export const classifyMounts = (mounts: readonly Json[], disposable: string | und
           source,
           holdsData: isPersistent && mount.ReadOnly !== true && !isEngine && !isSystemPath(source),
           isDeclaredShared: false,
-          mustExist: !isEngine && getAtPath(mount, 'BindOptions.CreateMountpoint') !== true,
+          mustExist: !isEngine && mount.BindOptions?.CreateMountpoint !== true,
         },
       ];
     }
-    const driver = String(getAtPath(mount, 'VolumeOptions.DriverConfig.Name') ?? '');
-    const options = (getAtPath(mount, 'VolumeOptions.DriverConfig.Options') ?? {}) as Record<string, string>;
+    const driver = String(mount.VolumeOptions?.DriverConfig?.Name ?? '');
+    const options = mount.VolumeOptions?.DriverConfig?.Options ?? {};
     if (type !== 'volume' || options.type === 'tmpfs') return [];
     const isDeclaredShared = isNetworkVolume(driver, options);
     return [{ kind: 'VOLUME', source, holdsData: isPersistent, isDeclaredShared, mustExist: false }];

@@ -1,7 +1,7 @@
 // The state that an impact is computed from, and its conversion from Docker's specs. All functions are pure.
 
 import type { WorkloadService } from '../../../../protocol/results/workload.ts';
-import { getAtPath, type Json } from '../../../../shared/json.ts';
+import type { RestartPolicy, ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import type { PlacedTask } from '../placement.ts';
@@ -42,33 +42,30 @@ const toMode = (keys: readonly string[]): ImpactService['mode'] => {
   return keys.includes('Global') ? 'GLOBAL' : 'REPLICATED';
 };
 
-const asList = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : []);
-
-const getRestarts = (policy: unknown): ImpactService['restarts'] => {
-  if (getAtPath(policy, 'Condition') === 'none') return 'NEVER';
-  return getAtPath(policy, 'MaxAttempts') && !getAtPath(policy, 'Window') ? 'LIMITED' : 'ALWAYS';
+const getRestarts = (policy: RestartPolicy): ImpactService['restarts'] => {
+  if (policy.Condition === 'none') return 'NEVER';
+  return policy.MaxAttempts && !policy.Window ? 'LIMITED' : 'ALWAYS';
 };
 
-/** @param spec a ServiceSpec of Docker's API. */
-export const toImpactService = (id: string, spec: Json): ImpactService => {
-  const template = (spec.TaskTemplate ?? {}) as Json;
-  const ports = asList(getAtPath(spec, 'EndpointSpec.Ports')).map((port) => ({
+export const toImpactService = (id: string, spec: ServiceSpec): ImpactService => {
+  const template = spec.TaskTemplate ?? {};
+  const ports = (spec.EndpointSpec?.Ports ?? []).map((port) => ({
     published: Number(port.PublishedPort ?? 0),
     protocol: String(port.Protocol ?? 'tcp'),
     mode: String(port.PublishMode ?? 'ingress'),
   }));
-  const disposable = (spec.Labels as Record<string, string> | null | undefined)?.[disposableLabel];
+  const disposable = spec.Labels?.[disposableLabel];
   return {
     ...getTaskRequirements(template, ports),
     id,
     name: String(spec.Name),
     mode: toMode(Object.entries(spec.Mode ?? {}).flatMap(([key, value]) => (value == null ? [] : [key]))),
-    image: (getAtPath(template, 'ContainerSpec.Image') as string | undefined) ?? null,
-    mounts: classifyMounts(asList(getAtPath(template, 'ContainerSpec.Mounts')), disposable),
-    hasPreferences: asList(getAtPath(template, 'Placement.Preferences')).length > 0,
-    restarts: getRestarts(template.RestartPolicy),
-    isStartFirst: getAtPath(spec, 'UpdateConfig.Order') === 'start-first',
-    parallelism: spec.UpdateConfig == null ? 1 : Number(getAtPath(spec, 'UpdateConfig.Parallelism') ?? 0),
+    image: template.ContainerSpec?.Image ?? null,
+    mounts: classifyMounts(template.ContainerSpec?.Mounts ?? [], disposable),
+    hasPreferences: (template.Placement?.Preferences ?? []).length > 0,
+    restarts: getRestarts(template.RestartPolicy ?? {}),
+    isStartFirst: spec.UpdateConfig?.Order === 'start-first',
+    parallelism: spec.UpdateConfig == null ? 1 : Number(spec.UpdateConfig?.Parallelism ?? 0),
   };
 };
 

@@ -157,7 +157,7 @@ describe('local data', () => {
     ['a volume beside a disposable one', volume, 'cache', true],
     ['a volume that is labelled as not disposable', volume, 'false', true],
   ])('classifies %s', (_, mount, label, expected) => {
-    const Labels = label === undefined ? {} : { 'skep.disposable-volumes': label };
+    const Labels: Record<string, string> = label === undefined ? {} : { 'skep.disposable-volumes': label };
     expect(hasLocalData(toImpactService('id', { Labels, TaskTemplate: mounting(mount) }))).toBe(expected);
   });
 
