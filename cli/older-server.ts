@@ -10,6 +10,7 @@ const newerFields = [
   'alternativeStep',
   'containerLogs',
   'recoveryPlan',
+  'isOwner',
 ];
 
 /** `Impact.services`, whose name other types use too. */

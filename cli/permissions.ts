@@ -1,6 +1,12 @@
-// Resolves the permissions that the user typed for a key or an account.
-import { ViewerDocument } from './generated/documents.ts';
+// Parses and formats the roles and permissions of keys and accounts.
+import { type Role, ViewerDocument } from './generated/documents.ts';
 import type { Session } from './session.ts';
+import { parseEnum } from './values.ts';
+
+export const parseRole = parseEnum('VIEWER', 'OPERATOR', 'ADMIN', 'OWNER');
+
+export const formatRole = ({ role, isOwner }: { role: Role; isOwner: boolean }): string =>
+  isOwner ? 'owner' : role.toLowerCase();
 
 /** `all` expands to the caller's own permissions, because even the admin role lacks some. */
 export const resolvePermissions = async (

@@ -218,7 +218,7 @@ const createProgram = (migrations: string): Command => {
   addCommand(
     'sign-in-link',
     'print a link that signs you in to the console',
-    'Prints a link that signs you in to the console as an admin. It works once, within five minutes. Run this on the server’s machine while the server runs, as root or as the server’s user.',
+    'Prints a link that signs you in to the console as an owner. It works once, within five minutes. Run this on the server’s machine while the server runs, as root or as the server’s user.',
     ['skep-server sign-in-link --data /var/lib/skep', 'docker exec skep skep-server sign-in-link'],
   )
     .addOption(dataFolderOption())

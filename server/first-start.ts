@@ -1,9 +1,9 @@
-// Gives the operator access: the first admin key of a new database, sign-in links and password resets.
+// Gives the operator access: the first key of a new database, sign-in links and password resets.
 
 import * as z from 'zod';
 import { fullAccessNotice } from '../shared/allow-presets.ts';
 import { quoteForShell } from '../shared/shell-quote.ts';
-import { type ApiKeys, firstAdminKey, newKeyId } from './access/api-keys.ts';
+import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
 import { systemActor } from './audit/actor.ts';
@@ -16,7 +16,7 @@ import { uuidv7 } from './platform/ids.ts';
 export type FirstStart = {
   /** The URL of the console. */
   console: string;
-  /** The admin key, which is shown only this once. */
+  /** The first key, which is shown only this once. */
   key: string;
   /** A single-use link that signs in to the console. */
   link: string;
@@ -57,7 +57,7 @@ const createSignInLink = ({ tickets, consoleUrl }: Deps, keyId: string, lifetime
 const ensureFirstKey = async (deps: Deps): Promise<void> => {
   const { apiKeys, consoleUrl, pin, showFirstStart } = deps;
   if (apiKeys.list().length > 0) return;
-  const { key, secret } = await apiKeys.create(newKeyId(), firstAdminKey);
+  const { key, secret } = await apiKeys.create(newKeyId(), firstKey);
   const link = createSignInLink(deps, key.id, firstLinkLifetimeMs);
   showFirstStart({ console: consoleUrl, key: secret, link, pin });
   await recordKeyCreation(deps, 'firstStart', key);
@@ -65,13 +65,13 @@ const ensureFirstKey = async (deps: Deps): Promise<void> => {
 
 /**
  * The caller can open the data folder, and so has every permission anyway. The link signs in with a
- * new admin key, whose secret is discarded and which expires with the session.
+ * new owner key, whose secret is discarded and which expires with the session.
  */
-const createAdminLink = async (deps: Deps): Promise<{ link: string }> => {
+const createOwnerLink = async (deps: Deps): Promise<{ link: string }> => {
   const { apiKeys, config, clock } = deps;
   const expiresAt = new Date(clock.now().getTime() + config.sessionHours * 3_600_000);
   const name = 'skep-server sign-in-link';
-  const { key } = await apiKeys.create(newKeyId(), { ...firstAdminKey, name, expiresAt });
+  const { key } = await apiKeys.create(newKeyId(), { ...firstKey, name, expiresAt });
   await recordKeyCreation(deps, 'createSignInLink', key);
   return { link: createSignInLink(deps, key.id) };
 };
@@ -93,13 +93,13 @@ const resetPassword = async ({ operations }: Deps, body: unknown): Promise<objec
 };
 
 /**
- * Serves the local `skep-server` subcommands, and creates the first admin key if there is no key.
+ * Serves the local `skep-server` subcommands, and creates the first key if there is no key.
  * Call this only after the server listens: a start that fails, for example on a port in use, would lose the key.
  * @returns a function that stops serving the subcommands.
  */
 export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
   const handlers = {
-    'sign-in-link': () => createAdminLink(deps),
+    'sign-in-link': () => createOwnerLink(deps),
     'set-password': (body: unknown) => resetPassword(deps, body),
   };
   const stop = await listenLocally(deps.config.dataDir, handlers, deps.log);
@@ -123,7 +123,7 @@ Open the console. This link signs you in once, within an hour:
 
 A new link: skep-server sign-in-link
 
-The admin key, for the command line and scripts, is shown only now:
+The admin key, for the command line and scripts, has the role owner and is shown only now:
 
   ${key}
 

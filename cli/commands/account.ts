@@ -18,15 +18,15 @@ import {
   SetPasswordDocument,
   UpdateAccountDocument,
 } from '../generated/documents.ts';
-import { resolvePermissions } from '../permissions.ts';
+import { formatRole, parseRole, resolvePermissions } from '../permissions.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
-import { parseEnum, readOrPromptPassword } from '../values.ts';
+import { readOrPromptPassword } from '../values.ts';
 
 const columns: Column<AccountFieldsFragment>[] = [
   ['NAME', ({ name }) => name],
-  ['ROLE', ({ role }) => role.toLowerCase()],
+  ['ROLE', formatRole],
   ['PERMISSIONS', ({ permissions }) => permissions.join(',')],
   ['CLUSTERS', ({ clusters }) => clusters?.join(',') ?? 'all'],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
@@ -38,9 +38,7 @@ type AccessOptions = { role?: Role; permission?: string[]; forCluster?: string[]
 
 const addAccessOptions = (command: Command): Command =>
   command
-    .addOption(
-      parsedOption('--role <role>', 'viewer, operator or admin', parseEnum('VIEWER', 'OPERATOR', 'ADMIN')),
-    )
+    .addOption(parsedOption('--role <role>', 'viewer, operator, admin or owner', parseRole))
     .addOption(
       repeatableOption(
         '--permission <permission>',

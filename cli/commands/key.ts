@@ -16,17 +16,17 @@ import {
   RevokeApiKeyDocument,
   type Role,
 } from '../generated/documents.ts';
-import { resolvePermissions } from '../permissions.ts';
+import { formatRole, parseRole, resolvePermissions } from '../permissions.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { checkSecretOutput, outputSecret } from '../secret-output.ts';
-import { parseDuration, parseEnum } from '../values.ts';
+import { parseDuration } from '../values.ts';
 
 const columns: Column<ApiKeyFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
-  ['ROLE', ({ role }) => role.toLowerCase()],
+  ['ROLE', formatRole],
   ['CLUSTERS', ({ clusters }) => clusters?.join(',') ?? 'all'],
   ['STACKS', ({ stacks }) => stacks?.join(',') ?? 'all'],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
@@ -54,7 +54,7 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
       isAction: true,
       examples: [
         'key create deploy --role operator --output deploy.key',
-        'key create me --role admin --permission all --output me.key',
+        'key create me --role owner --output me.key',
         'key create shop-pipeline --role operator --for-stack shop --permission secret:write',
         'key create dashboard --expires 30d -q | skep context create dashboard --server https://skep.example.org',
       ],
@@ -62,11 +62,7 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
     (command) =>
       command
         .addOption(
-          parsedOption(
-            '--role <role>',
-            'role: viewer (default), operator or admin',
-            parseEnum('VIEWER', 'OPERATOR', 'ADMIN'),
-          ),
+          parsedOption('--role <role>', 'role: viewer (default), operator, admin or owner', parseRole),
         )
         .addOption(
           repeatableOption('--for-cluster <cluster>', 'limit the key to this cluster; may be repeated'),

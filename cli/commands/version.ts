@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import packageFile from '../../package.json' with { type: 'json' };
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { ViewerDocument } from '../generated/documents.ts';
+import { formatRole } from '../permissions.ts';
 
 export const { version } = packageFile;
 
@@ -31,7 +32,7 @@ export const addVersion = (runtime: CliRuntime, program: Command): void => {
         );
       else if (viewer)
         session.out(
-          `server ${serverVersion} at ${clientInfo.server}, as ${viewer.name} (${viewer.role.toLowerCase()})`,
+          `server ${serverVersion} at ${clientInfo.server}, as ${viewer.name} (${formatRole(viewer)})`,
         );
       return 'succeeded';
     },

@@ -4,10 +4,17 @@ import type { Clock } from '../../shared/clock.ts';
 import type { Actor } from '../audit/actor.ts';
 import { defineAction, type Run } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
-import { Failure, interrupted, nameTaken, needsPermission } from '../platform/failure.ts';
+import { needsPermission } from '../operations/needs-permission.ts';
+import { Failure, interrupted, nameTaken } from '../platform/failure.ts';
 import { type Account, type Accounts, newAccountId } from './accounts.ts';
-import type { Grants } from './grants.ts';
-import { assertCanGrant, clustersSchema, isWithinScope, permissionsSchema } from './grants.ts';
+import {
+  assertCanGrant,
+  assertCanManage,
+  clustersSchema,
+  isWithinScope,
+  normalizeGrants,
+  permissionsSchema,
+} from './grants.ts';
 import type { CheckPassword } from './password-sign-in.ts';
 import type { Passwords } from './passwords.ts';
 import { roleNames } from './permissions.ts';
@@ -41,11 +48,16 @@ const newPasswordSchema = z
   .max(200, 'must have at most 200 characters');
 const account = z.string().trim().min(1).max(200);
 
-/** @throws Failure NOT_FOUND, also if the account is outside the actor's scope. */
-const findAccount = ({ accounts, principals }: AccountDeps, ref: string, actor: Actor): Account => {
+/**
+ * Actions call this again in `validate`, under the account's lock, because it may have become an owner meanwhile.
+ * @throws Failure FORBIDDEN for an owner's account, or NOT_FOUND, also if the account is outside the actor's scope.
+ */
+const requireManagedAccount = ({ accounts, principals }: AccountDeps, ref: string, actor: Actor): Account => {
   const found = accounts.find(ref);
-  if (found && isWithinScope(found.clusters, principals.getClusterScope(actor))) return found;
-  throw new Failure('NOT_FOUND', `no account ${ref}`, 'list accounts');
+  if (!found || !isWithinScope(found.clusters, principals.getClusterScope(actor)))
+    throw new Failure('NOT_FOUND', `no account ${ref}`, 'list accounts');
+  assertCanManage(principals, actor, found, 'change an owner’s account');
+  return found;
 };
 
 const toResolution = <Plan>(
@@ -89,8 +101,8 @@ export const createAccountAction = (deps: AccountDeps) =>
     }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.name }],
     resolve: async ({ password: _, ...input }, { actor }) => {
-      assertCanGrant(deps.principals, actor, input, 'an account');
-      const plan = { id: newAccountId(), ...input };
+      const plan = { id: newAccountId(), name: input.name, ...normalizeGrants(input) };
+      assertCanGrant(deps.principals, actor, plan, 'an account');
       return toResolution(deps, actor, plan, plan);
     },
     validate: async (plan) => {
@@ -129,16 +141,17 @@ export const updateAccountAction = (deps: AccountDeps) =>
       }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref, role, permissions, clusters, allClusters, disabled }, { actor }) => {
-      const found = findAccount(deps, ref, actor);
+      const found = requireManagedAccount(deps, ref, actor);
       const isChanged = role || permissions || clusters || allClusters;
-      const rights: Grants = {
+      const rights = normalizeGrants({
         role: role ?? found.role,
         permissions: permissions ?? found.permissions,
-        clusters: allClusters ? null : (clusters ?? found.clusters),
-      };
+        clusters: clusters ?? (allClusters || role === 'owner' ? null : found.clusters),
+      });
       if (isChanged) assertCanGrant(deps.principals, actor, rights, 'an account');
       return toResolution(deps, actor, found, { id: found.id, rights: isChanged ? rights : null, disabled });
     },
+    validate: async ({ id }, { actor }) => void requireManagedAccount(deps, id, actor),
     execute: (run, { id, rights, disabled }) =>
       run.forEachTarget(async () => {
         const disabledAt = disabled ? (deps.accounts.find(id)?.disabledAt ?? deps.clock.now()) : null;
@@ -156,9 +169,10 @@ export const deleteAccountAction = (deps: AccountDeps) =>
     input: z.object({ account }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref }, { actor }) => {
-      const found = findAccount(deps, ref, actor);
+      const found = requireManagedAccount(deps, ref, actor);
       return toResolution(deps, actor, found, { id: found.id });
     },
+    validate: async ({ id }, { actor }) => void requireManagedAccount(deps, id, actor),
     execute: (run, { id }) =>
       run.forEachTarget(async () => {
         await deps.accounts.delete(id);
@@ -187,12 +201,12 @@ export const setPasswordAction = (deps: AccountDeps) =>
       const ownAccount = actor.kind === 'PERSON' ? accounts.find(actor.id) : null;
       const isOwn = ownAccount !== null && (!ref || accounts.find(ref)?.id === ownAccount.id);
       if (!isOwn && !principals.authorize(actor, 'key:admin'))
-        throw needsPermission('setting the password of others', 'key:admin');
+        throw needsPermission(deps, actor, 'setting the password of others', 'key:admin');
       if (!isOwn && !ref)
         throw new Failure('NOT_FOUND', 'you have no account with a password here', 'name the account');
-      const target = isOwn ? ownAccount : findAccount(deps, ref ?? '', actor);
-      if (!isOwn) assertCanGrant(principals, actor, target, 'an account whose password you set');
-      else if (
+      const target = isOwn ? ownAccount : requireManagedAccount(deps, ref ?? '', actor);
+      if (
+        isOwn &&
         !(await deps.checkPassword({ name: ownAccount.name, password: currentPassword ?? '' }, sourceAddress))
       )
         throw new Failure(
@@ -208,7 +222,11 @@ export const setPasswordAction = (deps: AccountDeps) =>
         { id, setBefore: '' },
       );
     },
-    validate: async (plan) => {
+    validate: async (plan, { actor }) => {
+      if (plan.id !== actor.id) {
+        const target = requireManagedAccount(deps, plan.id, actor);
+        assertCanGrant(deps.principals, actor, target, 'an account whose password you set');
+      }
       plan.setBefore = deps.accounts.find(plan.id)?.passwordSetAt.toISOString() ?? '';
     },
     execute: (run, { id, setBefore }) =>

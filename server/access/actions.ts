@@ -6,7 +6,15 @@ import { assertCallerPresent, runSingleTarget } from '../operations/action-resul
 import { optional } from '../operations/input.ts';
 import { Failure } from '../platform/failure.ts';
 import { type ApiKeys, newKeyId } from './api-keys.ts';
-import { assertCanGrant, clustersSchema, isWithinScope, permissionsSchema, stacksSchema } from './grants.ts';
+import {
+  assertCanGrant,
+  assertCanManage,
+  clustersSchema,
+  isWithinScope,
+  normalizeGrants,
+  permissionsSchema,
+  stacksSchema,
+} from './grants.ts';
 import { roleNames, stackPermissions } from './permissions.ts';
 import type { Principals } from './principals.ts';
 import type { Tickets } from './tickets.ts';
@@ -35,7 +43,8 @@ export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock:
         ),
     }),
     resolve: async (input, { actor }) => {
-      assertCanGrant(principals, actor, input, 'a key');
+      const grants = normalizeGrants(input);
+      assertCanGrant(principals, actor, grants, 'a key');
       const unsupported =
         input.stacks && input.permissions.find((permission) => !stackPermissions.includes(permission));
       if (unsupported)
@@ -47,7 +56,7 @@ export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock:
       const id = newKeyId();
       return {
         clusterId: principals.getClusterScope(actor) === null ? null : (input.clusters?.[0] ?? null),
-        plan: { ...input, id, expiresAt: input.expiresAt.toISOString() },
+        plan: { ...input, ...grants, id, expiresAt: input.expiresAt.toISOString() },
         targets: [{ kind: 'API_KEY', id, name: input.name }],
       };
     },
@@ -74,6 +83,7 @@ export const revokeApiKeyAction = (keys: ApiKeys, principals: Principals) =>
       const scope = principals.getClusterScope(actor);
       if (!key || !isWithinScope(key.clusters, scope))
         throw new Failure('NOT_FOUND', `no API key ${id}`, 'list apiKeys');
+      assertCanManage(principals, actor, key, 'revoke an owner’s key');
       return {
         clusterId: scope === null ? null : (key.clusters?.[0] ?? null),
         plan: { id },

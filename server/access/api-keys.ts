@@ -4,8 +4,7 @@ import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { ApiKey as Row } from '../../prisma/generated/client.ts';
 import type { Platform } from '../platform/platform.ts';
 import { createExpiryNotifier } from './expiry-notifier.ts';
-import { parseGrantColumns, toGrantColumns } from './grants.ts';
-import { isPermission, permissions } from './permissions.ts';
+import { ownerGrants, parseGrantColumns, toGrantColumns } from './grants.ts';
 import type { Principal } from './principals.ts';
 
 export type ApiKey = Principal & {
@@ -126,15 +125,14 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
   };
 };
 
-/**
- * The first key of a new database. It has every permission and is meant for the operator who reads the output
- * of the first start.
- */
-export const firstAdminKey: NewApiKey = {
+/** The first key of a new database. Its name is older than the role owner, and scripts rely on it. */
+export const firstKey: NewApiKey = {
+  ...ownerGrants,
   name: 'first admin',
-  role: 'admin',
-  permissions: Object.keys(permissions).filter(isPermission),
-  clusters: null,
   expiresAt: null,
   createdById: null,
 };
+
+/** Whether `skep-server sign-in-link` created the key. It lasts for one session, and its secret is discarded. */
+export const isSignInLinkKey = ({ createdById, expiresAt }: ApiKey): boolean =>
+  createdById === null && expiresAt !== null;

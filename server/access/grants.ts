@@ -9,6 +9,8 @@ import type { Principal, Principals } from './principals.ts';
 
 export type Grants = Pick<Principal, 'role' | 'permissions' | 'clusters'>;
 
+export const ownerGrants: Grants = { role: 'owner', permissions: [], clusters: null };
+
 export const permissionsSchema = z.array(z.enum(Object.keys(permissions).filter(isPermission)));
 export const clustersSchema = z.array(z.string().min(1));
 /** An empty list would make the key useless. */
@@ -49,6 +51,42 @@ export const isWithinScope = (clusters: readonly string[] | null, scope: readonl
   scope === null || (clusters !== null && clusters.length > 0 && clusters.every((id) => scope.includes(id)));
 
 /**
+ * Returns the grants to store. An owner stores no permissions by name, because they would outlast a demotion.
+ * @throws Failure BAD_USER_INPUT for an owner that is limited to clusters or stacks.
+ */
+export const normalizeGrants = ({
+  role,
+  permissions,
+  clusters,
+  stacks,
+}: Grants & Pick<Principal, 'stacks'>): Grants => {
+  if (role !== 'owner') return { role, permissions, clusters };
+  if (clusters || stacks)
+    throw new Failure(
+      'BAD_USER_INPUT',
+      'an owner cannot be limited to clusters or stacks',
+      'remove the limit, or use the role admin and add permissions by name',
+    );
+  return ownerGrants;
+};
+
+/**
+ * Only owners manage owners, regardless of the permissions that others have.
+ * @param target the affected key, account or user, or null if it no longer exists.
+ * @param activity completes the message "only an owner can".
+ * @throws Failure FORBIDDEN
+ */
+export const assertCanManage = (
+  principals: Principals,
+  actor: Actor,
+  target: Pick<Grants, 'role'> | null,
+  activity: string,
+): void => {
+  if (target?.role === 'owner' && !principals.isOwner(actor))
+    throw new Failure('FORBIDDEN', `only an owner can ${activity}`, principals.getOwnerHint());
+};
+
+/**
  * An actor cannot grant more than it has.
  * @param subject describes the recipient, for the message.
  * @throws Failure FORBIDDEN
@@ -59,6 +97,7 @@ export const assertCanGrant = (
   grants: Grants,
   subject: string,
 ): void => {
+  assertCanManage(principals, actor, grants, 'grant the role owner');
   const missing = [...roles[grants.role], ...grants.permissions].find(
     (permission) => !principals.authorize(actor, permission),
   );
@@ -69,6 +108,6 @@ export const assertCanGrant = (
     throw new Failure(
       'FORBIDDEN',
       `${subject} cannot have more rights than you have (${missing ?? 'clusters'})`,
-      'ask an admin. To sign in with all permissions, run on the server: skep-server sign-in-link',
+      principals.getOwnerHint(),
     );
 };

@@ -34,6 +34,10 @@ const ruleSchema = z
         `"${allClusters}" means all clusters and must be the only entry`,
       ),
   })
+  .refine(({ role, clusters }) => role !== 'owner' || clusters.includes(allClusters), {
+    path: ['clusters'],
+    message: `an owner cannot be limited to clusters; write ["${allClusters}"]`,
+  })
   .transform(
     ({ clusters, ...rest }): GroupRule => ({
       ...rest,

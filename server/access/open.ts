@@ -3,7 +3,8 @@
 import type { Requester } from '../audit/actor.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { createAccounts } from './accounts.ts';
-import { createApiKeys } from './api-keys.ts';
+import { createApiKeys, isSignInLinkKey } from './api-keys.ts';
+import type { OidcConfig } from './oidc-config.ts';
 import { createCheckPassword } from './password-sign-in.ts';
 import { createPasswords } from './passwords.ts';
 import { createPrincipals } from './principals.ts';
@@ -21,16 +22,27 @@ export const openAccess = async ({
   wasRestored,
   clock,
   log,
-  config: { sessionHours: hours, wrongKeysPerMinute: wrongPerMinute },
+  config: { sessionHours: hours, wrongKeysPerMinute: wrongPerMinute, dataDir, oidc },
 }: AuditDeps & {
-  config: { sessionHours: number; wrongKeysPerMinute: number };
+  config: { sessionHours: number; wrongKeysPerMinute: number; dataDir: string; oidc: OidcConfig | null };
   wasRestored: boolean;
 }) => {
   const apiKeys = await createApiKeys({ db, events, clock });
   const accounts = await createAccounts({ db, events, clock });
   const passwords = createPasswords();
   const users = await createUsers({ db, events, clock });
-  const principals = createPrincipals({ apiKeys, users });
+  const principals = createPrincipals({
+    apiKeys,
+    users,
+    isAccount: (id) => accounts.find(id) !== null,
+    hasOwner: () =>
+      [
+        ...apiKeys.list().filter((key) => apiKeys.isValid(key.id) && !isSignInLinkKey(key)),
+        ...accounts.list().filter(({ disabledAt }) => disabledAt === null),
+        ...(oidc?.rules ?? []),
+      ].some(({ role }) => role === 'owner'),
+    dataDir,
+  });
   const sessions = await createSessions({ db, events, audit, principals, hours, wasRestored, clock, log });
   return {
     apiKeys,

@@ -1,6 +1,7 @@
 // Password sign-in: checks the credentials, limits attempts and creates the session.
 import { LRUCache } from 'lru-cache';
 import type { Clock } from '../../shared/clock.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import { anonymousActor, type Denials } from '../audit/denials.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
@@ -95,9 +96,14 @@ export const createPasswordSignIn = ({
         throw new Failure(
           'UNAUTHENTICATED',
           'the name or the password is wrong',
-          'try again, or ask an admin',
+          'try again, or have it reset: by an admin, or on the server with skep-server reset-password',
         );
-      if (account.disabledAt) throw new Failure('FORBIDDEN', 'this account is disabled', 'ask an admin');
+      if (account.disabledAt)
+        throw new Failure(
+          'FORBIDDEN',
+          'this account is disabled',
+          `${account.role === 'owner' ? 'another owner' : 'an admin'} can enable it: ${sh`skep account update ${account.name} --enable`}`,
+        );
       return account;
     } catch (error) {
       // An unknown name is not recorded, because it may be a password that was typed into the wrong field.

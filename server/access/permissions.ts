@@ -39,20 +39,20 @@ export const permissions = {
   'secret:rotate': 'Rotate join tokens, unlock keys and root CAs.',
   'key:admin': 'See, create and revoke API keys and accounts; see and end sessions of others.',
   'session:create': 'Create your own sign-in links and end your own sessions.',
-  'secret:reveal': 'Read join tokens and unlock keys. Not in any role.',
+  'secret:reveal': 'Read join tokens and unlock keys. Only in the role owner.',
   'config:reveal':
-    'Read the contents of configs, also in stored versions and exports. Each reading is recorded. Not in any role.',
+    'Read the contents of configs, also in stored versions and exports. Each reading is recorded. Only in the role owner.',
   'service:privileged':
-    'Give services bind mounts, added capabilities and the host network. Not in any role.',
+    'Give services bind mounts, added capabilities and the host network. Only in the role owner.',
   'service:engine':
-    'Give services the engine’s socket and data, /proc or / of their hosts: full control. Includes service:privileged. Not in any role.',
-  'task:exec': 'Run programs in tasks, such as a shell. Each one is recorded. Not in any role.',
-  'cluster:force': 'Force changes that can lose a cluster. Not in any role.',
+    'Give services the engine’s socket and data, /proc or / of their hosts: full control. Includes service:privileged. Only in the role owner.',
+  'task:exec': 'Run programs in tasks, such as a shell. Each one is recorded. Only in the role owner.',
+  'cluster:force': 'Force changes that can lose a cluster. Only in the role owner.',
 } as const;
 
 export type Permission = keyof typeof permissions;
 
-/** These must be granted explicitly. No role includes them. */
+/** Only the role owner includes these. Others need them granted by name. */
 export const separatePermissions: readonly Permission[] = [
   'secret:reveal',
   'config:reveal',
@@ -104,15 +104,16 @@ const operator: readonly Permission[] = [
 ];
 const allPermissions = Object.keys(permissions).filter(isPermission);
 
-/** viewer < operator < admin. */
+/** viewer < operator < admin < owner. */
 export const roles = {
   viewer,
   operator,
   admin: allPermissions.filter((permission) => !separatePermissions.includes(permission)),
+  owner: allPermissions,
 } as const;
 
 export type RoleName = keyof typeof roles;
-export const roleNames = ['viewer', 'operator', 'admin'] as const satisfies readonly RoleName[];
+export const roleNames = ['viewer', 'operator', 'admin', 'owner'] as const satisfies readonly RoleName[];
 
 export function isPermission(name: string): name is Permission {
   return name in permissions;

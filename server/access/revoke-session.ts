@@ -4,12 +4,12 @@ import type { Actor } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
 import { Failure } from '../platform/failure.ts';
 import type { AccountDeps } from './account-actions.ts';
-import { isWithinScope } from './grants.ts';
+import { assertCanManage, isWithinScope } from './grants.ts';
 import type { Session } from './sessions.ts';
 
 type Deps = Pick<AccountDeps, 'sessions' | 'principals' | 'users' | 'tickets'>;
 
-/** Whether the actor may see and end the session. */
+/** Whether the actor may see the session. */
 export const canAccessSession = (
   { principals }: Pick<Deps, 'principals'>,
   actor: Actor,
@@ -36,10 +36,11 @@ export const revokeSessionAction = ({ sessions, principals, users, tickets }: De
       if (!session || !canAccessSession({ principals }, actor, session))
         throw new Failure('NOT_FOUND', `no session ${id}`, 'list sessions');
       const { holderId } = session;
+      assertCanManage(principals, actor, principals.find(holderId), 'end an owner’s session');
       return {
         clusterId: principals.getClusterScope(actor)?.[0] ?? null,
         plan: { id, holderId },
-        // Use the owner's name, because the session id means nothing to a reader of the audit log.
+        // Use the principal's name, because the session id means nothing to a reader of the audit log.
         targets: [{ kind: 'SESSION', id, name: principals.find(holderId)?.name ?? id }],
         locks: [`session:${id}`],
       };

@@ -8,6 +8,7 @@ import type { Actor } from '../audit/actor.ts';
 import { anonymousActor } from '../audit/denials.ts';
 import { onAccessEnd } from '../graphql/access-end.ts';
 import type { Caller, Deps } from '../graphql/context.ts';
+import { needsPermission } from '../operations/needs-permission.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { OriginPolicy } from './origins.ts';
@@ -144,8 +145,7 @@ export const createEndpointGuard =
     const caller = await authenticate(readCredentials(request), deps.getSourceAddress(request));
     const { requester } = caller;
     if (!deps.principals.authorize(requester.actor, permission)) {
-      const message = `${action} requires the permission ${permission}`;
-      const failure = new Failure('FORBIDDEN', message, 'ask an admin');
+      const failure = needsPermission(deps, requester.actor, action, permission);
       await deps.denials.denied({ ...requester, action, failure });
       throw failure;
     }

@@ -64,7 +64,7 @@ export const openFeatures = async ({
     swarm: Swarm;
     channels: Channels;
     authorize: Authorize;
-    principals: Pick<Principals, 'getStackScope'>;
+    principals: Pick<Principals, 'getStackScope' | 'getPermissionHint'>;
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
     dataPathFaults: DataPathFaults;

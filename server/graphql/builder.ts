@@ -34,13 +34,13 @@ export const builder = new SchemaBuilder<{
     authScopes: ({ principals, requester }) => ({
       permission: (permission) => principals.authorize(requester.actor, permission),
     }),
-    unauthorizedError: (_parent, { denials, requester }, info, result) => {
+    unauthorizedError: (_parent, { denials, principals, requester }, info, result) => {
       const missing = listMissingPermissions(result.failure);
       const failure = new Failure(
         'FORBIDDEN',
         `you lack the permission for ${info.fieldName}`,
         missing.length > 0
-          ? `it needs ${missing.join(', ')}`
+          ? `it needs ${missing.join(', ')}; ${principals.getPermissionHint(requester.actor, missing)}`
           : 'the field’s description names the permission',
       );
       // Only denials of root fields are recorded. A client that selects every field would otherwise cause a

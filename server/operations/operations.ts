@@ -7,13 +7,14 @@ import type { Requester } from '../audit/actor.ts';
 import type { Denials } from '../audit/denials.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { failpoint } from '../platform/failpoints.ts';
-import { auditUnavailable, Failure, needsPermission, toFailureInfo } from '../platform/failure.ts';
+import { auditUnavailable, Failure, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import { createKeyedMutex } from '../platform/keyed-mutex.ts';
 import { noopTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorize } from './action.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
+import { needsPermission, type PermissionHintDeps } from './needs-permission.ts';
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
 import type { Operation } from './operation.ts';
 import { createOperationRunner, type OperationRunner } from './operation-runner.ts';
@@ -46,6 +47,7 @@ const keyLifetimeMs = 24 * 3_600_000;
 export const createOperations = ({
   actions,
   authorize,
+  principals,
   denials,
   onRecorded = () => undefined,
   onEnd = () => undefined,
@@ -60,6 +62,7 @@ export const createOperations = ({
 }: AuditDeps & {
   actions: readonly AnyAction[];
   authorize: Authorize;
+  principals: PermissionHintDeps['principals'];
   denials: Denials;
   /** Called with false when recording an intent first fails, and with true when it next succeeds. */
   onRecorded?: (succeeded: boolean) => void;
@@ -251,7 +254,7 @@ export const createOperations = ({
   ): Promise<OperationResponse> => {
     const action = getAction(name);
     if (!authorize(requester.actor, action.permission)) {
-      const failure = needsPermission(name, action.permission);
+      const failure = needsPermission({ principals }, requester.actor, name, action.permission);
       await denials.denied({ ...requester, action: name, failure });
       throw failure;
     }

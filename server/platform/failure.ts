@@ -223,10 +223,6 @@ export const isFailureCode = (code: string): code is FailureCode => code in fail
 export const nameTaken = (name: string | null | undefined, subject: string): Failure =>
   new Failure('NAME_TAKEN', `the name ${name} is taken by another ${subject}`, 'choose another name');
 
-/** @param subject what requires the permission. It starts the message. */
-export const needsPermission = (subject: string, permission: string): Failure =>
-  new Failure('FORBIDDEN', `${subject} requires the permission ${permission}`, 'ask an admin');
-
 /** A `catch` handler that returns a Failure as a value and rethrows any other error. */
 export const catchFailure = (error: unknown): Failure => {
   if (error instanceof Failure) return error;

@@ -134,6 +134,7 @@ export const wireOperations = ({
     events,
     audit,
     authorize,
+    principals,
     denials,
     inputHashKey: identity.sign('skep: hashes of inputs'),
     onRecorded: features.onAuditWrite,

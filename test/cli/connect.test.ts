@@ -73,7 +73,7 @@ describe('a server with a self-signed certificate', () => {
     expect((await skep('op undo', { env: trusted })).err).toContain('skep op undo --help');
   });
 
-  it('a new key can have all permissions of the first one, and so replace it', async () => {
+  it('a new key can have all permissions of the first one', async () => {
     const { out } = await skep('key create me --role admin --permission all', { env: trusted });
     const asMe = { env: trusted, input: out };
     expect(await skep('key create two --permission cluster:force --key-file -', asMe)).toMatchObject({

@@ -4,13 +4,15 @@ import { operationMutation } from '../../operations/schema/operation-mutation.ts
 import type { Account } from '../accounts.ts';
 import { isWithinScope } from '../grants.ts';
 import { clustersFieldOptions, RoleEnum } from './enums.ts';
+import { isOwnerFieldOptions, roleFieldOptions } from './role-fields.ts';
 
 const AccountRef = builder.objectRef<Account>('Account').implement({
   description: 'A person who signs in to the console with a name and password.',
   fields: (t) => ({
     id: t.exposeID('id', { description: 'Also the actor’s id in the audit log.' }),
     name: t.exposeString('name'),
-    role: t.expose('role', { type: RoleEnum }),
+    role: t.field(roleFieldOptions),
+    isOwner: t.boolean(isOwnerFieldOptions),
     permissions: t.exposeStringList('permissions', { description: 'Permissions in addition to the role.' }),
     clusters: t.exposeIDList('clusters', clustersFieldOptions),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),

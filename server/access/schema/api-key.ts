@@ -6,6 +6,7 @@ import type { ApiKey } from '../api-keys.ts';
 import { type Permission, permissions, roleNames, roles } from '../permissions.ts';
 import type { Principal } from '../principals.ts';
 import { clustersFieldOptions, RoleEnum } from './enums.ts';
+import { isOwnerFieldOptions, roleFieldOptions } from './role-fields.ts';
 
 export const PermissionRef = builder.objectRef<Permission>('Permission').implement({
   description: 'A permission that a key can have.',
@@ -14,8 +15,9 @@ export const PermissionRef = builder.objectRef<Permission>('Permission').impleme
     description: t.string({ resolve: (name) => permissions[name] }),
     roles: t.field({
       type: [RoleEnum],
-      description: 'Roles that include it. Empty: it must be given by name.',
-      resolve: (name) => roleNames.filter((role) => roles[role].some((permission) => permission === name)),
+      description:
+        'Roles that include it, apart from OWNER, which includes all. Empty: it must be given by name.',
+      resolve: (name) => roleNames.filter((role) => role !== 'owner' && roles[role].includes(name)),
     }),
   }),
 });
@@ -25,7 +27,8 @@ export const ApiKeyRef = builder.objectRef<ApiKey>('ApiKey').implement({
   fields: (t) => ({
     id: t.exposeID('id'),
     name: t.exposeString('name'),
-    role: t.expose('role', { type: RoleEnum }),
+    role: t.field(roleFieldOptions),
+    isOwner: t.boolean(isOwnerFieldOptions),
     permissions: t.field({
       type: [PermissionRef],
       description: 'All its permissions, including those of its role.',
@@ -58,7 +61,8 @@ export const Viewer = builder.objectRef<Principal>('Viewer').implement({
     id: t.exposeID('id', deprecateId('actorId')),
     actorId: t.exposeID('id'),
     name: t.exposeString('name'),
-    role: t.expose('role', { type: RoleEnum }),
+    role: t.field(roleFieldOptions),
+    isOwner: t.boolean(isOwnerFieldOptions),
     permissions: t.stringList({ resolve: (key, _, { principals }) => [...principals.getPermissions(key)] }),
     hasPassword: t.boolean({
       description: 'True if it signed in with a password, which `setPassword` changes.',

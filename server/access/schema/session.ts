@@ -7,6 +7,7 @@ import { toActor } from '../principals.ts';
 import { canAccessSession } from '../revoke-session.ts';
 import type { Session } from '../sessions.ts';
 import { RoleEnum } from './enums.ts';
+import { isOwnerFieldOptions, roleFieldOptions, toReportedRole } from './role-fields.ts';
 
 const SessionRef = builder.objectRef<Session>('Session').implement({
   description: 'A browser that is signed in as a person or API key.',
@@ -24,8 +25,15 @@ const SessionRef = builder.objectRef<Session>('Session').implement({
     role: t.field({
       type: RoleEnum,
       nullable: true,
-      description: 'Null if `actor` is null.',
-      resolve: ({ holderId }, _, { principals }) => principals.find(holderId)?.role,
+      description: `${roleFieldOptions.description} Null if \`actor\` is null.`,
+      resolve: ({ holderId }, _, { principals }) => {
+        const principal = principals.find(holderId);
+        return principal && toReportedRole(principal.role);
+      },
+    }),
+    isOwner: t.boolean({
+      description: isOwnerFieldOptions.description,
+      resolve: ({ holderId }, _, { principals }) => principals.find(holderId)?.role === 'owner',
     }),
     clusters: t.idList({
       nullable: true,

@@ -39,7 +39,7 @@ export const fleetLockKey = (clusterName: string): string => `fleet:${clusterNam
 
 /** @throws Failure FORBIDDEN unless the actor has the permission of every step. */
 const assertPermissions = (
-  { authorize }: ApplyFleetDeps,
+  { authorize, principals }: ApplyFleetDeps,
   actor: Parameters<Authorize>[0],
   clusterId: string | null,
   steps: readonly FleetStep[],
@@ -50,7 +50,7 @@ const assertPermissions = (
     throw new Failure(
       'FORBIDDEN',
       `for this document you also need the permission ${missing.join(', ')}`,
-      'ask an admin',
+      principals.getPermissionHint(actor, missing),
     );
 };
 

@@ -44,7 +44,11 @@ export const compareStacks = async (
   const hasPermission = (permission: string): boolean =>
     deps.authorize(requester.actor, permission, clusterId);
   if (entries.length > 0 && files && !hasPermission('service:write'))
-    throw new Failure('FORBIDDEN', 'stacks also need the permission service:write', 'ask an admin');
+    throw new Failure(
+      'FORBIDDEN',
+      'stacks also need the permission service:write',
+      deps.principals.getPermissionHint(requester.actor, ['service:write']),
+    );
   return Promise.all(
     entries.map(async (entry): Promise<StackComparison> => {
       const { name, line, prune } = entry;

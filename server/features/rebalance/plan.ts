@@ -1,8 +1,9 @@
 // Finds the services whose tasks are spread unevenly, and decides which of them can be rebalanced.
 import { listTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { catchFailure, Failure, needsPermission } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { ClusterReader } from '../../swarm/clusters/observe/read.ts';
@@ -41,7 +42,8 @@ export type UnevenService = {
 
 /** @throws Failure FORBIDDEN, or NOT_ALLOWED if no manager's agent is new enough and may change services. */
 export const assertCanRebalance = (deps: ServicesDeps, { id }: Pick<Cluster, 'id'>, actor: Actor): void => {
-  if (!deps.authorize(actor, 'service:write', id)) throw needsPermission('rebalancing', 'service:write');
+  if (!deps.authorize(actor, 'service:write', id))
+    throw needsPermission(deps, actor, 'rebalancing', 'service:write');
   assertAgentsCanWrite(deps, id);
 };
 

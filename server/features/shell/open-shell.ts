@@ -5,7 +5,8 @@ import type { Principals } from '../../access/principals.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { getProgramName } from '../../audit/redact-record.ts';
 import { type Channels, getChannelFailure } from '../../hosts/agents/channels.ts';
-import { Failure, needsPermission } from '../../platform/failure.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
+import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import { createTaskFinder, type TaskFinderDeps } from '../logs/find-tasks.ts';
@@ -44,7 +45,8 @@ export const createOpenShell = ({
     const { id: clusterId } = findCluster(deps.clusters, cluster, scopeOf, requester);
     const hasPermission = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
       principals.authorize(requester.actor, permission, clusterId);
-    if (!hasPermission('task:exec')) throw needsPermission('exec', 'task:exec');
+    if (!hasPermission('task:exec'))
+      throw needsPermission({ principals }, requester.actor, 'exec', 'task:exec');
     const [task] = await taskFinder.find(clusterId, {
       kind: 'TASK',
       ref,

@@ -11,10 +11,11 @@ import {
   type ValidationResult,
 } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
-import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { hasLeft } from '../membership/cleanup.ts';
@@ -256,10 +257,11 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
         { allowPrefix: false },
       );
-      const missingPermission = stepPermissions.find(
+      const missing = stepPermissions.filter(
         (permission) => !deps.authorize(requester.actor, permission, resolved.clusterId),
       );
-      if (missingPermission) throw needsPermission('decommissionNodes also', missingPermission);
+      if (missing.length > 0)
+        throw needsPermission(deps, requester.actor, 'decommissionNodes also', ...missing);
       const members = resolved.plan.nodeIds.flatMap((id) => hosts.findByMember(id)?.id ?? []);
       return { ...resolved, locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)] };
     },

@@ -17,6 +17,7 @@ import {
   type ValidationResult,
 } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
@@ -77,6 +78,7 @@ export type MembershipDeps = ObjectDeps &
     probePorts: ProbePorts;
     networksOf: ListClusterNetworks;
     authorize: Authorize;
+    principals: PermissionHintDeps['principals'];
   };
 
 /** Returns the host's node id if it is already a member of the cluster. */

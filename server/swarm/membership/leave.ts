@@ -7,10 +7,11 @@ import { changeHost } from '../../hosts/agents/commands.ts';
 import { type Host, hostOffline } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
-import { Failure, needsPermission } from '../../platform/failure.ts';
+import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkWritable } from '../clusters/find.ts';
 import { isLeavingRaft, isRaftMember } from '../clusters/health/quorum.ts';
@@ -169,7 +170,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
     resolve: async (requested, requester) => {
       const { found, clusterId } = findHostsOfOneCluster(hosts, requested.hosts, deps.scopeOf(requester));
       if (requested.force && !deps.authorize(requester.actor, 'cluster:force', clusterId))
-        throw needsPermission('leaving by force', 'cluster:force');
+        throw needsPermission(deps, requester.actor, 'leaving by force', 'cluster:force');
       // A pending join has no node id yet, but the host can still leave.
       const members = found.map((host) => ({ hostId: host.id, nodeId: getCurrentNodeId(host) }));
       return {

@@ -3,6 +3,7 @@
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Authorize, ResolvedAction } from '../../operations/action.ts';
+import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
@@ -20,6 +21,7 @@ export type ServicesDeps = ObjectDeps & {
   services: ReadServices;
   explainTask: TaskExplainer;
   authorize: Authorize;
+  principals: PermissionHintDeps['principals'];
 };
 
 /**

@@ -4,9 +4,10 @@ import * as z from 'zod';
 import { getDockerConfigKey, getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
-import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { findCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
@@ -153,7 +154,7 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
       const saved = toResolvedPlan({ clusterId, registry: name, username, updateServices });
       if (!updateServices) return saved;
       if (!deps.authorize(requester.actor, 'service:write', clusterId))
-        throw needsPermission('updateServices', 'service:write');
+        throw needsPermission(deps, requester.actor, 'updateServices', 'service:write');
       const services = (await findServicesUsingRegistry(deps, saved.plan)).map((service) => ({
         kind: 'SERVICE',
         id: service.id,

@@ -7,8 +7,9 @@ import { findSuccessorInUse } from '../../../shared/rotation.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { defineAction, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
-import { Failure, nameTaken, needsPermission } from '../../platform/failure.ts';
+import { Failure, nameTaken } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager } from '../clusters/managers/query-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
@@ -170,7 +171,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
     resolve: async (input, requester) => {
       const { id: clusterId } = findWritableCluster(deps, input.cluster, requester);
       if (!deps.authorize(requester.actor, 'service:write', clusterId))
-        throw needsPermission(`${name} also`, 'service:write');
+        throw needsPermission(deps, requester.actor, `${name} also`, 'service:write');
       const { kept, services } = await readSecretsOrConfigs(deps, kind, clusterId);
       const old = findSecretOrConfig(kind, kept, getRef(input));
       const users = findServicesUsing(services, old.id);

@@ -15,8 +15,9 @@ import {
 } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Run } from '../../operations/action.ts';
+import { needsPermission } from '../../operations/needs-permission.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
-import { catchFailure, Failure, needsPermission, toFailureInfo } from '../../platform/failure.ts';
+import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
@@ -74,7 +75,7 @@ export const authorizeTemporary = async (
   { service, stored }: ServiceRead,
 ): Promise<void> => {
   if (!deps.authorize(actor, 'service:write', clusterId))
-    throw needsPermission(`changing ${service.name}`, 'service:write');
+    throw needsPermission(deps, actor, `changing ${service.name}`, 'service:write');
   const findings = await findHostAccess(deps, clusterId, stored.spec, stored);
   assertAgentsCanWrite(
     deps,

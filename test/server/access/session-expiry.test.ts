@@ -35,7 +35,13 @@ const createParts = async () => {
   const made = await apiKeys.create('aaaaaaaa', { ...key, expiresAt: null });
   const actor = { kind: 'API_KEY', id: made.key.id, name: made.key.name } as const;
   const requester = { actor, requestId: 'r', sourceAddress: null };
-  const principals = createPrincipals({ apiKeys, users: await createUsers({ db, events, clock }) });
+  const principals = createPrincipals({
+    apiKeys,
+    users: await createUsers({ db, events, clock }),
+    isAccount: () => false,
+    hasOwner: () => true,
+    dataDir: 'data',
+  });
   const parts = { db, events, apiKeys, principals, clock, log: createLog({ level: 'silent' }) };
   let broken = false;
   const audit = createAudit({ clock });

@@ -21,7 +21,13 @@ const createParts = async () => {
   const apiKeys = await createApiKeys({ db, events, clock });
   const start = async () => {
     const users = await createUsers({ db, events, clock });
-    const principals = createPrincipals({ apiKeys, users });
+    const principals = createPrincipals({
+      apiKeys,
+      users,
+      isAccount: () => false,
+      hasOwner: () => true,
+      dataDir: 'data',
+    });
     const parts = {
       db,
       events,

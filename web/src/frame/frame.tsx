@@ -1,6 +1,7 @@
 // The layout around every page: cluster selector, navigation with error counts, and connection status.
 import { type ReactNode, useState } from 'react';
 import { Link, useLocation } from 'wouter';
+import { OwnerAccountBanner } from '../session/owner-account-banner.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { plural } from '../ui/format.ts';
 import { Icon, Logo } from '../ui/icon.tsx';
@@ -82,6 +83,7 @@ const NavLink = ({ page }: { page: PageLink }) => {
 export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children: ReactNode }) => {
   /** The initial search text, or null while the search is closed. */
   const [search, setSearch] = useState<string | null>(null);
+  const [path] = useLocation();
   useKeyboardShortcuts({ onSearch: () => setSearch('') });
   const chooseCluster = () => setSearch('cluster ');
   return (
@@ -121,6 +123,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
         </div>
         <main id="main" tabIndex={-1}>
           <ConnectionBanner />
+          {path === '/' && <OwnerAccountBanner />}
           {children}
         </main>
       </div>

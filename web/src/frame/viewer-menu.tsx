@@ -1,7 +1,8 @@
 // A menu that shows the signed-in user and offers to sign out.
+
+import { formatRole } from '../session/role.ts';
 import { signOutEverywhere } from '../session/session.ts';
 import { useViewer } from '../session/viewer.tsx';
-import { formatEnum } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 
 export const ViewerMenu = ({
@@ -11,14 +12,14 @@ export const ViewerMenu = ({
   isCompact?: boolean;
   onSignOut: () => void;
 }) => {
-  const { kind, name, role } = useViewer();
+  const { kind, name, role, isOwner, hasPassword } = useViewer();
   const items = [
     {
       title: 'Sign out',
-      text: formatEnum(role),
+      text: formatRole({ role, isOwner }),
       onChoose: onSignOut,
     },
-    ...(kind === 'PERSON'
+    ...(kind === 'PERSON' && !hasPassword
       ? [{ title: 'Sign out at the provider too', onChoose: () => void signOutEverywhere() }]
       : []),
   ];

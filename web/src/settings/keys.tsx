@@ -10,6 +10,7 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { formatRole } from '../session/role.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
@@ -20,7 +21,14 @@ import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
-import { defaultGrant, type Grant, GrantFields, roleNames, toGrantInput, useClusterNames } from './grant.tsx';
+import {
+  defaultGrant,
+  type Grant,
+  GrantFields,
+  toGrantInput,
+  useClusterNames,
+  useOwnerError,
+} from './grant.tsx';
 
 type ApiKey = ApiKeysQuery['apiKeys'][number];
 
@@ -85,7 +93,9 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
   );
 };
 
-const RevokeButton = ({ apiKey: { id, name, lastUsedAt } }: { apiKey: ApiKey }) => {
+const RevokeButton = ({ apiKey }: { apiKey: ApiKey }) => {
+  const { id, name, lastUsedAt } = apiKey;
+  const ownerError = useOwnerError(apiKey);
   const openDialog = useDialog();
   const action = createAction(
     useRequest(),
@@ -110,7 +120,12 @@ const RevokeButton = ({ apiKey: { id, name, lastUsedAt } }: { apiKey: ApiKey }) 
     </ActionDialog>
   );
   return (
-    <Button variant="bare" label={`Revoke ${name}`} onClick={() => openDialog(renderDialog)}>
+    <Button
+      variant="bare"
+      label={`Revoke ${name}`}
+      disabledReason={ownerError}
+      onClick={() => openDialog(renderDialog)}
+    >
       Revoke
     </Button>
   );
@@ -140,7 +155,7 @@ export default () => {
   const keys = data?.apiKeys ?? [];
   const columns: readonly Column<ApiKey>[] = [
     { title: 'Name', cell: ({ name }) => <b>{name}</b>, sortValue: ({ name }) => name },
-    { title: 'May', cell: ({ role }) => roleNames[role], sortValue: ({ role }) => role, breakpoint: 'm' },
+    { title: 'Role', cell: formatRole, sortValue: formatRole, breakpoint: 'm' },
     { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'm' },
     {
       title: 'Ends',

@@ -14,17 +14,27 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { formatRole, getRole } from '../session/role.ts';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { type OpenDialog, useDialog } from '../ui/dialog.tsx';
 import { TextField } from '../ui/field.tsx';
+import { plural } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
-import { defaultGrant, type Grant, GrantFields, roleNames, toGrantInput, useClusterNames } from './grant.tsx';
+import {
+  defaultGrant,
+  type Grant,
+  GrantFields,
+  toGrantInput,
+  useClusterNames,
+  useExtraPermissions,
+  useOwnerError,
+} from './grant.tsx';
 import { NewPasswordField, PasswordDialog } from './password.tsx';
 import { ViewerProfile } from './viewer-profile.tsx';
 
@@ -60,7 +70,11 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
 };
 
 const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => void }) => {
-  const [grant, setGrant] = useState<Grant>({ ...account, clusters: account.clusters ?? [] });
+  const [grant, setGrant] = useState<Grant>({
+    ...account,
+    role: getRole(account),
+    clusters: account.clusters ?? [],
+  });
   const { clusters, permissions, role } = toGrantInput(grant);
   const action = createAction(
     useRequest(),
@@ -69,7 +83,7 @@ const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => vo
     {
       title: 'Change what',
       subject: `${account.name} may do`,
-      meaning: 'It applies from their next click. What they have started continues.',
+      meaning: 'They are signed out, and have the new permissions at their next sign-in.',
       permission: 'key:admin',
     },
   );
@@ -84,6 +98,7 @@ const AccountMenu = ({ account }: { account: Account }) => {
   const request = useRequest();
   const openDialog = useDialog();
   const isOwn = useViewer().id === account.id;
+  const ownerError = useOwnerError(account);
   const { id, name, disabledAt } = account;
   const common = { subject: name, permission: 'key:admin' };
   const toggleBlockAction = createAction(
@@ -116,22 +131,25 @@ const AccountMenu = ({ account }: { account: Account }) => {
       items={[
         {
           title: 'Change what they may do',
-          disabledReason: isOwn ? 'Not your own' : null,
+          disabledReason: isOwn ? 'Not your own' : ownerError,
           onChoose: () => openDialog((close) => <GrantDialog account={account} onClose={close} />),
         },
         {
           title: 'Set a new password',
+          disabledReason: ownerError,
           onChoose: () =>
             openDialog((close) => <PasswordDialog account={isOwn ? null : name} onClose={close} />),
         },
         null,
         {
           title: toggleBlockAction.title,
+          disabledReason: ownerError,
           onChoose: () => openDialog((close) => <ActionDialog action={toggleBlockAction} onClose={close} />),
         },
         {
           title: 'Delete',
           isRisky: true,
+          disabledReason: ownerError,
           onChoose: () => openDialog((close) => <ActionDialog action={deleteAction} onClose={close} />),
         },
       ]}
@@ -143,6 +161,7 @@ const Accounts = () => {
   const openDialog = useDialog();
   const formatClusters = useClusterNames();
   const { data, errors, reload } = useLiveQuery(AccountsDocument, {}, { topics: ['operation'] });
+  const listExtraPermissions = useExtraPermissions();
   const accounts = data?.accounts ?? [];
   const columns: readonly Column<Account>[] = [
     {
@@ -155,10 +174,14 @@ const Accounts = () => {
       sortValue: ({ name }) => name,
     },
     {
-      title: 'May',
-      cell: ({ role, permissions }) =>
-        `${roleNames[role]}${permissions.length > 0 ? ` and ${permissions.length} more` : ''}`,
-      sortValue: ({ role }) => role,
+      title: 'Role',
+      cell: (account) => {
+        const extra = listExtraPermissions(account.role).filter(({ name }) =>
+          account.permissions.includes(name),
+        );
+        return `${formatRole(account)}${extra.length > 0 ? ` and ${plural(extra.length, 'permission')}` : ''}`;
+      },
+      sortValue: formatRole,
     },
     { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'm' },
     { title: 'Password set', cell: ({ passwordSetAt }) => <Timestamp at={passwordSetAt} />, breakpoint: 'm' },
@@ -191,6 +214,7 @@ const compareSessions = (a: Session, b: Session): number =>
 const getActorName = ({ actor }: Session): string => actor?.name ?? 'Deleted';
 
 const SignOutButton = ({ session, openDialog }: { session: Session; openDialog: OpenDialog }) => {
+  const ownerError = useOwnerError(session);
   const action = createAction(
     useRequest(),
     RevokeSessionDocument,
@@ -208,6 +232,7 @@ const SignOutButton = ({ session, openDialog }: { session: Session; openDialog: 
     <Button
       variant="bare"
       label={`Sign out ${getActorName(session)}`}
+      disabledReason={ownerError}
       onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
     >
       Sign out

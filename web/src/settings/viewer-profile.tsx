@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { CreateSignInLinkDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
+import { formatRole } from '../session/role.ts';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
@@ -11,7 +12,7 @@ import { Checkbox } from '../ui/field.tsx';
 import { DescriptionList, Section } from '../ui/page.tsx';
 import { areLetterShortcutsEnabled, setLetterShortcutsEnabled } from '../ui/page-keys.ts';
 import { Timestamp } from '../ui/time.tsx';
-import { roleNames, useClusterNames } from './grant.tsx';
+import { useClusterNames } from './grant.tsx';
 import { PasswordDialog } from './password.tsx';
 
 const SignInLinkDialog = ({ onClose }: { onClose: () => void }) => {
@@ -42,7 +43,7 @@ const SignInLinkDialog = ({ onClose }: { onClose: () => void }) => {
 };
 
 export const ViewerProfile = () => {
-  const { name, role, permissions, clusters, hasPassword, kind } = useViewer();
+  const { name, role, isOwner, permissions, clusters, hasPassword, kind } = useViewer();
   const openDialog = useDialog();
   const permissionError = usePermission()('session:create');
   const formatClusters = useClusterNames();
@@ -52,7 +53,7 @@ export const ViewerProfile = () => {
       <DescriptionList
         facts={{
           Name: name,
-          May: `${roleNames[role]}`,
+          Role: formatRole({ role, isOwner }),
           Clusters: formatClusters(clusters),
           Permissions: (
             <details className="past">

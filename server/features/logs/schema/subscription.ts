@@ -46,7 +46,11 @@ async function* streamBatches(
   try {
     for await (const batch of context.readLogs(query, controller.signal)) {
       if (!principals.authorize(requester.actor, 'log:read', query.clusterId))
-        throw new Failure('FORBIDDEN', 'you no longer have the permission log:read', 'ask an admin');
+        throw new Failure(
+          'FORBIDDEN',
+          'you no longer have the permission log:read',
+          principals.getPermissionHint(requester.actor, ['log:read']),
+        );
       yield batch;
     }
     if (hasAccessEnded) yield new Failure('UNAUTHENTICATED', 'the key or session has ended', 'sign in again');

@@ -73,7 +73,7 @@ builder.queryField('exportStack', (t) =>
         throw new Failure(
           'FORBIDDEN',
           'exporting the contents of configs needs the permission config:reveal',
-          'export without them, or ask an admin',
+          `you can export without them. Otherwise, ${principals.getPermissionHint(requester.actor, ['config:reveal'])}`,
         );
       const readLive = async () => ({
         services: await readStackServices(context, clusterId, name),
