@@ -3,6 +3,7 @@
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { createLifetime, type Lifetime } from '../lab/lifetime.ts';
+import { stopOnSignals } from '../lab/stop-on-signals.ts';
 import { claimDemo } from './claim.ts';
 import { createDemoCommands, writeSkepScript } from './commands.ts';
 import { type DemoOptions, parseDemoOptions, usage } from './options.ts';
@@ -97,35 +98,6 @@ const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
   const { eventCursor } = await system.request('{ eventCursor }');
   const cluster = options.idle ? null : await runScenario(system, print);
   await printNextSteps(system, dir, cluster, eventCursor);
-};
-
-/** Stops everything on the first signal, and exits immediately on the second. */
-const stopOnSignals = (lifetime: Lifetime): void => {
-  let firstSignalAt: number | null = null;
-  const onSignal = (signal: NodeJS.Signals): void => {
-    // npm forwards the terminal's Ctrl-C, so it arrives twice. The duplicate must not count as a second
-    // signal.
-    if (firstSignalAt !== null && performance.now() - firstSignalAt < 500) return;
-    if (firstSignalAt !== null) {
-      print('forced: what is left of engines is removed at the next start');
-      process.exit(1);
-    }
-    firstSignalAt = performance.now();
-    print('\nstopping agents, server and engines … (press Ctrl-C again to force)');
-    lifetime.end().then(
-      () => {
-        print('stopped');
-        process.exit(signal === 'SIGINT' ? 130 : 143);
-      },
-      (error: unknown) => {
-        console.error('could not stop everything:', error);
-        process.exit(1);
-      },
-    );
-  };
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, onSignal);
-  // A closed pipe (`npm run demo | head`) must not crash the demo and leave engines behind.
-  process.stdout.on('error', () => undefined);
 };
 
 const main = async (): Promise<void> => {

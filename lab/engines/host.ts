@@ -8,7 +8,8 @@ import { createHostFolders, type HostLayout } from './host-folders.ts';
 import { attachHost, detachHost, type LabSwitch, setLinkState } from './lab-network.ts';
 import { addNetns, deleteNetns, getNetnsPath } from './net-namespaces.ts';
 import type { ExactVersion } from './packages.ts';
-import { bootSandbox, runInSandbox } from './sandbox.ts';
+import { runCommand } from './run-command.ts';
+import { bootSandbox, getNsenterArgs } from './sandbox.ts';
 
 /** A real Docker Engine on its own sandboxed machine. Each method resolves when it has taken effect. */
 export interface LabHost {
@@ -47,6 +48,8 @@ export interface LabHost {
   heal(): Promise<void>;
   /** Runs a program inside the sandbox and returns its standard output. Rejects if the program fails. */
   exec(command: readonly string[]): Promise<string>;
+  /** Returns the arguments with which nsenter runs a program on the host, until the host is powered off. */
+  nsenterArgs(): string[];
   /**
    * Waits until the engine responds. Rejects with the tail of its log if the engine has exited, or after
    * `timeoutMs` (default 60,000).
@@ -68,6 +71,7 @@ export interface LabHostOptions extends HostLayout {
   lab: LabSwitch;
   /** Flags for dockerd, in addition to those that set its paths inside the sandbox. */
   dockerdFlags: readonly string[];
+  privateFolders: readonly string[];
   /** Returns the path of the bb:1 archive. */
   getImageArchive: () => Promise<string>;
 }
@@ -123,9 +127,13 @@ export function createLabHost(options: LabHostOptions): LabHost {
     return bootSandbox(options);
   }
 
-  function exec(command: readonly string[]): Promise<string> {
-    if (bootedPid === null) return Promise.reject(new Error(`Host ${hostname} is off: start() it first`));
-    return runInSandbox(bootedPid, command);
+  function nsenterArgs(): string[] {
+    if (bootedPid === null) throw new Error(`Host ${hostname} is off: start() it first`);
+    return getNsenterArgs(bootedPid);
+  }
+
+  async function exec(command: readonly string[]): Promise<string> {
+    return runCommand('nsenter', [...nsenterArgs(), ...command]);
   }
 
   const signalEngine = async (name: 'STOP' | 'CONT') => {
@@ -172,6 +180,7 @@ export function createLabHost(options: LabHostOptions): LabHost {
     logPath,
     files: () => `/proc/${bootedPid}/root`,
     exec,
+    nsenterArgs,
     ready,
     powerOff,
     kill9: () => stopEngine('KILL'),

@@ -46,7 +46,14 @@ export interface AddHostOptions {
    * containers have no network.
    */
   dockerdFlags?: readonly string[];
+  /**
+   * Absolute paths of which the host gets its own copy, which survives a power failure. By default, hosts of one
+   * version share everything but Docker's folders, /var/log, /run and /tmp.
+   */
+  privateFolders?: readonly string[];
 }
+
+export const defaultDockerdFlags = ['--bridge=none', '--iptables=false'];
 
 /** A running lab. */
 export interface Lab {
@@ -140,7 +147,7 @@ export function createLab(options: LabOptions): Lab {
   }
 
   async function addHost(hostOptions: AddHostOptions = {}): Promise<LabHost> {
-    const { dockerdFlags = ['--bridge=none', '--iptables=false'] } = hostOptions;
+    const { dockerdFlags = defaultDockerdFlags, privateFolders = [] } = hostOptions;
     const index = allocateIndex(hostOptions.index);
     const root = await prepareEngine({ dir, version: hostOptions.version ?? '20.10', onProgress });
     const version = getRootVersion(root);
@@ -164,6 +171,7 @@ export function createLab(options: LabOptions): Lab {
         `--swarm-default-advertise-addr=${hostAddress}`,
         ...dockerdFlags,
       ],
+      privateFolders,
       getImageArchive: () => ensureBusyboxArchive(dir, root),
     });
     const down = async () => {

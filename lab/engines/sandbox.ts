@@ -3,7 +3,6 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { getNetnsPath } from './net-namespaces.ts';
-import { runCommand } from './run-command.ts';
 
 export interface SandboxOptions {
   /** The engine root, shared by all hosts of that version. */
@@ -17,11 +16,13 @@ export interface SandboxOptions {
   socketFolder: string;
   netnsName: string;
   hostname: string;
+  /** See `AddHostOptions`. */
+  privateFolders: readonly string[];
 }
 
 /*
- * Arguments: $1 root, $2 host folder, $3 socket folder, $4 hostname. The script prints its outer pid, then
- * becomes pid 1.
+ * Arguments: $1 root, $2 host folder, $3 socket folder, $4 hostname, then the private folders. The script
+ * prints its outer pid, then becomes pid 1.
  * It uses pivot_root instead of chroot, because the engine remounts / when it unpacks images, and exec would
  * end up outside the root.
  * Each host has its own /etc/docker, where 20.10 stores the key from which the engine's id is derived.
@@ -30,6 +31,7 @@ export interface SandboxOptions {
 const bootScript = `
 set -eu
 root=$1 folder=$2 sockets=$3 hostname=$4
+shift 4
 read -r pid rest < /proc/self/stat
 mount --bind "$root" "$root"
 cd "$root"
@@ -38,6 +40,11 @@ mount --rbind /dev dev
 mount -t proc proc proc
 mount -t tmpfs -o mode=755 tmpfs run
 mount -t tmpfs tmpfs tmp
+for path; do
+  mkdir -p ".$path"
+  [ -d "$folder/disk$path" ] || { mkdir -p "$folder/disk$path"; cp -a ".$path/." "$folder/disk$path"; }
+  mount --bind "$folder/disk$path" ".$path"
+done
 mkdir run/skep
 mount --bind "$sockets" run/skep
 mount --bind "$folder/data" var/lib/docker
@@ -60,7 +67,7 @@ exec /usr/bin/tini -s -- sleep infinity > /dev/null 2>&1
  * @throws Error with the last line that the boot script wrote to standard error.
  */
 export async function bootSandbox(options: SandboxOptions): Promise<number> {
-  const { root, folder, socketFolder, netnsName, hostname } = options;
+  const { root, folder, socketFolder, netnsName, hostname, privateFolders } = options;
   // unshare stays outside the host's network namespace, so that killing everything in that namespace does not
   // orphan the first process. An orphan would remain a zombie if the machine's own pid 1 does not reap.
   // nsenter is used because `ip netns exec` remounts /sys, which hides the control groups.
@@ -76,7 +83,7 @@ export async function bootSandbox(options: SandboxOptions): Promise<number> {
         'nsenter',
         `--net=${getNetnsPath(netnsName)}`,
       ],
-      ...['sh', '-c', bootScript, 'sandbox', root, folder, socketFolder, hostname],
+      ...['sh', '-c', bootScript, 'sandbox', root, folder, socketFolder, hostname, ...privateFolders],
     ],
     { detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
   );
@@ -98,9 +105,9 @@ export async function bootSandbox(options: SandboxOptions): Promise<number> {
   );
 }
 
-/** Runs a program inside the sandbox whose first process is `pid`, and returns its standard output. */
-export function runInSandbox(pid: number, command: readonly string[]): Promise<string> {
-  const environment = ['env', '-i', 'PATH=/usr/sbin:/usr/bin:/sbin:/bin', 'HOME=/root', 'LANG=C.UTF-8'];
-  const nsenterArgs = ['--target', String(pid), '--mount', '--uts', '--net', '--pid', '--'];
-  return runCommand('nsenter', [...nsenterArgs, ...environment, ...command]);
+/** Returns the arguments of nsenter that precede a program to run in the sandbox whose first process is `pid`. */
+export function getNsenterArgs(pid: number): string[] {
+  const path = '/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin';
+  const environment = ['env', '-i', `PATH=${path}`, 'HOME=/root', 'LANG=C.UTF-8'];
+  return ['--target', String(pid), '--mount', '--uts', '--net', '--pid', '--', ...environment];
 }

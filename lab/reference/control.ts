@@ -1,0 +1,93 @@
+// Writes the scripts with which a person uses the reference swarm: one for each host, and `lab`, whose commands this
+// process serves on a Unix socket.
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { createServer, type Server } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { quoteForShell } from '../../shared/shell-quote.ts';
+import type { LabHost } from '../engines/host.ts';
+import type { ReferenceSwarm } from './swarm.ts';
+import { writeWrapper } from './workstation.ts';
+
+export const controlUsage = `  lab tick               starts shop_backup, as an outside scheduler does
+  lab rows               checks that the database has every acknowledged row
+  lab runs SERVICE       counts the containers that a service has started
+  lab reboot HOST        also: power-off, power-on, disconnect, connect`;
+
+export async function startControl(swarm: ReferenceSwarm, socketPath: string): Promise<Server> {
+  const { binFolder, program } = swarm.workstation;
+
+  // A host's script contains a process id, which is valid only until the host is powered off.
+  const writeHostScript = (host: LabHost): Promise<void> =>
+    writeWrapper(join(binFolder, host.hostname), ['nsenter', ...host.nsenterArgs(), 'TERM=xterm'], 'bash');
+  const powerOn = async (host: LabHost): Promise<void> => {
+    await host.start();
+    await writeHostScript(host);
+  };
+  const powerOff = async (host: LabHost): Promise<void> => {
+    await writeWrapper(join(binFolder, host.hostname), [
+      'sh',
+      '-c',
+      `echo ${host.hostname} is off >&2; exit 255`,
+    ]);
+    await host.powerOff();
+  };
+  const reboot = async (host: LabHost): Promise<void> => {
+    await host.stop();
+    await powerOff(host);
+    await powerOn(host);
+  };
+  const hostCommands = new Map<string, (host: LabHost) => Promise<void>>([
+    ['reboot', reboot],
+    ['power-on', powerOn],
+    ['power-off', powerOff],
+    ['disconnect', (host) => host.cut()],
+    ['connect', (host) => host.heal()],
+  ]);
+
+  async function execute([command = '', argument]: string[]): Promise<string> {
+    if (command === 'tick') return `shop_backup: ${await swarm.tickScheduler()}`;
+    if (command === 'runs' && argument) return String(swarm.countRuns(argument));
+    if (command === 'rows') {
+      const { acknowledged, lost } = await swarm.checkRows();
+      const summary = `${acknowledged} rows acknowledged, ${lost.length} lost`;
+      if (lost.length > 0) throw new Error(summary);
+      return summary;
+    }
+    const hostCommand = hostCommands.get(command);
+    if (!hostCommand) throw new Error(`Usage:\n${controlUsage}`);
+    const host = swarm.hosts.find(({ hostname }) => hostname === argument);
+    if (!host) throw new Error(`Name a host: ${swarm.hosts.map(({ hostname }) => hostname).join(', ')}`);
+    await hostCommand(host);
+    return host.hostname;
+  }
+
+  await Promise.all(swarm.hosts.map(writeHostScript));
+  const curl = [
+    program,
+    'curl',
+    '--silent',
+    '--fail-with-body',
+    '--unix-socket',
+    socketPath,
+    'http://localhost',
+  ];
+  await writeFile(
+    join(binFolder, 'lab'),
+    `#!/bin/sh\nexec ${curl.map(quoteForShell).join(' ')} --data-raw "$*"\n`,
+    {
+      mode: 0o755,
+    },
+  );
+  const server = createServer((request, response) => {
+    text(request)
+      .then((line) => execute(line.split(' ')))
+      .then(
+        (output) => response.end(`${output}\n`),
+        (error: Error) => response.writeHead(400).end(`${error.message}\n`),
+      );
+  });
+  await once(server.listen(socketPath), 'listening');
+  return server;
+}

@@ -1,0 +1,114 @@
+// Starts the reference swarm: a swarm like those that users already have, created with plain docker.
+// docs/development/reference-swarm.md describes it.
+import { join } from 'node:path';
+import type { LabHost } from '../engines/host.ts';
+import {
+  createLab,
+  createProcessPrefix,
+  defaultDockerdFlags,
+  getLabFolder,
+  type Lab,
+} from '../engines/lab.ts';
+import { type EngineVersion, stableVersion } from '../engines/packages.ts';
+import { runCommand } from '../engines/run-command.ts';
+import { prepareLayers } from './layers.ts';
+import { registryPort, startRegistry } from './registry.ts';
+import { createRunCounter } from './run-counter.ts';
+import { createWorkload, type Workload } from './workload.ts';
+import { createWorkstation, type Workstation } from './workstation.ts';
+
+export const stackNames = ['proxy', 'shop', 'ops'] as const;
+
+/** The stack files name the registry by its address in this network. */
+const subnet = '10.88.0';
+
+export type ReferenceSwarmOptions = {
+  /** Default: the engine of Debian stable. */
+  version?: EngineVersion;
+  /** Leaves out the two workers. */
+  isSingleNode?: boolean;
+  /** See `LabOptions`. Default: one that is unique to this process. */
+  prefix?: string;
+  onProgress?: (line: string) => void;
+};
+
+export type ReferenceSwarm = Workload & {
+  /** The hosts reach a server on the workstation at `lab.address`. */
+  lab: Lab;
+  manager: LabHost;
+  /** manager, worker1 and worker2. Each has docker, curl and its own /etc, /srv and /var/lib. */
+  hosts: readonly LabHost[];
+  workstation: Workstation;
+  /** Returns how many containers a service, such as `shop_migrate`, has started since the swarm was created. */
+  countRuns(service: string): number;
+  down(): Promise<void>;
+};
+
+async function addHost(lab: Lab, hostname: string, version: EngineVersion, tools: string): Promise<LabHost> {
+  const host = await lab.addHost({
+    hostname,
+    version,
+    dockerdFlags: [...defaultDockerdFlags, `--insecure-registry=${lab.address}:${registryPort}`],
+    privateFolders: ['/etc', '/opt', '/root', '/srv', '/usr/local', '/var/lib'],
+  });
+  await runCommand('cp', ['-R', `${tools}/.`, `${host.files()}/usr/local`]);
+  await host.exec(['sh', '-ec', 'mv /usr/local/localtime /etc; mkdir -p /srv/shop/data']);
+  return host;
+}
+
+async function createSwarm(manager: LabHost, workers: readonly LabHost[]): Promise<void> {
+  await manager.exec(['docker', 'swarm', 'init', '--advertise-addr', manager.address]);
+  const token = (await manager.exec(['docker', 'swarm', 'join-token', '--quiet', 'worker'])).trim();
+  await Promise.all(
+    workers.map((worker) => worker.exec(['docker', 'swarm', 'join', '--token', token, manager.address])),
+  );
+  await manager.exec(['docker', 'network', 'create', '--driver', 'overlay', 'public']);
+}
+
+/** Resolves when every service works. A start that fails leaves nothing behind. */
+export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): Promise<ReferenceSwarm> {
+  const {
+    version = stableVersion,
+    isSingleNode = false,
+    prefix = createProcessPrefix('rs'),
+    onProgress,
+  } = options;
+  const dir = getLabFolder();
+  const folder = join(dir, 'labs', prefix);
+  const lab = createLab({ dir, prefix, subnet, onProgress });
+  const layersFolder = await prepareLayers(dir, onProgress);
+  const toolsFolder = join(layersFolder, 'tools');
+  const runs = createRunCounter();
+  const down = (): Promise<void> => {
+    runs.stop();
+    return lab.down();
+  };
+  try {
+    onProgress?.('starting the hosts and the registry');
+    const hosts = await Promise.all([
+      addHost(lab, 'manager', version, toolsFolder),
+      ...(isSingleNode ? [] : ['worker1', 'worker2']).map((name) => addHost(lab, name, version, toolsFolder)),
+    ]);
+    const [manager, ...workers] = hosts;
+    for (const host of hosts) runs.watch(host);
+    await Promise.all([startRegistry(lab, layersFolder, folder), createSwarm(manager, workers)]);
+
+    onProgress?.(`deploying ${stackNames.join(', ')}`);
+    const workstation = await createWorkstation({ lab, manager, folder, toolsFolder, isSingleNode });
+    for (const name of stackNames)
+      await runCommand(workstation.program, [
+        'docker',
+        'stack',
+        'deploy',
+        '-c',
+        `stacks/${name}/stack.yml`,
+        name,
+      ]);
+    const workload = createWorkload(manager, hosts);
+    await workload.waitUntilReady();
+    return { ...workload, lab, manager, hosts, workstation, countRuns: runs.count, down };
+  } catch (error) {
+    await down();
+    throw error;
+  }
+}

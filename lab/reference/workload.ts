@@ -1,0 +1,112 @@
+// Observes and drives the services of the reference swarm through its engines, without Skep.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { callEngine } from '../engines/engine-http.ts';
+import type { LabHost } from '../engines/host.ts';
+import { waitFor } from './wait-for.ts';
+
+export type TaskContainer = {
+  id: string;
+  service: string;
+  host: LabHost;
+  /** Without registry and digest, such as `shop:1`. */
+  image: string;
+};
+
+/** The writer's rows are numbered from 1 to `acknowledged`. `lost` has those that the database lacks. */
+export type RowReport = { acknowledged: number; lost: number[] };
+
+export type Workload = {
+  /** Lists the running containers of all services, or of one. Engines that are down are skipped. */
+  listContainers(service?: string): Promise<TaskContainer[]>;
+  /** Requests the app's page through the proxy. */
+  fetchPage(): Promise<string>;
+  /** Starts shop_backup as swarm-cronjob does, and returns the final state of its task, such as `complete`. */
+  tickScheduler(): Promise<string>;
+  /** Compares the acknowledged rows with the database, as soon as that responds. */
+  checkRows(): Promise<RowReport>;
+  /** Waits until the services are as the stack files describe them, and the writer has written a new row. */
+  waitUntilReady(): Promise<void>;
+};
+
+type EngineTask = { ID: string; Status: { State: string; Err?: string } };
+type EngineContainer = { Id: string; Image: string; Labels: Record<string, string> };
+
+async function readEngine<T>({ socketPath }: LabHost, path: string): Promise<T> {
+  const { status, text } = await callEngine(socketPath, { path });
+  assert(status === 200, `GET ${path}: ${status} ${text}`);
+  return JSON.parse(text);
+}
+
+async function listHostContainers(host: LabHost): Promise<TaskContainer[]> {
+  const containers = await readEngine<EngineContainer[]>(host, '/containers/json').catch(() => []);
+  return containers.flatMap(({ Id, Image, Labels }) => {
+    const service = Labels['com.docker.swarm.service.name'];
+    return service ? [{ id: Id, service, host, image: Image.replace(/^.*\/|@.*$/g, '') }] : [];
+  });
+}
+
+export function createWorkload(manager: LabHost, hosts: readonly LabHost[]): Workload {
+  const listTasks = (service: string): Promise<EngineTask[]> =>
+    readEngine(manager, `/tasks?filters=${encodeURIComponent(JSON.stringify({ service: [service] }))}`);
+
+  const fetchPage = (): Promise<string> =>
+    manager.exec(['curl', '-fsS', '--max-time', '10', `http://${manager.address}/`]);
+
+  async function listContainers(service?: string): Promise<TaskContainer[]> {
+    const containers = (await Promise.all(hosts.map(listHostContainers))).flat();
+    return containers.filter((container) => service === undefined || container.service === service);
+  }
+
+  async function readAcknowledged(): Promise<number> {
+    const path = `${manager.files()}/var/lib/docker/volumes/shop_writer_state/_data/acknowledged`;
+    return Number(await readFile(path, 'utf8'));
+  }
+
+  async function readStoredRows(): Promise<Set<number>> {
+    const [db] = await listContainers('shop_db');
+    assert(db, 'shop_db has no container');
+    const query = (sql: string): Promise<string> =>
+      db.host.exec(['docker', 'exec', db.id, 'psql', '-U', 'postgres', '-Atc', sql]);
+    // A database that started on an empty volume has no table.
+    if ((await query("SELECT to_regclass('orders')")).trim() === '') return new Set();
+    return new Set((await query('SELECT number FROM orders')).split('\n').map(Number));
+  }
+
+  const waitForTasks = (service: string, state: string, count = 1): Promise<void> =>
+    waitFor(`${count} ${state} tasks of ${service}`, async () => {
+      const statuses = (await listTasks(service)).map(({ Status }) => Status);
+      const summary = statuses.map(({ State, Err }) => Err ?? State).join(', ');
+      assert(statuses.filter(({ State }) => State === state).length >= count, summary);
+    });
+
+  return {
+    listContainers,
+    fetchPage,
+    async tickScheduler() {
+      const earlier = new Set((await listTasks('shop_backup')).map(({ ID }) => ID));
+      await manager.exec('docker service update --detach --force --replicas 1 shop_backup'.split(' '));
+      return waitFor('the end of the backup', async () => {
+        const state = (await listTasks('shop_backup')).find(({ ID }) => !earlier.has(ID))?.Status.State ?? '';
+        assert.match(state, /^(complete|failed|rejected|shutdown)$/);
+        return state;
+      });
+    },
+    async checkRows() {
+      const acknowledged = await readAcknowledged();
+      const stored = await waitFor('the database', readStoredRows);
+      const numbers = Array.from({ length: acknowledged }, (_, index) => index + 1);
+      return { acknowledged, lost: numbers.filter((number) => !stored.has(number)) };
+    },
+    async waitUntilReady() {
+      await waitForTasks('shop_db', 'running');
+      await waitForTasks('shop_app', 'running', 2);
+      await waitForTasks('ops_monitor', 'running', hosts.length);
+      await waitForTasks('shop_migrate', 'complete');
+      await waitForTasks('ops_cleanup', 'complete');
+      await waitFor('the proxy', fetchPage);
+      const before = await readAcknowledged().catch(() => 0);
+      await waitFor('the writer', async () => assert((await readAcknowledged()) > before, 'no new row'));
+    },
+  };
+}
