@@ -7,7 +7,7 @@ import { networkFields, serviceFields } from '../../shared/spec-policy/fields.ts
 import { normalizeSpec } from '../../shared/spec-policy/normalize.ts';
 import { classifyUnknownFields } from '../../shared/spec-policy/unknown-fields.ts';
 import { StackFileError } from '../../stack-file/value.ts';
-import { withEngineDefaults } from '../server/features/stacks/plan/engine-defaults.ts';
+import { withEngineDefaults } from '../server/features/stacks/engine-defaults.ts';
 import { parseFixture, type StackFixture, stackFixtures } from '../support/stack-fixtures.ts';
 
 const names = stackFixtures.map(({ name }) => name);
