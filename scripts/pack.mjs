@@ -145,7 +145,8 @@ const pack = (folder, destination) => {
     { cwd: folder, encoding: 'utf8' },
   );
   if (status !== 0) throw new Error(`pack: npm pack failed in ${folder}: ${stderr}`);
-  const [{ filename, size, unpackedSize }] = JSON.parse(stdout);
+  // npm 12 prints an object by package name, and earlier versions print an array.
+  const [{ filename, size, unpackedSize }] = Object.values(JSON.parse(stdout));
   console.log(
     `pack: ${filename}, ${(size / 1e6).toFixed(2)} MB, ${(unpackedSize / 1e6).toFixed(2)} MB unpacked`,
   );

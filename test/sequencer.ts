@@ -15,7 +15,7 @@ const longestFiles = [
   'api/slow-connections.long',
   'restart/takeover.slow',
   'audit/denials.long',
-  'packages/installed.long.real',
+  'packages/installed.real',
   'web/scenarios.real',
   'packages/add-host.real',
   'packages/systemd.long.real',

@@ -2,7 +2,7 @@
 // the packed packages. Each installation adds real hosts, forms a swarm and drains a node.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -11,10 +11,12 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { findRealEngineBlocker } from '../../../lab/machines.ts';
+import { installNode, installNpm } from '../../../scripts/install-node.mjs';
 import { at } from '../../support/at.ts';
 import { installCurl, pasteOnHost, resetToBareHost } from '../../support/bare-hosts.ts';
 import { findCommands, readShellBlocks, runScriptOn } from '../../support/doc-commands.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
+import { repetitions } from '../../support/repetitions.ts';
 import { until } from '../../support/until.ts';
 
 const run = promisify(execFile);
@@ -44,19 +46,21 @@ const publishRepository = async (folder: string): Promise<string> => {
 };
 
 /** Each prepares its source in a folder, and returns the command to type there. */
-const installations: [string, (folder: string) => Promise<string>][] = [
+const sources = {
+  'the README’s install line': async (folder: string) =>
+    installFromGit.replace('https://…', await publishRepository(folder)),
+  'the packed packages': async (folder: string) =>
+    `(cd '${root}' && npm run pack -- --to '${folder}/dist/npm')\n${installPackages}`,
+};
+const installations = repetitions(
+  [{ npm: '12', node: '24' }],
   [
-    'the README’s install line',
-    async (folder) => installFromGit.replace('https://…', await publishRepository(folder)),
+    { npm: '11', node: '22' },
+    { npm: '10', node: '20' },
   ],
-  [
-    'the packed packages',
-    async (folder) => {
-      await run(process.execPath, [join(root, 'scripts/pack.mjs'), '--to', join(folder, 'dist/npm')]);
-      return installPackages;
-    },
-  ],
-];
+).flatMap((versions) =>
+  Object.entries(sources).map(([source, prepare]) => ({ ...versions, source, prepare })),
+);
 
 describe.skipIf(findRealEngineBlocker() !== null)('installed programs, on real engines 20.10', () => {
   let lab: Lab;
@@ -71,9 +75,9 @@ describe.skipIf(findRealEngineBlocker() !== null)('installed programs, on real e
   afterAll(() => lab?.down());
 
   it.each(installations)(
-    '%s: a swarm is formed and a node drained',
+    '$source with npm $npm: a swarm is formed and a node drained',
     { timeout: 1_800_000 },
-    async (_, prepare) => {
+    async ({ npm, node, prepare }) => {
       const [manager, worker] = [at(hosts, 0), at(hosts, 1)];
       const folder = realpathSync(mkdtempSync(join(tmpdir(), 'skep-installed-')));
       let server: ChildProcess | undefined;
@@ -84,15 +88,19 @@ describe.skipIf(findRealEngineBlocker() !== null)('installed programs, on real e
       });
 
       const prefix = join(folder, 'prefix');
-      mkdirSync(prefix);
-      await run('bash', ['-e', '-c', await prepare(folder)], {
+      mkdirSync(join(prefix, 'bin'), { recursive: true });
+      symlinkSync(installNode(node), join(prefix, 'bin/node'));
+      symlinkSync(installNpm(npm), join(prefix, 'bin/npm'));
+      const PATH = `${prefix}/bin:${process.env.PATH}`;
+      const { stdout } = await run('bash', ['-e', '-c', `npm --version\n${await prepare(folder)}`], {
         cwd: folder,
-        env: { ...process.env, npm_config_prefix: prefix },
+        env: { ...process.env, PATH, npm_config_prefix: prefix },
       });
+      expect(stdout.split('.')[0]).toBe(npm);
       // npm reports success also when it has left only a link to its temporary clone.
       expect(lstatSync(join(prefix, 'lib/node_modules/skep')).isDirectory()).toBe(true);
 
-      const options = { cwd: folder, env: { PATH: `${prefix}/bin:${process.env.PATH}`, HOME: folder } };
+      const options = { cwd: folder, env: { PATH, HOME: folder } };
       const onManager = [`--net=${manager.netns}`, 'bash', '-c'];
       let log = '';
       server = spawn('nsenter', [...onManager, `exec env ${startServer}`], options);
