@@ -85,7 +85,13 @@ const main = async (args: readonly string[]): Promise<void> => {
   const { filter, options } = parseCLI(['vitest', 'run', ...(projects.length > 0 ? rest : args)]);
   if (projects.length > 0)
     return runTargets(projects, (project, overrides) =>
-      runVitest(filter, { ...options, ...overrides, config: 'test/suites.config.ts', project }),
+      runVitest(filter, {
+        testNamePattern: projects[0]?.testNamePattern,
+        ...options,
+        ...overrides,
+        config: 'test/suites.config.ts',
+        project,
+      }),
     );
   process.env.SKEP_ENGINES ??= 'simulated';
   return runTargets([{ name: args.join(' '), engines: process.env.SKEP_ENGINES }], (_, overrides) =>

@@ -3,6 +3,8 @@
 import { defineConfig } from 'vitest/config';
 import { type EngineVersion, stableVersion } from '../lab/engines/packages.ts';
 import { projectOptions, rootOptions } from '../vitest.config.ts';
+import { corePromises, furtherPromises } from './promises/list.ts';
+import { listUnitFiles } from './unit-files.ts';
 
 export type SuiteProject = {
   /** `<suite>:<variant>`. The projects of a suite share one pool of workers and start in this order. */
@@ -12,6 +14,8 @@ export type SuiteProject = {
   exclude?: string[];
   env?: Record<string, string>;
   maxWorkers?: number;
+  /** Vitest applies it to a whole run, so the project must be the only one of its suite. */
+  testNamePattern?: string;
 };
 
 const allFiles = 'test/**/*.test.ts';
@@ -32,8 +36,13 @@ const containerdStore = {
   env: { SKEP_IMAGE_STORE: 'containerd' },
 } satisfies Partial<SuiteProject>;
 
+/** CI runs the first test of every promise, also if its file is long. */
+const longPromiseTests = [...corePromises, ...furtherPromises]
+  .flatMap(({ tests }) => tests.slice(0, 1))
+  .filter(({ test }) => test.endsWith('.long.test.ts'));
+
 /** See test/support/repetitions.ts. */
-const fewRepetitions = { SKEP_TEST_REPETITIONS: 'few' };
+const fewRepetitions = { SKEP_TEST_REPETITIONS: process.env.SKEP_TEST_REPETITIONS ?? 'few' };
 
 /** Each file starts several engines, so this suite gets fewer workers. */
 const realSuite = (
@@ -55,10 +64,18 @@ const realSuite = (
 ).map((project) => ({ ...project, maxWorkers: 4 }));
 
 /**
- * `npm test` runs the suite `quick`, and CI adds `slow` and `real`. `long` and `long-real` have the files that do not fit
- * into CI. `npm run test:all` runs `all`.
+ * `npm test` runs the suite `quick`, of which `unit` is a part. CI adds `slow`, `real`, and `promises`, which has the cases
+ * of long files that check a promise. The weekly workflow adds `long` and `long-real`. `npm run test:all` runs `all`.
  */
 export const suiteProjects: readonly SuiteProject[] = [
+  {
+    name: 'unit:simulated',
+    engines: 'simulated',
+    include: listUnitFiles(),
+    exclude: [slowFiles, longFiles, realFiles],
+    maxWorkers: 2,
+  },
+
   { name: 'quick:stable', engines: stableVersion, include: [mainJob] },
   {
     name: 'quick:simulated',
@@ -81,6 +98,16 @@ export const suiteProjects: readonly SuiteProject[] = [
     env: { SKEP_TEST_DATABASE: 'postgres' },
   },
 
+  {
+    name: 'promises:simulated',
+    engines: 'simulated',
+    include: longPromiseTests.map(({ test }) => test),
+    testNamePattern: longPromiseTests
+      .map(({ name }) => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'))
+      .join('|'),
+    env: fewRepetitions,
+  },
+
   ...realSuite,
 
   { name: 'long:simulated', engines: 'simulated', include: [longFiles] },
@@ -100,7 +127,7 @@ export const suiteProjects: readonly SuiteProject[] = [
 export default defineConfig({
   test: {
     ...rootOptions,
-    projects: suiteProjects.map(({ engines, env, ...options }) => ({
+    projects: suiteProjects.map(({ engines, env, testNamePattern: _, ...options }) => ({
       test: { ...projectOptions, ...options, env: { ...projectOptions.env, ...env, SKEP_ENGINES: engines } },
     })),
   },

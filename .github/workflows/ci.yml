@@ -4,9 +4,6 @@ on:
   push:
     branches: [main]
   pull_request:
-  # The weekly run has the simulated tests that are too long for every change.
-  schedule:
-    - cron: '17 3 * * 0'
 
 permissions:
   contents: read
@@ -29,4 +26,4 @@ jobs:
           persist-credentials: false
       - name: Trust the checkout, which belongs to another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/run ${{ github.event_name == 'schedule' && '--long' || '' }}
+      - run: bash .ci/run

@@ -9,13 +9,16 @@ import {
   startWorkload,
   statelessServices,
 } from '../support/patching/workload.ts';
+import { hasFewRepetitions } from '../support/repetitions.ts';
+
+const nodes = hasFewRepetitions ? 3 : 5;
 
 describe.skipIf(engines.kind !== 'real')(
-  `patching five machines with three managers, ${enginesLabel}`,
+  `patching ${nodes} machines with three managers, ${enginesLabel}`,
   () => {
     let lab: PatchingLab;
     beforeAll(async () => {
-      lab = await startPatchingLab(engines.version, { nodes: 5, managers: 3 });
+      lab = await startPatchingLab(engines.version, { nodes, managers: 3 });
     }, 600_000);
     afterAll(() => lab?.system.stop());
 
@@ -33,7 +36,7 @@ describe.skipIf(engines.kind !== 'real')(
       expect(restarted.toSorted()).toEqual(lab.hosts.map(({ hostname }) => hostname).toSorted());
       const listNodeIds = async (service: string) =>
         (await workload.listRunning(service)).map(({ NodeID }) => NodeID);
-      for (const [service, count] of Object.entries({ web: 5, api: 2, single: 1, monitor: 5 })) {
+      for (const [service, count] of Object.entries({ web: nodes, api: 2, single: 1, monitor: nodes })) {
         const nodeIds = await listNodeIds(service);
         expect({ service, tasks: nodeIds.length, nodes: new Set(nodeIds).size }).toEqual({
           service,

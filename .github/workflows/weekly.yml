@@ -1,0 +1,37 @@
+name: Weekly
+
+# Runs the tests and variations that are too long for every change.
+on:
+  schedule:
+    - cron: '17 3 * * 0'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  tests:
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - bash .ci/run --long
+          - bash .ci/run --long-real
+          - SKEP_TEST_REPETITIONS=all bash .ci/run
+          - bash .ci/run --unit && npm run test:postgres
+          - bash .ci/run --unit && npm run promises
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    # The tests need Debian's Chromium package, and the privileges to run Docker Engines in their own namespaces.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init --shm-size 4g
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+          # An upgrade test builds an earlier release from the history.
+          fetch-depth: 0
+      - name: Trust the checkout, which belongs to another user
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: ${{ matrix.command }}
