@@ -124,6 +124,10 @@ const cliHints = new Map<string, string>(Object.values(hints).map(({ api, cli })
 export const toCliWording = (text: string): string =>
   cliHints.get(text) ?? replaceApiNames(rewriteOlderServerHint(text));
 
+/** A hint has one line for each thing to do. */
+export const formatHint = (hint: string): string[] =>
+  hint.split('\n').map((line) => `Hint: ${toCliWording(line)}`);
+
 /** The label for each kind of fleet step, printed before the name of its target. */
 const stepLabels: Readonly<Record<string, string>> = {
   initCluster: 'create swarm',

@@ -1,7 +1,7 @@
 // Formats the result of an operation for the terminal.
 
 import { isOpen } from '../shared/operation-states.ts';
-import { formatTargetName, toCliWording } from './cli-wording.ts';
+import { formatHint, formatTargetName, toCliWording } from './cli-wording.ts';
 import { formatServiceImpacts } from './format-impact.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
 import { capitalize } from './print.ts';
@@ -74,7 +74,7 @@ export const describeFailure = (operation: OperationFieldsFragment): string => {
     const message = isListed ? `${failed} of ${targets.length} targets failed` : failure.message;
     lines.push(`Error: ${state} ${failure.code}: ${toCliWording(message)}`);
     // For guards, the lines below show how to override them with CLI flags instead.
-    if (failure.hint && guards.length === 0) lines.push(`Hint: ${toCliWording(failure.hint)}`);
+    if (failure.hint && guards.length === 0) lines.push(...formatHint(failure.hint));
   } else lines.push(`${toCliWording(action)} is ${state}`);
   for (const { guard, message } of guards)
     lines.push(`Guard ${toKebabCase(guard)}: ${toCliWording(message)}`);

@@ -1,4 +1,6 @@
 // Formats a stack deployment plan as a table, followed by its problems.
+
+import { formatHint } from './cli-wording.ts';
 import type { PlanStackQuery, StackStepFieldsFragment } from './generated/documents.ts';
 import { formatTable, formatValue } from './print.ts';
 import { toSingleLine } from './printable.ts';
@@ -56,7 +58,7 @@ const formatProblems = (step: StackStepFieldsFragment): string[] => [
 export const isDeployable = ({ steps }: Plan): boolean =>
   steps.every(({ problems }) => problems.length === 0);
 
-export const formatStackPlan = ({ steps }: Pick<Plan, 'steps'>): string => {
+export const formatStackPlan = ({ steps, refusalHint }: Pick<Plan, 'steps'> & Partial<Plan>): string => {
   const hasLines = steps.some(({ file }) => file !== null);
   const rows = steps.map((step) => [
     step.action.toLowerCase(),
@@ -65,7 +67,10 @@ export const formatStackPlan = ({ steps }: Pick<Plan, 'steps'>): string => {
     ...(hasLines ? [formatLocation(step)] : []),
     formatChanges(step),
   ]);
-  const problemLines = steps.flatMap(formatProblems).map(toSingleLine);
+  const problemLines = [
+    ...steps.flatMap(formatProblems),
+    ...(refusalHint ? formatHint(refusalHint) : []),
+  ].map(toSingleLine);
   return [
     formatTable(['ACTION', 'KIND', 'NAME', ...(hasLines ? ['LINE'] : []), 'CHANGES'], rows),
     ...(problemLines.length > 0 ? ['', ...problemLines] : []),

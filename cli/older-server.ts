@@ -11,6 +11,7 @@ const newerFields = [
   'containerLogs',
   'recoveryPlan',
   'isOwner',
+  'refusalHint',
 ];
 
 /** `Impact.services`, whose name other types use too. */

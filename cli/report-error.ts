@@ -1,7 +1,7 @@
 // Prints errors with a hint on what to do next.
 import { CommanderError } from 'commander';
 import { CliError } from './cli-error.ts';
-import { toCliWording } from './cli-wording.ts';
+import { formatHint, toCliWording } from './cli-wording.ts';
 import { type ExitStatus, exitStatusFromError } from './exit-codes.ts';
 import { scrubSecrets } from './scrub.ts';
 
@@ -71,7 +71,7 @@ export const reportError = (error: unknown): ExitStatus => {
   }
   if (error instanceof CliError) {
     printError(`Error: ${error.code}: ${error.message}`);
-    if (error.hint) printError(`Hint: ${error.hint}`);
+    for (const line of error.hint?.split('\n') ?? []) printError(`Hint: ${line}`);
     return error.exitStatus;
   }
   const { name, message, code = 'INTERNAL', hint, requestId } = error as ClientError;
@@ -96,7 +96,7 @@ export const reportError = (error: unknown): ExitStatus => {
       printError(
         'Hint: The key may be wrong, expired or revoked. See where it comes from: skep context show. To get in without a key, run this on the server: skep-server sign-in-link',
       );
-    else if (hint) printError(`Hint: ${toCliWording(hint)}`);
+    else if (hint) printError(formatHint(hint).join('\n'));
     // The CLI's queries are valid for the server version that it was built with, so this server has another
     // version.
     if (isSchemaMismatch(message)) {

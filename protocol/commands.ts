@@ -287,7 +287,7 @@ export const commands = {
    * `change` is a patch of the ServiceSpec: a list replaces the whole list, null removes a field, and omitted
    * fields stay. Without `registryAuth`, the service keeps its credentials. `renewAuth` writes them even if
    * nothing else changes. With `before`, only the differences between `before` and `change` are applied;
-   * agents support it if they support CheckRegistryLogin. `setEnv` and `removeEnv` change individual
+   * this needs the capability `specEdits`. `setEnv` and `removeEnv` change individual
    * variables.
    */
   UpdateService: defineCommand(

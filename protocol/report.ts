@@ -72,6 +72,8 @@ export const reportSchema = z.object({
   bootId: stringSchema.check(z.maxLength(100)),
   /** The commands that this agent executes, plus `services:privileged` if that is allowed. */
   allow: z.array(stringSchema).check(z.maxLength(100)),
+  /** See capabilities.ts. Agents up to 0.2.0 leave it out. */
+  capabilities: z.optional(z.array(stringSchema).check(z.maxLength(100))),
   /** The server URLs that the agent tries. Agents of earlier versions leave it out. */
   servers: z.optional(z.array(stringSchema)),
   addresses: z.array(addressSchema).check(z.maxLength(1_000)),

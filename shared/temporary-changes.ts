@@ -22,6 +22,10 @@ export const toTemporaryLabel = (change: TemporaryChange): string =>
 export const toConstraint = ({ kind, nodeId }: Pick<TemporaryConstraint, 'kind' | 'nodeId'>): string =>
   `node.ID${kind === 'PIN' ? '==' : '!='}${nodeId}`;
 
+/** Recognizes the spelling of `toConstraint`. A label would prove nothing, because any operator can set one. */
+export const isTemporaryConstraint = (constraint: string): boolean =>
+  /^node\.ID[=!]=[a-z0-9]+$/.test(constraint);
+
 const toEntries = (labels: unknown): [string, unknown][] =>
   Array.isArray(labels)
     ? labels.map(({ key, value }: { key: string; value: string }) => [key, value])

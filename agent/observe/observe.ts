@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { networkInterfaces, hostname as osHostname, release } from 'node:os';
+import { capabilityNames } from '../../protocol/capabilities.ts';
 import {
   type EngineReport,
   type HostAddress,
@@ -71,6 +72,7 @@ export function createHostObserver({
       agentVersion,
       bootId,
       allow,
+      capabilities: capabilityNames,
       servers,
       addresses: [...listLocalAddresses(interfaces), ...extraAddresses],
     };

@@ -85,7 +85,8 @@ export const createTransports = ({
     transportDeps.authenticate,
   );
   const shellEndpoint = createShellEndpoint({
-    admit: requirePermission('task:exec', 'exec'),
+    // `openShell` checks task:exec once it knows the task, so that one refusal also names what the host lacks.
+    admit: requirePermission('cluster:read', 'exec'),
     mayConnect: origins.mayConnect,
     getSourceAddress,
     openShell,

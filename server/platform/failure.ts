@@ -161,14 +161,23 @@ export type FailureInfo = {
   hint: string | null;
   retryable: boolean;
   task?: FailedTask;
+  missingAccess?: MissingAccess;
+};
+
+/** What the caller lacks, and what the agents of these hosts need. An operation merges this from its steps. */
+export type MissingAccess = {
+  permissions: readonly string[];
+  hostIds: readonly string[];
+  needs: readonly string[];
 };
 
 /** The task that made a change fail. `exitCode` is null if its program never started. */
 export type FailedTask = { id: string; serviceId: string; serviceName: string; exitCode: number | null };
 
-/** Facts of a failure that other code needs, so that it does not have to read them from the message. Only `task` is stored. */
+/** Facts of a failure that other code needs, so that it does not have to read them from the message. The first two are stored. */
 export type FailureDetails = {
   task?: FailedTask;
+  missingAccess?: MissingAccess;
   /** The name of the service that has the same port or name, if the caller may see it. */
   conflictingService?: string;
   /** The errors in stack files, one for each line of the message. */
@@ -247,5 +256,6 @@ export const toFailureInfo = (error: unknown): FailureInfo =>
         hint: error.hint,
         retryable: retryableCodes.has(error.code),
         ...(error.details.task && { task: error.details.task }),
+        ...(error.details.missingAccess && { missingAccess: error.details.missingAccess }),
       }
     : { code: 'INTERNAL', message: 'a defect of Skep', hint: 'the log has it', retryable: false };

@@ -139,6 +139,7 @@ export const wireApi = ({
     scrape: telemetry.createScrape({ clusters, hosts, declarations, operations, heads, usage, problems }),
     server: installation,
     openShell: createOpenShell({
+      denials,
       principals,
       scopeOf,
       hosts,

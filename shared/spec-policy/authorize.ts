@@ -18,13 +18,25 @@ export function findDenial(findings: readonly Finding[], permissions: HostAccess
   if (!permissions.mayControlEngine) levels.push('engine');
   if (!permissions.mayControlEngine && !permissions.mayPrivileged) levels.push('privileged');
   for (const level of levels) {
-    const descriptions = [
-      ...new Set(findings.filter((finding) => finding.level === level).map((finding) => finding.description)),
-    ];
-    if (descriptions.length === 0) continue;
-    const more = descriptions.length > maxListed ? ` and ${descriptions.length - maxListed} more` : '';
-    const consequence = level === 'engine' ? ', which counts as access that controls the engine' : '';
-    return { level, summary: `${descriptions.slice(0, maxListed).join(', ')}${more}${consequence}` };
+    const denied = findings.filter((finding) => finding.level === level);
+    if (denied.length > 0) return { level, summary: summarizeFindings(denied) };
   }
   return null;
+}
+
+/** Lists the findings, first those that control the engine. */
+export function summarizeFindings(findings: readonly Finding[]): string {
+  const engineFindings = findings.filter(({ level }) => level === 'engine');
+  const listed = new Set(engineFindings.map(({ description }) => description));
+  const engine = listDescriptions(engineFindings);
+  const others = listDescriptions(findings.filter(({ description }) => !listed.has(description)));
+  return [engine && `${engine}, which counts as access that controls the engine`, others]
+    .filter(Boolean)
+    .join(', and ');
+}
+
+function listDescriptions(findings: readonly Finding[]): string {
+  const descriptions = [...new Set(findings.map(({ description }) => description))];
+  const more = descriptions.length > maxListed ? ` and ${descriptions.length - maxListed} more` : '';
+  return `${descriptions.slice(0, maxListed).join(', ')}${more}`;
 }

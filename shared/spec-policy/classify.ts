@@ -3,11 +3,11 @@
 // namespaces.
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../json.ts';
+import { isTemporaryConstraint } from '../temporary-changes.ts';
 import { serviceFields } from './fields.ts';
 import type { Finding } from './finding.ts';
 import { type EnginePathTest, isEnginePath as isUsualEnginePath } from './host-paths.ts';
 import { classifyMount, classifyRawPath } from './mounts.ts';
-import { withPlacement } from './placement.ts';
 import { hasArbitraryTemplate } from './templates.ts';
 import { classifyUnknownFields } from './unknown-fields.ts';
 
@@ -16,6 +16,8 @@ export type HostContext = {
   readonly hostNetworks?: ReadonlySet<string>;
   /** Lets an agent add its own paths to the default ones. */
   readonly isEnginePath?: EnginePathTest;
+  /** Also returns the findings that matter only to older agents. */
+  readonly includeExempt?: boolean;
 };
 
 /**
@@ -33,7 +35,7 @@ export function classifyWrite(spec: Json, stored: Json | undefined, context: Hos
 /** Classifies the known fields, which is enough for a spec that the engine already stores. */
 export function classifyService(
   spec: Json,
-  { hostNetworks, isEnginePath = isUsualEnginePath }: HostContext = {},
+  { hostNetworks, isEnginePath = isUsualEnginePath, includeExempt = false }: HostContext = {},
 ): Finding[] {
   const capabilities = getListAt(spec, `${containerSpecPath}.CapabilityAdd`);
   const privileges = listAddedPrivileges(getAtPath(spec, `${containerSpecPath}.Privileges`));
@@ -52,15 +54,27 @@ export function classifyService(
     ...privileged.map((description): Finding => ({ level: 'privileged', description })),
     ...classifyRuntime(spec),
     ...classifyLogOptions(spec, isEnginePath),
+  ].filter(({ isExempt }) => includeExempt || !isExempt);
+}
+
+/** What runs and where it may run. A temporary constraint only narrows the nodes that the others allow. */
+function getTaskSettings(spec: Json): unknown {
+  const { ForceUpdate: _, Placement, ...template } = Object(spec.TaskTemplate);
+  const { Constraints, ...placement } = Object(Placement);
+  const constraints: readonly string[] = Constraints ?? [];
+  return [
+    template,
+    placement,
+    constraints.filter((constraint) => !isTemporaryConstraint(constraint)),
+    spec.Networks ?? [],
   ];
 }
 
-/** Whether a write needs the permissions of the whole spec. Scaling a service or changing its ports does not. */
+/**
+ * Whether a write needs the permissions of the whole spec. Scaling or restarting a service, or changing its ports or
+ * temporary constraints, does not.
+ */
 export function changesHostAccess(stored: Json, next: Json): boolean {
-  const getTaskSettings = (spec: Json): unknown => [
-    withPlacement(spec).TaskTemplate,
-    getListAt(spec, 'Networks'),
-  ];
   if (!isDeepStrictEqual(getTaskSettings(stored), getTaskSettings(next))) return true;
   if (classifyUnknownFields(serviceFields, next, stored).length > 0) return true;
   // A template can take a host path from the labels of the service.

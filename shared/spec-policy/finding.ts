@@ -6,5 +6,10 @@
  */
 export type AccessLevel = 'privileged' | 'engine' | 'invalid';
 
-/** Viewers read `description`, so it never contains the value of a driver option. */
-export type Finding = { readonly level: AccessLevel; readonly description: string };
+export type Finding = {
+  readonly level: AccessLevel;
+  /** Viewers read this, so it never contains the value of a driver option. */
+  readonly description: string;
+  /** Only agents without the capability `hostAccessExemptions` require host access for this. */
+  readonly isExempt?: boolean;
+};

@@ -12,9 +12,14 @@ const diskType = /^(?:ext[234]|xfs|btrfs|f2fs|vfat|exfat|ntfs3?|iso9660|squashfs
 /** With one of these flags the kernel ignores the type of the file system. */
 const bindFlags: ReadonlySet<string> = new Set(['bind', 'rbind', 'remount', 'move']);
 
+const timeZonePaths: ReadonlySet<string> = new Set([
+  '/etc/localtime',
+  '/etc/timezone',
+  '/usr/share/zoneinfo',
+]);
+
 export function classifyMount(mount: Json, isEnginePath: EnginePathTest): Finding[] {
   const type = String(mount.Type || 'bind');
-  const source = String(mount.Source ?? '');
   switch (type) {
     case 'tmpfs':
     case 'image':
@@ -23,13 +28,26 @@ export function classifyMount(mount: Json, isEnginePath: EnginePathTest): Findin
     case 'volume':
       return classifyVolume(mount, isEnginePath);
     case 'bind':
-      if (!source.startsWith('/'))
-        return [{ level: 'invalid', description: `the bind mount '${source}' is not an absolute path` }];
-      return [{ level: classifyPath(source, isEnginePath), description: `a bind mount of ${source}` }];
+      return [classifyBind(mount, isEnginePath)];
     default:
       // This includes npipe: a Windows engine listens on a named pipe.
       return [{ level: 'engine', description: `a mount of type ${type}` }];
   }
+}
+
+function classifyBind(mount: Json, isEnginePath: EnginePathTest): Finding {
+  const source = String(mount.Source ?? '');
+  if (!source.startsWith('/'))
+    return { level: 'invalid', description: `the bind mount '${source}' is not an absolute path` };
+  const level = classifyPath(source, isEnginePath);
+  const description = `a bind mount of ${source}`;
+  if (level === 'engine' || !timeZonePaths.has(source)) return { level, description };
+  if (mount.ReadOnly !== true) return { level, description: `${description} that is not read-only` };
+  // With these options, even a read-only mount can change the host.
+  const { CreateMountpoint, ReadOnlyNonRecursive, Propagation } = Object(mount.BindOptions);
+  return CreateMountpoint || ReadOnlyNonRecursive || ['shared', 'rshared'].includes(Propagation)
+    ? { level, description: `${description} with bind options` }
+    : { level, description, isExempt: true };
 }
 
 /** A path that cannot be known in advance counts as the worst case. */

@@ -119,6 +119,48 @@ describe('classifying', () => {
     ]);
   });
 
+  const timeZone = (fields: object): Spec =>
+    mount({ Type: 'bind', Source: '/etc/localtime', ReadOnly: true, ...fields });
+
+  it.each(['/etc/localtime', '/etc/timezone', '/usr/share/zoneinfo'])(
+    'needs nothing for %s if it is read-only',
+    (Source) => {
+      expect(levelsOf(timeZone({ Source }))).toEqual([]);
+      expect(levelsOf(timeZone({ Source, ReadOnly: false }))).toEqual(['privileged']);
+    },
+  );
+
+  it.each([
+    { Source: '/usr/share/zoneinfo/../../../etc' },
+    { Source: '/usr/share/zoneinfo/UTC' },
+    { Source: '/etc/LOCALTIME' },
+    { ReadOnly: 'false' },
+    { BindOptions: { propagation: 'RSHARED' } },
+    { BindOptions: { CreateMountpoint: true } },
+    { BindOptions: { ReadOnlyNonRecursive: true } },
+  ])('makes no exception for a time zone bind with %j', (fields) => {
+    expect(levelsOf(timeZone(fields))).toEqual(['privileged']);
+  });
+
+  it.each([
+    [false, { ForceUpdate: 1 }],
+    [false, { Placement: { Constraints: ['node.id==a', 'node.ID!=b', 'node.ID==c'] } }],
+    [false, { Placement: { Constraints: ['node.id==a'] } }],
+    [true, { Placement: { Constraints: ['node.ID!=b'] } }],
+    [true, { Placement: { Constraints: ['node.id==a', 'node.role==manager'] } }],
+    [true, { Placement: { Constraints: ['node.id==a'], MaxReplicas: 2 } }],
+    [true, { ForceUpdate: 1, ContainerSpec: { Image: 'other' } }],
+  ])('needs host access (%s) for the change %j, whatever the labels claim', (expected, change) => {
+    const TaskTemplate = {
+      ContainerSpec: { Image: 'app' },
+      Placement: { Constraints: ['node.id==a', 'node.ID!=b'] },
+    };
+    const Labels = { 'skep.temporary.pin.a': 'operation' };
+    expect(
+      changesHostAccess({ Labels, TaskTemplate }, { TaskTemplate: { ...TaskTemplate, ...change } }),
+    ).toBe(expected);
+  });
+
   it('checks a change of labels only where a host path comes from them', () => {
     const relabel = (spec: Spec): boolean => changesHostAccess(spec, { ...spec, Labels: { path: '..' } });
     expect(relabel(bind('/srv/{{.Service.Labels.path}}'))).toBe(true);

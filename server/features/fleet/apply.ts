@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
 import { scrubSecrets } from '../../../shared/secrets.ts';
-import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
+import { defineAction, type Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -17,9 +17,8 @@ import {
   stackFilesByPlan,
   waitForConvergence,
 } from './execute-step.ts';
-import type { FleetStep } from './fleet-plan.ts';
 import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
-import { validateSteps } from './validate-steps.ts';
+import { type StepValidationDeps, validateSteps } from './validate-steps.ts';
 
 const inputSchema = z.object({ document: z.string().min(1), stacks: stackFilesInputSchema });
 
@@ -36,23 +35,6 @@ export const getChildOperationIds = ({ action, plan }: Operation): string[] =>
  * Prevents concurrent applies to one cluster. The key uses the name, because the cluster may not exist yet.
  */
 export const fleetLockKey = (clusterName: string): string => `fleet:${clusterName}`;
-
-/** @throws Failure FORBIDDEN unless the actor has the permission of every step. */
-const assertPermissions = (
-  { authorize, principals }: ApplyFleetDeps,
-  actor: Parameters<Authorize>[0],
-  clusterId: string | null,
-  steps: readonly FleetStep[],
-): void => {
-  const needed = [...new Set(steps.map(({ permission }) => permission))];
-  const missing = needed.filter((permission) => !authorize(actor, permission, clusterId));
-  if (missing.length > 0)
-    throw new Failure(
-      'FORBIDDEN',
-      `for this document you also need the permission ${missing.join(', ')}`,
-      principals.getPermissionHint(actor, missing),
-    );
-};
 
 const isPendingOrSuccessful = (state: Target['state']): boolean =>
   state === 'PENDING' || state === 'RUNNING' || state === 'SUCCEEDED';
@@ -93,7 +75,7 @@ const executeSteps = async (deps: ApplyFleetDeps, run: Run, plan: ApplyPlan): Pr
   skipPendingTargets(run);
 };
 
-export const applyFleetAction = (deps: ApplyFleetDeps) => {
+export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
   const { planFleet } = deps;
   return defineAction({
     name: 'applyFleet',
@@ -117,7 +99,6 @@ export const applyFleetAction = (deps: ApplyFleetDeps) => {
         throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, hints.listClusters.api);
       const files = parseStackFiles(stacks);
       const { clusterId, steps } = await planFleet.plan(parsed, requester, files);
-      assertPermissions(deps, requester.actor, clusterId, steps);
       const plan: ApplyPlan = { document, clusterId, keys: steps.map(({ key }) => key), begun: {} };
       stackFilesByPlan.set(plan, files);
       return {
@@ -131,7 +112,7 @@ export const applyFleetAction = (deps: ApplyFleetDeps) => {
     validate: async (plan, operation) => {
       const document = await planFleet.parse(plan.document);
       const currentPlan = await planFleet.plan(document, getRequester(operation), stackFilesByPlan.get(plan));
-      return validateSteps(deps.operations(), currentPlan, operation);
+      return validateSteps(deps, currentPlan, operation);
     },
     execute: async (run, plan) => {
       await executeSteps(deps, run, plan);

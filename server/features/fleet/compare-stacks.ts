@@ -78,9 +78,8 @@ export const compareStacks = async (
       });
       const { steps } = await planStack(deps, clusterId, stack, {
         prune,
-        // Privileges are validated later, by the deployment.
-        mayPrivileged: true,
-        mayControlEngine: true,
+        // Permissions are validated later, by the deployment.
+        hasPermission: () => true,
         mayWrite: getWritableKinds(hasPermission),
         stackScope: null,
       });

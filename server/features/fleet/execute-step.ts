@@ -2,7 +2,6 @@
 // longer needed.
 
 import type { Authorize, Run } from '../../operations/action.ts';
-import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
@@ -26,7 +25,6 @@ export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'clock'> & {
   /** A getter, because the operations are created from their actions, including this one. */
   operations: () => Operations;
   authorize: Authorize;
-  principals: PermissionHintDeps['principals'];
   planFleet: FleetPlanner;
   declarations: Declarations;
   change: NodeUpdater;

@@ -1,10 +1,12 @@
 // Validates a fleet plan: rejects differences that cannot be changed in place, and dry-runs the steps that
 // can be validated now.
-import type { ValidationResult } from '../../operations/action.ts';
+import type { Authorize, ValidationResult } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { type RefusalDeps, toAccessRefusal } from '../../swarm/clusters/object-rules/access-refusal.ts';
+import { checkAccess } from '../../swarm/clusters/object-rules/host-access.ts';
 import { getRequester } from './child-operation.ts';
 import type { Difference, FleetPlan, FleetStep } from './fleet-plan.ts';
 
@@ -49,13 +51,19 @@ const isPermanentDenial = (code: string, steps: readonly FleetStep[]): boolean =
   code === 'FORBIDDEN' ||
   (code === 'NOT_ALLOWED' && !steps.some(({ mutation }) => membershipMutations.has(mutation)));
 
+export type StepValidationDeps = RefusalDeps & {
+  /** A getter, because the operations are created from their actions, including this one. */
+  operations: () => Operations;
+  authorize: Authorize;
+};
+
 /**
  * Validates the steps against the current state, by the rules of their mutations. A step that depends on an
  * earlier one is validated when it runs, and may still be refused then.
  */
 export const validateSteps = async (
-  operations: Operations,
-  { steps, unchangeable }: FleetPlan,
+  deps: StepValidationDeps,
+  { clusterId, steps, unchangeable }: FleetPlan,
   operation: Operation,
   formatRefusal = ({ mutation, name }: FleetStep, message: string): string =>
     `${mutation} ${name}: ${message}`,
@@ -69,14 +77,23 @@ export const validateSteps = async (
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
   let refusal: Failure | null = null;
+  const hasPermission = (permission: string): boolean =>
+    deps.authorize(operation.actor, permission, clusterId);
+  const permissions = [...new Set(steps.map(({ permission }) => permission))];
+  const { denial } = checkAccess([], hasPermission, { subject: 'this change', needs: [], permissions });
+  const denials = denial ? [denial] : [];
   // The dry runs are concurrent, so that they share their reads.
   const dryRuns = await Promise.all(
     steps
       .filter((step) => canValidateNow(step, steps) || (step.ready && serviceMutations.has(step.mutation)))
+      .filter(({ permission }) => hasPermission(permission))
       .map(async (step) => {
         const dryRun = { dryRun: true, override: operation.overrides, reason: operation.reason };
         const input = { ...step.input, ...dryRun };
-        return { step, child: await operations.perform(getRequester(operation), step.mutation, input) };
+        return {
+          step,
+          child: await deps.operations().perform(getRequester(operation), step.mutation, input),
+        };
       }),
   );
   for (const {
@@ -88,9 +105,13 @@ export const validateSteps = async (
       guards.push(...child.guards);
       warnings.push(...child.warnings);
     } else if (!failure || !isPermanentDenial(failure.code, steps)) continue;
-    if (failure && !guardNames.some((name) => name === failure.code))
-      refusal ??= new Failure(failure.code, formatRefusal(step, failure.message), failure.hint);
+    if (!failure || guardNames.some((name) => name === failure.code)) continue;
+    const { code, hint, missingAccess } = failure;
+    const message = formatRefusal(step, failure.message);
+    if (missingAccess) denials.push({ code, message, missingAccess });
+    else refusal ??= new Failure(code, message, hint);
   }
+  if (denials.length > 0) refusal = toAccessRefusal(deps, operation.actor, denials);
   const result = { guards: mergeGuards(guards), warnings };
   if (refusal === null) return result;
   // A refused operation still reports all guards and warnings.

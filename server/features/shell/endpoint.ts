@@ -158,7 +158,7 @@ export const createShellEndpoint = ({
       if (socket.readyState !== socket.OPEN) end();
       sendInput(messages, channel).catch(end);
       await sendOutput(channel, socket, pace);
-      const endFailure = failure();
+      const endFailure = await failure();
       if (endFailure) throw endFailure;
     } finally {
       void messages.return?.();

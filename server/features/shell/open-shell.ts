@@ -1,16 +1,17 @@
 // Starts a program in a task. It finds the task's host, authorizes the caller and writes an audit record
 // before anything runs.
 import type { ServerChannel } from '../../../protocol/streams.ts';
-import type { Principals } from '../../access/principals.ts';
 import type { Requester } from '../../audit/actor.ts';
+import type { Denials } from '../../audit/denials.ts';
 import { getProgramName } from '../../audit/redact-record.ts';
 import { type Channels, getChannelFailure } from '../../hosts/agents/channels.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
-import { Failure } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import { createTaskFinder, type TaskFinderDeps } from '../logs/find-tasks.ts';
 import type { RecordAccess } from '../logs/record-access.ts';
+import { explainShellRefusal, type ShellAccessDeps, type ShellTarget } from './shell-access.ts';
 import type { ShellRequest } from './shell-request.ts';
 
 export type OpenShell = (
@@ -19,34 +20,28 @@ export type OpenShell = (
 ) => Promise<{
   channel: ServerChannel<'RunInTask'>;
   /** Returns the failure that ended the channel, or null if the program exited by itself. */
-  failure: () => Failure | null;
+  failure: () => Promise<Failure | null>;
 }>;
+
+/** Agents of all versions name the missing permission or allow list entry when they refuse host access. */
+const isHostAccessRefusal = ({ code, message }: Failure): boolean =>
+  code === 'NOT_ALLOWED' && /services?:(?:privileged|engine)/.test(message);
 
 /**
  * The returned function rejects with Failure NOT_FOUND, FORBIDDEN, HOST_OFFLINE, NOT_ALLOWED or
  * AUDIT_UNAVAILABLE.
  */
-export const createOpenShell = ({
-  principals,
-  scopeOf,
-  channels,
-  hosts,
-  recordAccess,
-  ...deps
-}: Omit<TaskFinderDeps, 'lastKnown'> &
-  Pick<ClusterDeps, 'scopeOf' | 'hosts'> & {
-    principals: Principals;
-    channels: Channels;
-    recordAccess: RecordAccess;
-  }): OpenShell => {
+export const createOpenShell = (
+  deps: Omit<TaskFinderDeps, 'lastKnown'> &
+    Pick<ClusterDeps, 'scopeOf'> &
+    ShellAccessDeps & { channels: Channels; denials: Denials; recordAccess: RecordAccess },
+): OpenShell => {
+  const { principals, scopeOf, channels, hosts, denials, recordAccess } = deps;
   // The stored state may still have a service in a stack that it has left, so it must not authorize a shell.
   const taskFinder = createTaskFinder(deps);
-  return async (requester, { cluster, task: ref, reason, ...request }) => {
+
+  const findTarget = async (requester: Requester, cluster: string, ref: string): Promise<ShellTarget> => {
     const { id: clusterId } = findCluster(deps.clusters, cluster, scopeOf, requester);
-    const hasPermission = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
-      principals.authorize(requester.actor, permission, clusterId);
-    if (!hasPermission('task:exec'))
-      throw needsPermission({ principals }, requester.actor, 'exec', 'task:exec');
     const [task] = await taskFinder.find(clusterId, {
       kind: 'TASK',
       ref,
@@ -57,6 +52,24 @@ export const createOpenShell = ({
     const host = hosts.findByMember(task.nodeId);
     if (!host)
       throw new Failure('HOST_OFFLINE', `node ${task.node} has no agent`, 'add its host: skep host add');
+    return { clusterId, task, host };
+  };
+
+  return async (requester, { cluster, task: ref, reason, ...request }) => {
+    const { actor } = requester;
+    const target = await findTarget(requester, cluster, ref).catch(catchFailure);
+    const found = target instanceof Failure ? null : target;
+    const hasPermission = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
+      principals.authorize(actor, permission, found?.clusterId);
+    const explainRefusal = async (): Promise<Failure | null> =>
+      found && explainShellRefusal(deps, actor, found);
+    if (!hasPermission('task:exec')) {
+      const failure = (await explainRefusal()) ?? needsPermission(deps, actor, 'exec', 'task:exec');
+      await denials.denied({ ...requester, action: 'exec', failure });
+      throw failure;
+    }
+    if (target instanceof Failure) throw target;
+    const { clusterId, task, host } = target;
     await recordAccess(requester, {
       action: 'runInTask',
       clusterId,
@@ -68,6 +81,8 @@ export const createOpenShell = ({
         user: request.user ?? null,
       },
     });
+    const refusal = host.report?.allow.includes('RunInTask') ? null : await explainRefusal();
+    if (refusal) throw refusal;
     const channel = channels.open(host, {
       kind: 'RunInTask',
       ...request,
@@ -75,6 +90,12 @@ export const createOpenShell = ({
       mayPrivileged: hasPermission('service:privileged'),
       mayControlEngine: hasPermission('service:engine'),
     });
-    return { channel, failure: () => getChannelFailure(channel) };
+    const getFailure = async (): Promise<Failure | null> => {
+      const failure = getChannelFailure(channel);
+      if (!failure || !isHostAccessRefusal(failure)) return failure;
+      const { message, hint } = (await explainRefusal()) ?? failure;
+      return new Failure(failure.code, message, hint);
+    };
+    return { channel, failure: getFailure };
   };
 };

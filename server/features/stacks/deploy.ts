@@ -149,7 +149,7 @@ export const deployStackAction = (
       const { steps } = planned;
       // Refresh the targets, because another deployment of this stack may have finished in the meantime.
       operation.targets = toTargets(steps);
-      const refusal = findPlanRefusal(planned, rights.hasPermission);
+      const refusal = findPlanRefusal(deps, operation.actor, plan.clusterId, planned);
       if (refusal) throw refusal;
       input.validated = {
         planned,

@@ -25,8 +25,9 @@ import { indexByName } from './by-name.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
 import { readRunningStack } from './export/read-specs.ts';
 import { findDrift, readStackHistory } from './history.ts';
-import { findMissingPermissions, missingPermissionsFailure, type StacksDeps } from './plan/checks.ts';
+import type { StacksDeps } from './plan/checks.ts';
 import { createRemoveStep, isServiceStep, type StackStep } from './plan/step.ts';
+import { findAccessRefusal } from './plan/step-access.ts';
 import { planBaseline, saveBaseline } from './rollback/baseline.ts';
 import { awaitRemovedTasks } from './rollout/await-removal.ts';
 import { toVersionOutcome } from './rollout/execute-steps.ts';
@@ -117,8 +118,8 @@ const listStackObjects = async (
   ];
   if (steps.length === 0)
     throw new Failure('NOT_FOUND', `nothing found in stack ${stack}`, 'see: skep stack ls');
-  const missing = findMissingPermissions(steps, (permission) => deps.authorize(actor, permission, clusterId));
-  if (missing.length > 0) throw missingPermissionsFailure(missing);
+  const refusal = findAccessRefusal(deps, actor, clusterId, steps);
+  if (refusal) throw refusal;
   return steps.map(({ kind, id, name }) => ({ kind, id, name }));
 };
 

@@ -24,7 +24,7 @@ const toStoredStep = ({ kind, name, does, id, reason, image, restarts, stops }: 
   ...(restarts > 0 && { restarts, stops }),
 });
 
-const toSummary = ({ desired: _, write: __, ...summary }: StackStep): StepSummary => summary;
+const toSummary = ({ desired: _, write: __, findings: ___, ...summary }: StackStep): StepSummary => summary;
 
 /** Only a dry run has the details. The audit log has the changes of a real run. */
 export const createReport = (

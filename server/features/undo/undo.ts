@@ -2,10 +2,9 @@
 // operation.
 import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
-import type { Authorize, Run } from '../../operations/action.ts';
+import type { Run } from '../../operations/action.ts';
 import { defineAction } from '../../operations/action.ts';
 import type { Operation } from '../../operations/operation.ts';
-import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import {
   type ChildRecord,
@@ -15,7 +14,7 @@ import {
   waitForChild,
 } from '../fleet/child-operation.ts';
 import type { FleetStep } from '../fleet/fleet-plan.ts';
-import { validateSteps } from '../fleet/validate-steps.ts';
+import { type StepValidationDeps, validateSteps } from '../fleet/validate-steps.ts';
 import { createUndoPlanner, type UndoDeps } from './plan.ts';
 import type { UndoStep, UndoSteps } from './undo-steps.ts';
 
@@ -52,15 +51,8 @@ const toFleetStep = ({ mutation, input, kind, things }: UndoStep, index: number)
   differences: [],
 });
 
-export const undoOperationAction = ({
-  operations,
-  authorize,
-  ...deps
-}: UndoDeps & {
-  /** A getter, because the operations are created from their actions, including this one. */
-  operations: () => Operations;
-  authorize: Authorize;
-}) => {
+export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
+  const { operations, authorize } = deps;
   const planUndo = createUndoPlanner(deps);
   const find = (id: string): Promise<Operation | null> => operations().find(id);
 
@@ -130,7 +122,7 @@ export const undoOperationAction = ({
         unchangeable: [],
       };
       // A refusal names its object already, and the user did not ask for the step's mutation.
-      const result = await validateSteps(operations(), steps, operation, (_, message) => message);
+      const result = await validateSteps(deps, steps, operation, (_, message) => message);
       const unchanged = result.warnings.filter(({ code }) => code === 'NOTHING_CHANGED');
       if (unchanged.length === restores.length)
         throw createNothingToRestore(

@@ -1,5 +1,4 @@
-// Builds hints on how to allow an agent more commands. They contain the full value of SKEP_AGENT_ALLOW,
-// because it replaces the old one.
+// Describes what agents lack, and how to allow it without removing anything that they allow now.
 import {
   allowGroups,
   engineControlGrant,
@@ -7,6 +6,8 @@ import {
   privilegedGrant,
   serviceReadCommands,
 } from '../../../protocol/allow.ts';
+import { capabilityNames, listUnmetNeeds } from '../../../protocol/capabilities.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host } from '../host.ts';
 
@@ -16,14 +17,28 @@ const getGroupCommands = (group: string): readonly string[] | undefined => allow
 const findGroup = (name: string): string =>
   groupNames.find((group) => getGroupCommands(group)?.includes(name)) ?? name;
 
+const isRead = (name: string): boolean => name.startsWith('Read');
+const isCapability = (need: string): boolean => capabilityNames.includes(need);
+/** Each of these includes the later ones. */
+const serviceLevels = [engineControlGrant, privilegedGrant, 'services'];
+
+const omitImplied = (values: readonly string[]): string[] => {
+  const highest = serviceLevels.find((level) => values.includes(level));
+  return [...new Set(values)].filter((value) => value === highest || !serviceLevels.includes(value));
+};
+
+/** Returns the values of SKEP_AGENT_ALLOW that add the missing entries. A read never adds writes to a read-only agent. */
+const toAllowValues = (allow: readonly string[], missing: readonly string[]): string[] =>
+  missing
+    .filter((name) => !isCapability(name))
+    .map((name) => (isRead(name) && allow.every(isRead) ? name : findGroup(name)));
+
 /**
  * Returns a value that allows both the current and the missing commands.
  * @param allow as the agent reports it: commands, services:privileged and services:engine.
  */
 export const buildAllowValue = (allow: readonly string[], missing: readonly string[]): string => {
-  // A read-only agent stays read-only.
-  const onlyReads = allow.every((name) => name.startsWith('Read'));
-  const entries = [...allow, ...missing.map((name) => (onlyReads ? name : findGroup(name)))];
+  const entries = [...allow, ...toAllowValues(allow, missing)];
   const allowed = new Set(entries.flatMap((entry) => getGroupCommands(entry) ?? [entry]));
   const grant = [engineControlGrant, privilegedGrant].find((name) => allowed.has(name));
   const completeGroups = groupNames.filter((group) =>
@@ -49,16 +64,61 @@ export const buildAllowValue = (allow: readonly string[], missing: readonly stri
   return [...defaultGroups, ...extraGroups, ...singleCommands].join(',');
 };
 
-/** @param hosts the hosts whose agents lack the commands. */
-export const buildAllowHint = (hosts: readonly Host[], missing: readonly string[]): string => {
-  const [host] = hosts;
-  if (host === undefined) return 'check SKEP_AGENT_ALLOW in /etc/skep/agent.env on the hosts';
-  const value = buildAllowValue(host.report?.allow ?? [], missing);
-  // Matches the values that the install command can set.
-  const [, grant] = /^default,(services:\w+)$/.exec(value) ?? [];
-  return grant === undefined
-    ? `set SKEP_AGENT_ALLOW=${value} in /etc/skep/agent.env on ${host.name}, and restart its agent`
-    : `run skep host add --hosts ${hosts.length} --allow ${grant}, and paste its line on ${hosts.map(({ name }) => name).join(', ')}`;
+const listMissingValues = (hosts: readonly Host[], needs: readonly string[]): string[] =>
+  omitImplied(
+    hosts.flatMap(({ report }) => toAllowValues(report?.allow ?? [], listUnmetNeeds(report, needs))),
+  );
+
+const formatNames = (hosts: readonly Host[]): string => hosts.map(({ name }) => name).join(', ');
+
+/** @param needs allow list entries and capabilities, of which each host lacks at least one. */
+export const describeUnmetNeeds = (hosts: readonly Host[], needs: readonly string[]): string => {
+  const values = listMissingValues(hosts, needs);
+  const [subject, doNot, are] =
+    hosts.length === 1 ? ['agent', 'does not', 'is'] : ['agents', 'do not', 'are'];
+  // An older agent does not say whether it forbids a command or does not know it.
+  const mayBeTooOld = hosts.some(
+    ({ report }) =>
+      !report?.capabilities && listUnmetNeeds(report, needs).some((need) => !serviceLevels.includes(need)),
+  );
+  const obstacles = [
+    ...(values.length > 0 ? [`${doNot} allow ${values.join(', ')}`] : []),
+    ...(values.length === 0 || mayBeTooOld ? [`${are} too old for this`] : []),
+  ];
+  return `the ${subject} of ${formatNames(hosts)} ${obstacles.join(', or ')}`;
+};
+
+/** The install line adds to what a host allows, and also updates its agent. */
+const buildInstallHint = (hosts: readonly Host[], values: readonly string[]): string =>
+  `run this command and paste its line on ${formatNames(hosts)}: skep host add --hosts ${hosts.length}${values.length > 0 ? ` --allow ${values.join(',')}` : ''}`;
+
+const buildUpdateHint = (hosts: readonly Host[]): string =>
+  hosts.every(({ report }) => report?.allow.includes('UpdateAgent'))
+    ? `update the agents: skep host update ${hosts.map(({ name }) => sh`${name}`).join(' ')}`
+    : `to update the agents, ${buildInstallHint(hosts, [])}`;
+
+const isInstallOption = (value: string): boolean =>
+  groupsOffByDefault.has(value) || serviceLevels.includes(value);
+
+/** The setting replaces the old one, so each host gets its own complete value. */
+const buildSettingHint = ({ name, report }: Host, needs: readonly string[]): string =>
+  `set SKEP_AGENT_ALLOW=${buildAllowValue(report?.allow ?? [], listUnmetNeeds(report, needs))} in /etc/skep/agent.env on ${name}, and restart its agent${report?.capabilities ? '' : '; update it first if it is too old for this'}`;
+
+/**
+ * Returns one line for each step after which all hosts meet the needs. It is empty if they already do.
+ * @param needs allow list entries and capabilities.
+ */
+export const buildAllowHint = (hosts: readonly Host[], needs: readonly string[]): string => {
+  const restricted = hosts.filter((host) => listMissingValues([host], needs).length > 0);
+  const installable = restricted.filter((host) => listMissingValues([host], needs).every(isInstallOption));
+  const outdated = hosts.filter(
+    (host) => !installable.includes(host) && listUnmetNeeds(host.report, needs).some(isCapability),
+  );
+  return [
+    ...(outdated.length > 0 ? [buildUpdateHint(outdated)] : []),
+    ...(installable.length > 0 ? [buildInstallHint(installable, listMissingValues(installable, needs))] : []),
+    ...restricted.filter((host) => !installable.includes(host)).map((host) => buildSettingHint(host, needs)),
+  ].join('\n');
 };
 
 /**
@@ -75,7 +135,7 @@ export const agentNotAllowed = (
     ? new Failure(
         'NOT_ALLOWED',
         `the agent of ${host.name} is too old for ${purpose}`,
-        `update it: skep host update ${host.name}`,
+        buildUpdateHint([host]),
       )
     : new Failure(
         'NOT_ALLOWED',

@@ -63,7 +63,7 @@ const assertGracefulIsPossible = (deps: WorkloadDeps, clusterId: string): void =
     throw new Failure(
       error.code,
       `a graceful drain changes services, but ${error.message}`,
-      `${error.hint}; or drain without graceful`,
+      `drain without graceful, or ${error.hint}`,
     );
   }
 };
@@ -148,7 +148,7 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
         toLocalDataGuard(impact, purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : ''),
       );
     }
-    if (denial) return leaveToDrain(impact, denial.message);
+    if (denial) return leaveToDrain(impact, [denial.message, denial.hint].filter(Boolean).join('; '));
     // If the tasks may fit, the move is tried, because a failure restores the service.
     if (!isPinned && impact.tasksUnplaced > 0 && impact.isCertain) {
       const reason = `no other node can take them${impact.reason ? ` (${impact.reason})` : ''}`;

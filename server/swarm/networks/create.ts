@@ -2,6 +2,7 @@
 // https://docs.docker.com/engine/network/drivers/overlay/
 
 import * as z from 'zod';
+import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { Json } from '../../../shared/json.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
@@ -9,8 +10,7 @@ import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';
 import { getHostClusterId } from '../../hosts/host.ts';
 import { describeHostsInSubnet } from '../../hosts/preflight/address-pool.ts';
-import type { Hosts } from '../../hosts/registry.ts';
-import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
+import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
@@ -26,8 +26,8 @@ import {
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
-import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
-import { authorizeHostAccess, requiredAllowances } from '../clusters/object-rules/host-access.ts';
+import { type AccessDeps, authorizeChange } from '../clusters/object-rules/access-refusal.ts';
+import { requiredAllowances } from '../clusters/object-rules/host-access.ts';
 import { objectNameRule } from '../clusters/object-rules/object-name.ts';
 import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
 import { labelsInputSchema } from '../nodes/labels.ts';
@@ -190,7 +190,7 @@ const toCreateRequest = (desired: Omit<Plan, 'cluster' | 'spec'>): Json => ({
   },
 });
 
-export type NetworkDeps = ObjectDeps & { hosts: Hosts; authorize: Authorize };
+export type NetworkDeps = ObjectDeps & AccessDeps;
 
 const findUnknownFields = ({ spec }: Plan): Finding[] => classifyUnknownFields(networkFields, spec ?? {});
 
@@ -239,11 +239,13 @@ export const createNetworkAction = (deps: NetworkDeps) => {
       };
     },
     isReachable: ({ cluster }) => canQueryManager(deps, cluster),
-    validate: async (plan) => {
-      const cluster = getWritableCluster(deps, plan.cluster);
-      const allowances = authorizeHostAccess(findUnknownFields(plan), { ...plan, mayPrivileged: false });
-      if (plan.spec)
-        findSuitableManagers(deps.managers, cluster, ['CreateNetwork', 'ReplaceService', ...allowances]);
+    validate: async (plan, { actor }) => {
+      getWritableCluster(deps, plan.cluster);
+      authorizeChange(deps, actor, plan.cluster, {
+        subject: plan.name,
+        needs: ['CreateNetwork', ...(plan.spec ? [capabilities.networkSpec] : [])],
+        findings: findUnknownFields(plan),
+      });
       checkNoConflict(plan, (await readNetworks(deps, plan.cluster, true)).networks);
       const { guards, warnings } = validateKernelSupport(deps, plan);
       return {
@@ -268,8 +270,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
             {
               step: 'create',
               body: { kind: 'CreateNetwork', ...desired, spec },
-              // Older agents would ignore `spec`.
-              needs: spec ? ['ReplaceService', ...requiredAllowances(findUnknownFields(plan))] : [],
+              needs: spec ? [capabilities.networkSpec, ...requiredAllowances(findUnknownFields(plan))] : [],
             },
             setDetail,
           ),

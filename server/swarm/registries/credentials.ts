@@ -1,6 +1,6 @@
 // Selects the registry credentials to send with a service change, which the nodes use to pull its image.
 import * as z from 'zod';
-import type { CommandName } from '../../../protocol/commands.ts';
+import { capabilities } from '../../../protocol/capabilities.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { optional } from '../../operations/input.ts';
@@ -22,9 +22,9 @@ export const imageInputFields = {
   resolveImage: optional(z.boolean(), true),
 };
 
-/** Agents that support this command forward credentials. Older agents would silently drop them. */
-export const getCredentialCommands = (credentials: string | null): CommandName[] =>
-  credentials === null ? [] : ['CheckRegistryLogin'];
+/** The capabilities that an agent needs to forward the caller's credentials. */
+export const getCredentialNeeds = (credentials: string | null): string[] =>
+  credentials === null ? [] : [capabilities.registryAuth];
 
 /** Returns the caller's credentials for the image's registry, and no others. */
 const findCallerAuth = (image: string, credentials: string | null): string | null =>

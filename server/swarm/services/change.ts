@@ -1,5 +1,7 @@
 // Applies one change to an existing service: sends the command, handles its result, and polls until the
 // service has converged.
+
+import { capabilities } from '../../../protocol/capabilities.ts';
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { type CommandResult, toCommandFailure } from '../../hosts/agents/command-result.ts';
@@ -11,7 +13,7 @@ import type { Change as SeenChange } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { getCredentialCommands, resolveRegistryAuth } from '../registries/credentials.ts';
+import { getCredentialNeeds, resolveRegistryAuth } from '../registries/credentials.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
 import { keepTemporaryChanges } from './keep-temporary.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
@@ -93,7 +95,7 @@ export const changeService = async (
   if (!hasStarted) await request.beforeWrite?.(before);
   const allowances =
     body.kind === 'RollBackService' && !hasStarted
-      ? authorizeRollback(before, body)
+      ? authorizeRollback(deps, run.operation.actor, clusterId, before)
       : (request.allowances ?? []);
   // The agent restores a spec without a Placement by an update. If Docker then rolls back, that update has failed.
   const { previous, isFromOlderAgent } = before.stored;
@@ -106,9 +108,8 @@ export const changeService = async (
       expectations: expectObjects(clusterId, body, options),
       needs: [
         ...allowances,
-        ...getCredentialCommands(request.credentials ?? null),
-        // Requiring this command excludes older agents, which would write the entire change.
-        ...(body.kind === 'UpdateService' && body.before ? (['CheckRegistryLogin'] as const) : []),
+        ...getCredentialNeeds(request.credentials ?? null),
+        ...(body.kind === 'UpdateService' && body.before ? [capabilities.specEdits] : []),
       ],
     };
     return changeThroughManager(deps, run, clusterId, change, updateStep);

@@ -12,9 +12,8 @@ import { diffValues } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
-import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
-import { getCredentialCommands, imageInputFields, resolveRegistryAuth } from '../registries/credentials.ts';
+import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
+import { getCredentialNeeds, imageInputFields, resolveRegistryAuth } from '../registries/credentials.ts';
 import type { ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceNameSchema } from './input.ts';
 import {
@@ -109,7 +108,7 @@ const buildSpec = (
 const inFlightTimeoutMs = 35_000;
 
 export const createServiceAction = (deps: ServicesDeps) => {
-  const { services, managers } = deps;
+  const { services } = deps;
 
   /** Waits until a manager lists the service, and returns its id, or null on timeout. */
   const waitForServiceId = (
@@ -152,7 +151,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
       ...(registryAuth !== null && { registryAuth }),
       ...pickHostAccessGrants(plan),
     };
-    const needs = [...(plan.allowances ?? []), ...getCredentialCommands(credentials)];
+    const needs = [...(plan.allowances ?? []), ...getCredentialNeeds(credentials)];
     const result = await changeThroughManager(
       deps,
       run,
@@ -221,11 +220,11 @@ export const createServiceAction = (deps: ServicesDeps) => {
       const { clusterId, name } = plan;
       const desired = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
-      plan.allowances = authorizeHostAccess(
-        await findHostAccess(deps, clusterId, buildSpec(plan, desired)),
-        plan,
-      );
-      findSuitableManagers(managers, cluster, ['CreateService', ...plan.allowances]);
+      plan.allowances = authorizeChange(deps, actor, clusterId, {
+        subject: name,
+        needs: ['CreateService'],
+        findings: await findHostAccess(deps, clusterId, buildSpec(plan, desired)),
+      });
       const validationFailure = await findServiceValidationFailure(deps, {
         clusterId,
         name,

@@ -1,28 +1,25 @@
 // What the service actions share: their dependencies, and how they find their cluster and service.
 
 import type { Requester } from '../../audit/actor.ts';
-import type { Hosts } from '../../hosts/registry.ts';
-import type { Authorize, ResolvedAction } from '../../operations/action.ts';
-import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
+import type { ResolvedAction } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { findWritableCluster } from '../clusters/find.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
+import type { AccessDeps } from '../clusters/object-rules/access-refusal.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
 import type { TaskExplainer } from './task-explainer.ts';
 
-export type ServicesDeps = ObjectDeps & {
-  hosts: Hosts;
-  registries: Registries;
-  versions: VersionStore;
-  services: ReadServices;
-  explainTask: TaskExplainer;
-  authorize: Authorize;
-  principals: PermissionHintDeps['principals'];
-};
+export type ServicesDeps = ObjectDeps &
+  AccessDeps & {
+    registries: Registries;
+    versions: VersionStore;
+    services: ReadServices;
+    explainTask: TaskExplainer;
+  };
 
 /**
  * Finds a service by id or exact name.

@@ -64,5 +64,5 @@ export const findHostAccess = async (
     ? []
     : (await readNetworks(deps, clusterId, true).catch(emptyNetworksOnFailure)).networks;
   const hostNetworks = new Set([...(stored?.hostNetworks ?? []), ...listHostNetworks(networks)]);
-  return classifyWrite(spec, stored?.spec, { hostNetworks });
+  return classifyWrite(spec, stored?.spec, { hostNetworks, includeExempt: true });
 };

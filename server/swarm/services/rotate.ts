@@ -12,8 +12,8 @@ import type { Operation, Warning } from '../../operations/operation.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager } from '../clusters/managers/query-manager.ts';
-import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
-import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
+import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
+import type { AccessRequest } from '../clusters/object-rules/host-access.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { createNameFilter, listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { createCommands } from '../secrets/create-object.ts';
@@ -108,7 +108,6 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
       listServiceNames(deps, operation, services);
     const { clusterId, old, removeOld } = plan;
     const cluster = getWritableCluster(deps, clusterId);
-    findSuitableManagers(deps.managers, cluster, [createCommands[kind]]);
     const { kept, services: using } = await readSecretsOrConfigs(deps, kind, clusterId);
     if (!kept.some(({ id }) => id === old.id))
       throw new Failure('NOT_FOUND', `${singular} ${old.name} no longer exists`, `list ${plural}`);
@@ -129,22 +128,26 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
         `${formatNames(nonFileUsers)} uses a ${singular} in another way than as a file`,
         'leave it out, and update it with Docker’s CLI',
       );
-    const privilegedServices = services.filter(({ privileged }) => privileged.length > 0);
-    const findings = await Promise.all(
-      privilegedServices.map(async ({ id, name: service }) => {
-        const { spec, hostNetworks } = (await requireService(deps, clusterId, id, privilegedServices)).stored;
-        return classifyService(spec, { hostNetworks: new Set(hostNetworks) }).map(
-          ({ level, description }) => ({
-            level,
-            description: `${description} of ${service}`,
-          }),
-        );
+    // Older agents also count time zone binds as host access.
+    const privilegedServices = services.filter(
+      ({ privileged, mounts }) => privileged.length > 0 || mounts.some(({ type }) => type === 'bind'),
+    );
+    const updates = await Promise.all(
+      privilegedServices.map(async (service): Promise<AccessRequest> => {
+        const { spec, hostNetworks } = (await requireService(deps, clusterId, service.id, [service])).stored;
+        const findings = classifyService(spec, { hostNetworks: new Set(hostNetworks), includeExempt: true });
+        return { subject: formatNames([service]), needs: ['UpdateService'], findings };
       }),
     );
-    plan.allowances = authorizeHostAccess(findings.flat(), plan);
+    const needs = [createCommands[kind], ...(plan.services.length > 0 ? ['UpdateService'] : [])];
+    plan.allowances = authorizeChange(
+      deps,
+      operation.actor,
+      clusterId,
+      { subject: old.name, needs },
+      ...updates,
+    );
     plan.privileged = privilegedServices.map(({ id }) => id);
-    if (plan.services.length > 0)
-      findSuitableManagers(deps.managers, cluster, ['UpdateService', ...plan.allowances]);
     const message = `${formatNames(notUpdated)} is not updated and still uses ${old.name}`;
     const stacks = [...new Set(services.flatMap((service) => getStackName(service) ?? []))];
     const isUnused = moved.size + notUpdated.length === 0;

@@ -2,6 +2,7 @@
 // completes when the update has ended. https://docs.docker.com/engine/swarm/services/#update-a-service
 
 import * as z from 'zod';
+import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
@@ -12,8 +13,8 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
-import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
-import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
+import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
+import { markExempt } from '../clusters/object-rules/host-access.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
@@ -167,22 +168,21 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         edit && (edit.setsEnv || edit.removeEnv !== null || changesTaskTemplate(edit.from, edit.spec));
       const replacesTasks = editsTasks || changesWorkload(desired, envGiven, forceUpdate);
       const spec = computeResultingSpec(read, edit, buildChange(plan, desired));
-      const restarts = envGiven || forceUpdate || edit?.setsEnv || edit?.removeEnv != null;
+      const changesEnv = envGiven || edit?.setsEnv || edit?.removeEnv != null;
+      const restarts = changesEnv || forceUpdate;
+      const needsHostAccess = changesEnv || changesHostAccess(read.stored.spec, spec);
       const findings = [
-        ...(restarts || changesHostAccess(read.stored.spec, spec)
-          ? await findHostAccess(deps, clusterId, spec, read.stored)
-          : []),
+        ...(needsHostAccess || replacesTasks ? await findHostAccess(deps, clusterId, spec, read.stored) : []),
         ...(replacesTasks ? service.privileged : []).map((description) => ({
           level: 'privileged' as const,
           description,
         })),
       ];
-      plan.allowances = authorizeHostAccess(findings, plan);
-      findSuitableManagers(deps.managers, cluster, [
-        'UpdateService',
-        ...(edit ? ['CheckRegistryLogin'] : []),
-        ...plan.allowances,
-      ]);
+      plan.allowances = authorizeChange(deps, actor, clusterId, {
+        subject: service.name,
+        needs: ['UpdateService', ...(edit ? [capabilities.specEdits] : [])],
+        findings: needsHostAccess ? findings : markExempt(findings),
+      });
       const validationFailure = await findServiceValidationFailure(deps, {
         clusterId,
         name: service.name,

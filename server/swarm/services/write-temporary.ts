@@ -2,7 +2,9 @@
 // merge of that change alone, so it can be repeated and never overwrites what others changed.
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
+import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import {
   addTemporaryChange,
@@ -15,16 +17,15 @@ import {
 } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Run } from '../../operations/action.ts';
-import { needsPermission } from '../../operations/needs-permission.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
-import { authorizeHostAccess, requiredAllowances } from '../clusters/object-rules/host-access.ts';
+import { authorizeChange, checkManagerAccess } from '../clusters/object-rules/access-refusal.ts';
+import { type AccessRequest, markExempt } from '../clusters/object-rules/host-access.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { getServiceLock, type ServicesDeps } from './deps.ts';
-import { findHostAccess, getHostAccessGrants } from './privileged.ts';
 import type { ServiceRead } from './read.ts';
 import { saveBeforeWrite } from './record-version.ts';
 import { isJob } from './rollout/rollout-status.ts';
@@ -41,8 +42,7 @@ const pollIntervalMs = 500;
 const defaultWaitSeconds = 600;
 /** After this timeout, cancellation and the deadline are checked again. */
 const lockTimeoutMs = 1_000;
-/** Agents without CheckRegistryLogin are too old for the three-way merge. */
-const requiredCommands = ['UpdateService', 'CheckRegistryLogin'] as const;
+const needs = ['UpdateService', capabilities.specEdits];
 
 export const isUpdateRunning = ({ service }: ServiceRead): boolean =>
   ['updating', 'rollback_started'].includes(service.updateStatus?.state ?? '');
@@ -54,15 +54,17 @@ const listOutdatedTasks = ({ tasks, upToDate }: ServiceRead): Task[] =>
   tasks.filter((task) => task.desiredState === 'RUNNING' && hasNotEnded(task) && !upToDate.has(task.id));
 
 /** @throws Failure NOT_ALLOWED if no manager's agent can write temporary changes, or CLUSTER_UNREACHABLE. */
-export const assertAgentsCanWrite = (
-  { managers, clusters }: ServicesDeps,
-  clusterId: string,
-  allowances: readonly string[] = [],
-): void =>
-  void findSuitableManagers(managers, requireCluster(clusters, clusterId), [
-    ...requiredCommands,
-    ...allowances,
-  ]);
+export const assertAgentsCanWrite = ({ managers, clusters }: ServicesDeps, clusterId: string): void =>
+  void findSuitableManagers(managers, requireCluster(clusters, clusterId), needs);
+
+const toAccessRequest = ({ service, stored }: ServiceRead): Required<AccessRequest> => ({
+  subject: `changing ${service.name}`,
+  needs,
+  permissions: ['service:write'],
+  findings: markExempt(
+    classifyService(stored.spec, { hostNetworks: new Set(stored.hostNetworks), includeExempt: true }),
+  ),
+});
 
 /**
  * Checks that the actor and an agent may change where the service runs.
@@ -72,17 +74,8 @@ export const authorizeTemporary = async (
   deps: ServicesDeps,
   actor: Actor,
   clusterId: string,
-  { service, stored }: ServiceRead,
-): Promise<void> => {
-  if (!deps.authorize(actor, 'service:write', clusterId))
-    throw needsPermission(deps, actor, `changing ${service.name}`, 'service:write');
-  const findings = await findHostAccess(deps, clusterId, stored.spec, stored);
-  assertAgentsCanWrite(
-    deps,
-    clusterId,
-    authorizeHostAccess(findings, getHostAccessGrants(deps, { actor }, clusterId)),
-  );
-};
+  read: ServiceRead,
+): Promise<void> => void authorizeChange(deps, actor, clusterId, toAccessRequest(read));
 
 /** Any write would resume the update. Returns null for a running update, which ends by itself. */
 export const findUnfinishedUpdate = (read: ServiceRead): Failure | null => {
@@ -133,10 +126,12 @@ const writeSpec = async (
   before: Json,
   change: Json,
 ): Promise<void> => {
-  const { service, stored } = read;
+  const { service } = read;
   // The write overwrites Docker's PreviousSpec, so a rollback needs Skep's own copy.
   await saveBeforeWrite(deps, run, clusterId, read);
-  const findings = await findHostAccess(deps, clusterId, stored.spec, stored);
+  const request = toAccessRequest(read);
+  const { findings } = request;
+  const { allowances } = checkManagerAccess(deps, clusterId, () => true, request);
   await changeThroughManager(deps, run, clusterId, {
     // A read decides whether a write is needed, so a resumed operation never looks for this command.
     step: `temporary:${service.id}:${randomUUID()}`,
@@ -152,7 +147,7 @@ const writeSpec = async (
       mayPrivileged: findings.length > 0,
       mayControlEngine: findings.some(({ level }) => level === 'engine'),
     },
-    needs: [...requiredCommands, ...requiredAllowances(findings)],
+    needs: [...needs, ...allowances],
   });
 };
 

@@ -59,7 +59,7 @@ describe.each(releases)('agents and skep of %s with the current server', (name) 
       const today = createAdminCli(system);
       await until(async () => / 1\/1 /.test(await type('service ls')), 'web runs');
       for (const line of ['service logs web', 'exec web.1 ps', `host df ${worker}`, `host prune ${worker}`])
-        expect((await today(line)).err, line).toMatch(/too old for [\s\S]*skep host update /);
+        expect((await today(line)).err, line).toMatch(/too old for [\s\S]*skep host add /);
     });
 
   it('changes a label, and a dry run changes nothing', async () => {

@@ -266,7 +266,7 @@ describe('a key for one stack', () => {
       { input: deploying('shop', declare('secrets', 'shop_new')) },
     );
     expect(planStack.steps.flatMap(({ problems }: any) => problems)).toEqual([
-      'shop_new needs the permission secret:write; ask an admin',
+      'secret shop_new requires the permission secret:write',
     ]);
   });
 

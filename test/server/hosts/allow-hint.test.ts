@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { readConfig } from '../../../agent/config.ts';
 import { allowedNames } from '../../../protocol/allow.ts';
+import { capabilities, capabilityNames } from '../../../protocol/capabilities.ts';
 import { buildAllowHint, buildAllowValue } from '../../../server/hosts/agents/allow-hint.ts';
 import { allowPresets } from '../../../shared/allow-presets.ts';
 
@@ -33,15 +34,38 @@ test.each([
 test('permissions that the install command supports are granted by running it', () => {
   const hosts = ['a', 'b'].map((name) => ({ name, report: { allow: allowedBy('default,services') } }));
   expect(buildAllowHint(hosts as never, ['services:privileged'])).toBe(
-    'run skep host add --hosts 2 --allow services:privileged, and paste its line on a, b',
+    'run this command and paste its line on a, b: skep host add --hosts 2 --allow services:privileged',
   );
 });
 
-test('other permissions are set in the settings file of the agent', () => {
-  const hosts = [{ name: 'a', report: { allow: allowedBy('default,update') } }];
-  expect(buildAllowHint(hosts as never, ['CreateService'])).toBe(
-    'set SKEP_AGENT_ALLOW=default,services,update in /etc/skep/agent.env on a, and restart its agent',
+const createHost = (name: string, allow: string, capabilities = capabilityNames) =>
+  ({ name, report: { allow: allowedBy(allow), capabilities } }) as never;
+
+test('one command adds all that is missing, and skips the hosts that lack nothing', () => {
+  const hosts = [
+    createHost('a', 'default,update'),
+    createHost('b', 'default,services:privileged,exec'),
+    createHost('c', 'reads,exec'),
+  ];
+  expect(buildAllowHint(hosts, ['CreateService', 'services:privileged', 'RunInTask'])).toBe(
+    'run this command and paste its line on a, c: skep host add --hosts 2 --allow services:privileged,exec',
   );
+});
+
+test('other permissions are set in the settings file of each agent, together with what it allows now', () => {
+  const hosts = [createHost('a', 'reads,nodes'), createHost('b', 'reads,exec')];
+  expect(buildAllowHint(hosts, ['CreateNetwork']).split('\n')).toEqual([
+    'set SKEP_AGENT_ALLOW=reads,nodes,networks in /etc/skep/agent.env on a, and restart its agent',
+    'set SKEP_AGENT_ALLOW=reads,networks,exec in /etc/skep/agent.env on b, and restart its agent',
+  ]);
+});
+
+test.each([
+  ['default,update', 'skep host update a'],
+  ['default', 'skep host add --hosts 1'],
+])('an older agent that allows %s is updated with %s', (allow, command) => {
+  const hint = buildAllowHint([createHost('a', allow, [])], [capabilities.hostAccessExemptions]);
+  expect(hint.split(': ').at(-1)).toBe(command);
 });
 
 test('a restricted agent does not gain permissions by an update', () => {

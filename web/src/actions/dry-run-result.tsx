@@ -6,6 +6,7 @@ import { ImpactTable } from '../impact/impact-table.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { Checkbox } from '../ui/field.tsx';
 import { plural } from '../ui/format.ts';
+import { Hint } from '../ui/hint.tsx';
 import { toSentenceCase } from '../ui/sentence.ts';
 
 type Impact = NonNullable<LiveOperation['impact']>;
@@ -91,7 +92,8 @@ export const DryRunResult = ({
       {state !== 'SUCCEEDED' && guards.length === 0 && (
         <div className="warning bad" role="alert" data-code={failure?.code}>
           <b>{toSentenceCase(failure?.message ?? 'This is not possible now.')}</b>
-          {[failure?.hint, ...targetErrors].map((line) => line && <p key={line}>{toSentenceCase(line)}</p>)}
+          <Hint text={failure?.hint} />
+          {targetErrors.map((line) => line && <p key={line}>{toSentenceCase(line)}</p>)}
         </div>
       )}
       {figures.length > 0 && (

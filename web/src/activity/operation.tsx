@@ -11,6 +11,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { formatDuration, formatEnum, formatStepName, parseTargetName } from '../ui/format.ts';
+import { Hint } from '../ui/hint.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
@@ -171,7 +172,7 @@ export const OperationPage = ({ id }: { id: string }) => {
         {failure && (
           <div className="warning bad" role="alert" data-code={failure.code}>
             <b>{toSentenceCase(failure.message)}</b>
-            {failure.hint && <p>{toSentenceCase(failure.hint)}</p>}
+            <Hint text={failure.hint} />
           </div>
         )}
         {state === 'FAILED' && <FailedTaskLogs operationId={id} />}

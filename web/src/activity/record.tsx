@@ -5,6 +5,7 @@ import { RecordPageDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { formatDateTime, formatEnum } from '../ui/format.ts';
+import { Hint } from '../ui/hint.tsx';
 import { ErrorList, Loading } from '../ui/notice.tsx';
 import { DescriptionList, Page, Section } from '../ui/page.tsx';
 import { toSentenceCase } from '../ui/sentence.ts';
@@ -48,7 +49,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
       {failure && (
         <div className="warning bad">
           <b>{toSentenceCase(failure.message)}</b>
-          {failure.hint && <p>{toSentenceCase(failure.hint)}</p>}
+          <Hint text={failure.hint} />
         </div>
       )}
       {record.changes.length > 0 && (

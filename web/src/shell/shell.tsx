@@ -99,7 +99,7 @@ const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) 
                 visibleSession && <Button onClick={() => setFormVisible(true)}>Open another shell</Button>
               }
             >
-              {outcomeMessage.text}
+              {outcomeMessage.text && <span className="multiline">{outcomeMessage.text}</span>}
             </Banner>
           )}
           {visibleSession ? (

@@ -4,6 +4,7 @@
 import type { PlanStackQuery, StackStepFieldsFragment } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
 import { formatEnum, plural } from '../ui/format.ts';
+import { Hint } from '../ui/hint.tsx';
 import { toSentenceCase } from '../ui/sentence.ts';
 import { FieldDiff } from '../versions/diff.tsx';
 
@@ -84,7 +85,7 @@ export const PlanSteps = ({ steps }: { steps: readonly Step[] }) => {
 
 /** @param hasSeveralFiles whether a line number needs the name of its file. */
 export const StackPlanView = ({
-  plan: { steps, warnings, clusterWarnings },
+  plan: { steps, warnings, clusterWarnings, refusalHint },
   hasSeveralFiles,
 }: {
   plan: StackPlan;
@@ -115,6 +116,12 @@ export const StackPlanView = ({
             </p>
           </div>
         ))}
+      {refusalHint && (
+        <div className="warning" data-hint>
+          <b>What to do</b>
+          <Hint text={refusalHint} />
+        </div>
+      )}
       {clusterWarnings
         .filter(({ code }) => code !== 'OVERWRITES_CHANGES')
         .map(({ code, message }) => (

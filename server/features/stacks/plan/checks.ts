@@ -12,8 +12,6 @@ import { Failure } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import type { ManagerDeps } from '../../../swarm/clusters/managers/query-manager.ts';
-import { findSuitableManagers } from '../../../swarm/clusters/managers/suitable-managers.ts';
-import { hostAccessFailure, requiredAllowances } from '../../../swarm/clusters/object-rules/host-access.ts';
 import { formatExclusionReasons } from '../../../swarm/nodes/explain-placement.ts';
 import { getTaskRequirements } from '../../../swarm/nodes/task-requirements.ts';
 import type { ServicesDeps } from '../../../swarm/services/deps.ts';
@@ -24,11 +22,7 @@ import {
 } from '../../../swarm/services/options.ts';
 import { findPortDeadlock } from '../../../swarm/services/plan/replacement.ts';
 import { findServiceValidationFailure } from '../../../swarm/services/plan/validate-service.ts';
-import {
-  getHostAccessGrants,
-  type HostAccessGrants,
-  listHostNetworks,
-} from '../../../swarm/services/privileged.ts';
+import { getHostAccessGrants, listHostNetworks } from '../../../swarm/services/privileged.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
 import type { StackState } from '../stack-state.ts';
@@ -71,10 +65,10 @@ export const createClassifier = (
 ): ((service: DesiredObject) => Finding[]) => {
   const created = stack.networks.filter(({ spec }) => spec.Driver === 'host').map(({ name }) => name);
   const hostNetworks = new Set([...listHostNetworks(current.networks), ...created]);
-  return ({ spec }) => classifyWrite(spec, undefined, { hostNetworks });
+  return ({ spec }) => classifyWrite(spec, undefined, { hostNetworks, includeExempt: true });
 };
 
-const writePermissions = {
+export const writePermissions = {
   NETWORK: 'network:write',
   SECRET: 'secret:write',
   CONFIG: 'config:write',
@@ -106,39 +100,6 @@ export const findMissingPermissions = (
   [...new Set(steps.filter(({ does }) => does !== 'KEEP').map(({ kind }) => writePermissions[kind]))].filter(
     (permission) => !hasPermission(permission),
   );
-
-/**
- * Detects NOT_ALLOWED before anything is created. Transient failures, such as a missing leader, are ignored
- * because the commands wait for them.
- */
-const checkAgentAllowances = (
-  { managers, clusters }: StacksDeps,
-  clusterId: string,
-  findings: readonly Finding[],
-  exists: boolean,
-): Failure | null => {
-  try {
-    const command = exists ? 'ReplaceService' : 'CreateService';
-    findSuitableManagers(managers, requireCluster(clusters, clusterId), [
-      command,
-      ...requiredAllowances(findings),
-    ]);
-    return null;
-  } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    return error.code === 'NOT_ALLOWED' ? error : null;
-  }
-};
-
-/** Returns why the caller or the agents may not write a service with these findings, or null if they may. */
-export const checkServiceAccess = (
-  deps: StacksDeps,
-  clusterId: string,
-  findings: readonly Finding[],
-  exists: boolean,
-  permissions: HostAccessGrants,
-): Failure | null =>
-  hostAccessFailure(findings, permissions) ?? checkAgentAllowances(deps, clusterId, findings, exists);
 
 /** Returns why the managers would reject the service, or null if no reason is known. */
 export const checkServiceAcceptable = async (
@@ -213,6 +174,3 @@ export const toStackFileWarnings = ({ warnings }: Stack): Warning[] =>
     message: `${file}:${line}: ${path}: ${message}`,
     target: null,
   }));
-
-export const missingPermissionsFailure = (permissions: readonly string[]): Failure =>
-  new Failure('FORBIDDEN', `this stack also needs the permission ${permissions.join(', ')}`, 'ask an admin');

@@ -3,9 +3,8 @@ import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
-import { requiredAllowances } from '../../../swarm/clusters/object-rules/host-access.ts';
+import { findInvalidSetting } from '../../../swarm/clusters/object-rules/host-access.ts';
 import { readServiceOptions } from '../../../swarm/services/options.ts';
-import type { HostAccessGrants } from '../../../swarm/services/privileged.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
@@ -19,7 +18,6 @@ import {
 import { readStackState, type StackState } from '../stack-state.ts';
 import {
   checkServiceAcceptable,
-  checkServiceAccess,
   checkUpdateCanProgress,
   countDisplacedTasks,
   createClassifier,
@@ -37,6 +35,7 @@ import {
 import { planObjects } from './plan-objects.ts';
 import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
 import { createRemoveStep, type StackStep } from './step.ts';
+import { checkStepAccess } from './step-access.ts';
 
 export type StackPlan = {
   /** The stack, with the names that its secrets and configs have in the cluster. */
@@ -51,8 +50,8 @@ export type StackPlan = {
 };
 
 export type PlanStackOptions = ServicePlanOptions &
-  HostAccessGrants &
   Pick<ValueComparisonContext, 'mayWrite'> & {
+    hasPermission: (permission: string) => boolean;
     /** The stacks that the caller is limited to, or null if there is no limit. */
     stackScope: readonly string[] | null;
     /** The version to which a rollback returns, if a key for stacks may use what it used. */
@@ -129,9 +128,9 @@ export const planStack = async (
     const planned = serviceSteps.get(service.name);
     if (!planned?.write) return;
     const before = knownById.get(planned.id ?? '') ?? null;
-    const findings = classify(service);
-    const denial = checkServiceAccess(deps, clusterId, findings, before !== null, options);
-    planned.write.needs = requiredAllowances(findings);
+    planned.findings = classify(service);
+    const { allowances, denial } = checkStepAccess(deps, clusterId, options.hasPermission, planned);
+    planned.write.needs = allowances;
     // An unchanged service that the caller may not write must not fail the deployment.
     if (denial && (planned.reason === 'RENEW_CREDENTIALS' || planned.reason === 'RESUME_UPDATE')) {
       Object.assign(planned, { does: 'KEEP', reason: null, write: null, restarts: 0, stops: 0 });
@@ -140,7 +139,7 @@ export const planStack = async (
     }
     if (planned.does === 'KEEP') return;
     const failure =
-      denial ??
+      findInvalidSetting(planned.findings) ??
       (await checkServiceAcceptable(projectedDeps, clusterId, service, before, options.stackScope)) ??
       (planned.id && planned.restarts > planned.stops
         ? await checkUpdateCanProgress(deps, clusterId, service, planned.id)

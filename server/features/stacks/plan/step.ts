@@ -1,5 +1,6 @@
 // A step of a stack's plan. It holds everything that the executor sends for one object.
 import type { Json } from '../../../../shared/json.ts';
+import type { Finding } from '../../../../shared/spec-policy/finding.ts';
 import type { SourceLocation } from '../../../../stack-file/value.ts';
 import type { Change } from '../../../platform/events/event.ts';
 
@@ -61,6 +62,8 @@ export type StackStep = StepSummary & {
   /** The spec that a declared object has afterwards. Null if the stack does not declare the object. */
   desired: Json | null;
   write: StepWrite | null;
+  /** The host access of a service that is written. */
+  findings?: readonly Finding[];
 };
 
 export const createStep = (kind: StackStepKind, name: string, place: SourceLocation | null): StackStep => ({

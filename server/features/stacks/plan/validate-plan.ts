@@ -1,16 +1,21 @@
 // Turns the problems and warnings of a plan into the refusal and warnings of an operation.
+
+import type { Actor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { findMissingPermissions, missingPermissionsFailure } from './checks.ts';
+import type { StacksDeps } from './checks.ts';
 import type { StackPlan } from './plan-stack.ts';
 import { withLocation } from './step.ts';
+import { findAccessRefusal } from './step-access.ts';
 
 export const findPlanRefusal = (
+  deps: StacksDeps,
+  actor: Actor,
+  clusterId: string,
   { steps, refusal }: StackPlan,
-  hasPermission: (permission: string) => boolean,
 ): Failure | null => {
-  const missing = findMissingPermissions(steps, hasPermission);
-  if (missing.length > 0) return missingPermissionsFailure(missing);
+  const accessRefusal = findAccessRefusal(deps, actor, clusterId, steps);
+  if (accessRefusal) return accessRefusal;
   if (refusal) {
     const { code, message, hint } = refusal.failure;
     return new Failure(code, withLocation(refusal.step.place, message), hint);

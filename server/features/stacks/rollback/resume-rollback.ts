@@ -4,7 +4,6 @@ import type { Operation } from '../../../operations/operation.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import type { RollbackPlan } from '../deployment.ts';
 import { findDrift, readStackHistory } from '../history.ts';
-import { getCallerRights } from '../plan/checks.ts';
 import { readClusterState } from '../plan/plan-stack.ts';
 import { findPlanRefusal } from '../plan/validate-plan.ts';
 import { toTargets } from '../rollout/execute-steps.ts';
@@ -35,7 +34,7 @@ export const resumeRollback = async (
         plan.done.filter(({ id }) => !rolledBack.has(id)),
       );
   const planned = await planTarget(deps, operation, plan, { state, history, target, credentials: null });
-  const refusal = findPlanRefusal(planned, getCallerRights(deps, operation, clusterId).hasPermission);
+  const refusal = findPlanRefusal(deps, operation.actor, clusterId, planned);
   if (refusal) throw refusal;
   // A target that has ended keeps its result. One without a step was removed or created before the restart.
   const remaining = new Map(toTargets(planned.steps).map((item) => [`${item.kind} ${item.name}`, item]));

@@ -18,7 +18,6 @@ import { isGoodVersion } from '../../../swarm/versions/version.ts';
 import { withConcurrencyLimits } from '../concurrency.ts';
 import type { RollbackPlan } from '../deployment.ts';
 import { findDrift, readStackHistory, type StackHistory } from '../history.ts';
-import { getCallerRights } from '../plan/checks.ts';
 import { warnOfLeftData } from '../plan/local-data.ts';
 import { describeOverwrites, markOverwrites } from '../plan/overwrites.ts';
 import { readClusterState, type StackPlan } from '../plan/plan-stack.ts';
@@ -129,7 +128,7 @@ export const rollbackStackAction = (
       const credentials = credentialsByPlan.get(plan) ?? null;
       const planned = await planTarget(deps, operation, plan, { state, history, target, credentials });
       const { steps, current } = planned;
-      const refusal = findPlanRefusal(planned, getCallerRights(deps, operation, clusterId).hasPermission);
+      const refusal = findPlanRefusal(deps, operation.actor, clusterId, planned);
       if (refusal) throw refusal;
       // A rollback that did not finish may only have to wait for its tasks.
       const [newest] = history.versions;

@@ -100,7 +100,7 @@ export const rollBackFailedDeployment = async (
       readLastGoodServices: async () => indexByName(target.content.services),
     });
     const planned = withoutForeignChanges(run, plan, complete, target);
-    const refusal = findPlanRefusal(planned, rights.hasPermission);
+    const refusal = findPlanRefusal(deps, run.operation.actor, clusterId, planned);
     if (refusal) throw refusal;
     // After a restart, services that need no write may still be on their way back.
     const changed = new Set(plan.done.map(({ name }) => name));

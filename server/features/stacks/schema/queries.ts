@@ -6,8 +6,10 @@ import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { allowStaleDescription } from '../../../swarm/services/schema/queries.ts';
 import { listStaleServices, type ServiceView } from '../../../swarm/services/schema/swarm-service.ts';
-import { findMissingPermissions, getCallerRights } from '../plan/checks.ts';
+import { getCallerRights } from '../plan/checks.ts';
 import { planDeployment } from '../plan/plan-deployment.ts';
+import { listStepDenials } from '../plan/step-access.ts';
+import { findPlanRefusal } from '../plan/validate-plan.ts';
 import { deployOptionFields, loadStack, stackNameSchema, stackSourceFields } from '../source.ts';
 import { groupByStack } from '../stacks.ts';
 import { PlanStackInput } from './inputs.ts';
@@ -75,12 +77,12 @@ builder.queryFields((t) => ({
         );
       const deps = { ...context, authorize: principals.authorize };
       const source = await loadStack(deps, found.id, parsed.data.stack, parsed.data);
-      const { hasPermission, ...rights } = getCallerRights(deps, requester, found.id);
+      const rights = getCallerRights(deps, requester, found.id);
       const plan = await planDeployment(deps, found.id, source, { ...parsed.data, ...rights });
-      for (const step of plan.steps)
-        for (const permission of findMissingPermissions([step], hasPermission))
-          step.problems.push(`${step.name} needs the permission ${permission}; ask an admin`);
-      return plan;
+      const hint = findPlanRefusal(deps, requester.actor, found.id, plan)?.hint ?? null;
+      for (const { step, message } of listStepDenials(deps, requester.actor, found.id, plan.steps))
+        step.problems.unshift(message);
+      return { ...plan, refusalHint: hint };
     },
   }),
 }));

@@ -78,7 +78,9 @@ const StackStepRef = builder.objectRef<StepSummary>('StackStep').implement({
   }),
 });
 
-export const StackPlanRef = builder.objectRef<DeploymentPlan>('StackPlan').implement({
+type PlanView = DeploymentPlan & { refusalHint: string | null };
+
+export const StackPlanRef = builder.objectRef<PlanView>('StackPlan').implement({
   description: 'A stack compared with the cluster, read live.',
   fields: (t) => ({
     steps: t.expose('steps', {
@@ -94,6 +96,10 @@ export const StackPlanRef = builder.objectRef<DeploymentPlan>('StackPlan').imple
       type: [WarningRef],
       description:
         'What the deployment reverts or leaves out: OVERWRITES_CHANGES, ROTATION_REVERTED, SERVICES_KEEP_CREDENTIALS, LOCAL_DATA.',
+    }),
+    refusalHint: t.exposeString('refusalHint', {
+      nullable: true,
+      description: 'The hint with which deployStack would be refused, one line for each thing to do.',
     }),
     baseVersion: t.int({
       description:

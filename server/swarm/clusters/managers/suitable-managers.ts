@@ -1,8 +1,10 @@
 // Selects the managers that can execute a command: their agents allow it and, for services, their engines
 // drop no settings. In a swarm with mixed engine versions, a manager silently drops the fields that it or an
 // older leader does not know. A read omits them, and a write deletes them for the whole swarm.
+
+import { listUnmetNeeds } from '../../../../protocol/capabilities.ts';
 import type { CommandName } from '../../../../protocol/commands.ts';
-import { buildAllowHint } from '../../../hosts/agents/allow-hint.ts';
+import { buildAllowHint, describeUnmetNeeds } from '../../../hosts/agents/allow-hint.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { type Cluster, findLeader } from '../cluster.ts';
@@ -51,8 +53,24 @@ const filterByLeaderVersion = (cluster: Cluster, connected: readonly Host[]): re
 };
 
 /**
+ * Returns the connected managers whose engines can execute the commands, whatever their agents allow.
+ * @throws Failure CLUSTER_UNREACHABLE, SWARM_LOCKED, NO_SUITABLE_MANAGER
+ */
+export const listCandidateManagers = (
+  managers: Managers,
+  cluster: Cluster,
+  needs: readonly string[],
+): readonly Host[] => {
+  managers.requireFirst(cluster);
+  const connected = managers.listConnected(cluster);
+  return needs.some((need) => dropsUnknownFields.has(need))
+    ? filterByLeaderVersion(cluster, connected)
+    : connected;
+};
+
+/**
  * Returns the connected managers that can execute a command, the leader first and avoided ones last.
- * @param needs the required allow list entries: the command and any others.
+ * @param needs the command, and any other allow list entries and capabilities.
  * @throws Failure CLUSTER_UNREACHABLE, SWARM_LOCKED, NO_SUITABLE_MANAGER, NOT_ALLOWED
  */
 export const findSuitableManagers = (
@@ -60,17 +78,10 @@ export const findSuitableManagers = (
   cluster: Cluster,
   needs: readonly string[],
 ): readonly Host[] => {
-  managers.requireFirst(cluster);
-  const connected = managers.listConnected(cluster);
-  const hosts = needs.some((need) => dropsUnknownFields.has(need))
-    ? filterByLeaderVersion(cluster, connected)
-    : connected;
-  const allowed = hosts.filter(({ report }) => needs.every((need) => report?.allow.includes(need)));
+  const hosts = listCandidateManagers(managers, cluster, needs);
+  const allowed = hosts.filter(({ report }) => listUnmetNeeds(report, needs).length === 0);
   if (allowed.length > 0) return allowed;
-  const missing = needs.filter((need) => !hosts.every(({ report }) => report?.allow.includes(need)));
-  throw new Failure(
-    'NOT_ALLOWED',
-    `the agents of ${hosts.map(({ name }) => name).join(', ')} do not allow ${missing.join(', ')}`,
-    `${buildAllowHint(hosts, missing)}; update agents that are too old for this`,
-  );
+  throw new Failure('NOT_ALLOWED', describeUnmetNeeds(hosts, needs), buildAllowHint(hosts, needs), {
+    missingAccess: { permissions: [], hostIds: hosts.map(({ id }) => id), needs },
+  });
 };

@@ -1,42 +1,103 @@
-// Turns the findings of the spec policy into a refusal, or into what a manager's agent must allow.
-import { findDenial, type HostAccessPermissions } from '../../../../shared/spec-policy/authorize.ts';
+// Compares what a change needs with the caller's permissions and with what the agents allow, both at once.
+import { engineControlGrant, privilegedGrant } from '../../../../protocol/allow.ts';
+import { capabilities, listUnmetNeeds } from '../../../../protocol/capabilities.ts';
+import { summarizeFindings } from '../../../../shared/spec-policy/authorize.ts';
 import type { Finding } from '../../../../shared/spec-policy/finding.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { describeUnmetNeeds } from '../../../hosts/agents/allow-hint.ts';
+import type { Host } from '../../../hosts/host.ts';
+import { Failure, type FailureCode, type MissingAccess } from '../../../platform/failure.ts';
 
-/** The entries that a manager's agent must have in its allow list. */
-export const requiredAllowances = (findings: readonly Finding[]): string[] => [
-  ...(findings.length > 0 ? ['services:privileged'] : []),
-  ...(findings.some(({ level }) => level === 'engine') ? ['services:engine'] : []),
-];
-
-/** Returns null if the caller's permissions cover all findings. */
-export const hostAccessFailure = (
-  findings: readonly Finding[],
-  permissions: HostAccessPermissions,
-): Failure | null => {
-  const denial = findDenial(findings, permissions);
-  if (denial === null) return null;
-  if (denial.level === 'invalid')
-    return new Failure('NOT_ALLOWED', denial.summary, 'use an absolute path, or the mount type volume');
-  if (denial.level === 'engine')
-    return new Failure(
-      'FORBIDDEN',
-      `${denial.summary}: requires the permission service:engine, and managers whose agents allow services:engine`,
-      'no role includes it; an admin must add it to your key, and paste the line of skep host add --allow services:engine on the managers',
-    );
-  return new Failure(
-    'FORBIDDEN',
-    `${denial.summary}: requires the permission service:privileged`,
-    'no role includes it; an admin must add it to your key',
-  );
+export type AccessRequest = {
+  /** What is changed or done, such as the name of a service. It starts the message. */
+  subject: string;
+  /** The commands and capabilities that an agent needs. */
+  needs: readonly string[];
+  /** The permissions that the caller needs, other than those for the findings. */
+  permissions?: readonly string[];
+  findings?: readonly Finding[];
 };
 
-/** @returns the entries that the agent must allow. @throws Failure FORBIDDEN, NOT_ALLOWED */
-export const authorizeHostAccess = (
-  findings: readonly Finding[],
-  permissions: HostAccessPermissions,
-): string[] => {
-  const failure = hostAccessFailure(findings, permissions);
-  if (failure) throw failure;
-  return requiredAllowances(findings);
+export type AccessDenial = { code: FailureCode; message: string; missingAccess: MissingAccess };
+
+/** `allowances` is what the agent needs for the findings, in addition to the needs of the request. */
+export type AccessResult = { allowances: string[]; denial: AccessDenial | null };
+
+const controlsEngine = ({ level }: Finding): boolean => level === 'engine';
+
+/** The entries that an agent must have in its allow list. */
+export const requiredAllowances = (findings: readonly Finding[]): string[] => [
+  ...(findings.length > 0 ? [privilegedGrant] : []),
+  ...(findings.some(controlsEngine) ? [engineControlGrant] : []),
+];
+
+/** For a write that changes neither what runs nor where it may run. */
+export const markExempt = (findings: readonly Finding[]): Finding[] =>
+  findings.map((finding) => ({ ...finding, isExempt: true }));
+
+/** Returns the refusal of settings that no permission allows, or null. */
+export const findInvalidSetting = (findings: readonly Finding[]): Failure | null => {
+  const invalid = findings.filter(({ level }) => level === 'invalid');
+  return invalid.length === 0
+    ? null
+    : new Failure(
+        'NOT_ALLOWED',
+        summarizeFindings(invalid),
+        'use an absolute path, or the mount type volume',
+      );
+};
+
+const findAccessDenial = (
+  hosts: readonly Host[],
+  hasPermission: (permission: string) => boolean,
+  { subject, permissions: required = [], findings = [], ...request }: AccessRequest,
+): AccessDenial | null => {
+  const permissions = [
+    ...required,
+    // Control of the engine includes all other host access.
+    ...(findings.length === 0 || hasPermission('service:engine')
+      ? []
+      : [findings.some(controlsEngine) ? 'service:engine' : 'service:privileged']),
+  ].filter((permission) => !hasPermission(permission));
+  const needs = [...request.needs, ...requiredAllowances(findings)];
+  const refusing = hosts.some(({ report }) => listUnmetNeeds(report, needs).length === 0) ? [] : hosts;
+  const obstacles = [
+    ...(permissions.length > 0 ? [`requires the permission ${permissions.join(', ')}`] : []),
+    ...(refusing.length > 0 ? [describeUnmetNeeds(refusing, needs)] : []),
+  ];
+  if (obstacles.length === 0) return null;
+  const cause = findings.length > 0 ? `${subject} with ${summarizeFindings(findings)}` : subject;
+  const separator = findings.length === 0 && permissions.length > 0 ? ' ' : ': ';
+  return {
+    code: permissions.length > 0 ? 'FORBIDDEN' : 'NOT_ALLOWED',
+    message: `${cause}${separator}${obstacles.join(', and ')}`,
+    missingAccess: { permissions, hostIds: refusing.map(({ id }) => id), needs },
+  };
+};
+
+/** @param hosts one of these must allow everything. If the list is empty, only the caller is checked. */
+export const checkAccess = (
+  hosts: readonly Host[],
+  hasPermission: (permission: string) => boolean,
+  request: AccessRequest,
+): AccessResult => {
+  const all = (request.findings ?? []).filter(({ level }) => level !== 'invalid');
+  const findings = all.filter(({ isExempt }) => !isExempt);
+  // A request that passes without the exemptions can go to an agent of any version.
+  const strictDenial = findAccessDenial(hosts, hasPermission, { ...request, findings: all });
+  if (!strictDenial || findings.length === all.length)
+    return { allowances: requiredAllowances(all), denial: strictDenial };
+
+  const exemptions = capabilities.hostAccessExemptions;
+  const allowances = [...requiredAllowances(findings), exemptions];
+  const denial = findAccessDenial(hosts, hasPermission, {
+    ...request,
+    findings,
+    needs: [...request.needs, exemptions],
+  });
+  const areOutdated =
+    hosts.length > 0 && hosts.every(({ report }) => !report?.capabilities?.includes(exemptions));
+  if (!denial || !areOutdated) return { allowances, denial };
+  const exempt = findings.length === 0 ? 'this' : summarizeFindings(all.filter(({ isExempt }) => isExempt));
+  const message = `${strictDenial.message}; updated agents need no host access for ${exempt}`;
+  return { allowances, denial: { ...strictDenial, message, missingAccess: denial.missingAccess } };
 };

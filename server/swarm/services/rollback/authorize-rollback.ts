@@ -1,11 +1,8 @@
-// Checks the spec to which a rollback would return. Service rollbacks, stack rollbacks and restores all use it.
-import type { HostAccessPermissions } from '../../../../shared/spec-policy/authorize.ts';
 import { classifyService } from '../../../../shared/spec-policy/classify.ts';
 import { differsOnlyInPlacement, hasPlacement } from '../../../../shared/spec-policy/placement.ts';
+import type { Actor } from '../../../audit/actor.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { requireCluster } from '../../clusters/find.ts';
-import { findSuitableManagers } from '../../clusters/managers/suitable-managers.ts';
-import { authorizeHostAccess } from '../../clusters/object-rules/host-access.ts';
+import { authorizeChange } from '../../clusters/object-rules/access-refusal.ts';
 import type { ServicesDeps } from '../deps.ts';
 import type { ServiceRead } from '../read.ts';
 
@@ -14,15 +11,18 @@ import type { ServiceRead } from '../read.ts';
  * @throws Failure FORBIDDEN, NOT_ALLOWED
  */
 export const authorizeRollback = (
+  deps: ServicesDeps,
+  actor: Actor,
+  clusterId: string,
   { service, stored }: ServiceRead,
-  permissions: HostAccessPermissions,
 ): string[] => {
   const { spec, previous, hostNetworks, isFromOlderAgent } = stored;
   if (previous === null) return [];
-  const allowances = authorizeHostAccess(
-    classifyService(previous, { hostNetworks: new Set(hostNetworks) }),
-    permissions,
-  );
+  const allowances = authorizeChange(deps, actor, clusterId, {
+    subject: service.name,
+    needs: ['RollBackService'],
+    findings: classifyService(previous, { hostNetworks: new Set(hostNetworks), includeExempt: true }),
+  });
   if (
     isFromOlderAgent &&
     !hasPlacement(previous) &&
@@ -35,18 +35,4 @@ export const authorizeRollback = (
       'update the agents, which then roll back another way: skep host update',
     );
   return allowances;
-};
-
-/**
- * Authorizes the rollback and checks that a manager's agent allows it.
- * @throws Failure from `authorizeRollback` or `findSuitableManagers`.
- */
-export const assertCanRollBack = (
-  { managers, clusters }: Pick<ServicesDeps, 'managers' | 'clusters'>,
-  clusterId: string,
-  read: ServiceRead,
-  permissions: HostAccessPermissions,
-): void => {
-  const allowances = authorizeRollback(read, permissions);
-  findSuitableManagers(managers, requireCluster(clusters, clusterId), ['RollBackService', ...allowances]);
 };

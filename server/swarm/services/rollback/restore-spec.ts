@@ -2,17 +2,16 @@
 
 import { listSpecNetworks } from '../../../../shared/spec-policy/classify.ts';
 import { withPlacement } from '../../../../shared/spec-policy/placement.ts';
+import type { Actor } from '../../../audit/actor.ts';
 import { toCommandFailure } from '../../../hosts/agents/command-result.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { diffValues } from '../../../platform/changes.ts';
-import { requireCluster } from '../../clusters/find.ts';
 import { changeThroughManager } from '../../clusters/managers/change-through-manager.ts';
-import { findSuitableManagers } from '../../clusters/managers/suitable-managers.ts';
-import { authorizeHostAccess } from '../../clusters/object-rules/host-access.ts';
+import { authorizeChange } from '../../clusters/object-rules/access-refusal.ts';
 import { readNetworks } from '../../networks/network.ts';
-import { getCredentialCommands, getServiceImage, resolveRegistryAuth } from '../../registries/credentials.ts';
+import { getCredentialNeeds, getServiceImage, resolveRegistryAuth } from '../../registries/credentials.ts';
 import { readSecretsOrConfigs } from '../../secrets/secret-or-config.ts';
 import { toServicesContent } from '../../versions/content.ts';
 import type { ServicesDeps } from '../deps.ts';
@@ -63,8 +62,7 @@ const listMissingObjects = async (deps: ServicesDeps, restore: Restore): Promise
 export const validateRestore = async (
   deps: ServicesDeps,
   restore: Restore,
-  grants: HostAccessGrants,
-  stacks: readonly string[] | null,
+  actor: Actor,
 ): Promise<string[]> => {
   const { clusterId, name, target, current } = restore;
   const missing = await listMissingObjects(deps, restore);
@@ -74,9 +72,12 @@ export const validateRestore = async (
       `cannot roll back, because that spec needs objects that no longer exist: ${missing.join(', ')}`,
     );
   const stored = { spec: current?.stored.spec ?? {}, hostNetworks: target.hostNetworks };
-  const allowances = authorizeHostAccess(await findHostAccess(deps, clusterId, target.spec, stored), grants);
-  const command = current ? 'ReplaceService' : 'CreateService';
-  findSuitableManagers(deps.managers, requireCluster(deps.clusters, clusterId), [command, ...allowances]);
+  const allowances = authorizeChange(deps, actor, clusterId, {
+    subject: name,
+    needs: [current ? 'ReplaceService' : 'CreateService'],
+    findings: await findHostAccess(deps, clusterId, target.spec, stored),
+  });
+  const stacks = deps.principals.getStackScope(actor);
   const options = { ...specToOptions(target.spec), networks: null, secrets: null, configs: null };
   const before = current?.service ?? null;
   const failure = await findServiceValidationFailure(deps, { clusterId, name, options, before, stacks });
@@ -115,7 +116,7 @@ export const restoreSpec = async (
   }
   target.id ??= await run.step('create', null, async (updateStep) => {
     const body = { kind: 'CreateService', ...fields } as const;
-    const needs = [...allowances, ...getCredentialCommands(credentials)];
+    const needs = [...allowances, ...getCredentialNeeds(credentials)];
     const result = await changeThroughManager(
       deps,
       run,

@@ -27,7 +27,7 @@ import { changeServiceWithVersion } from '../record-version.ts';
 import { converge } from '../rollout/converge.ts';
 import { isStuck } from '../rollout/stuck.ts';
 import { parseSettableFields } from '../swarm-service.ts';
-import { assertCanRollBack } from './authorize-rollback.ts';
+import { authorizeRollback } from './authorize-rollback.ts';
 import { restoreSpec, validateRestore } from './restore-spec.ts';
 import {
   cannotRollBack,
@@ -138,10 +138,9 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
             name,
             `cannot roll back, because its previous spec needs objects that no longer exist: ${missing.join(', ')}`,
           );
-        assertCanRollBack(deps, clusterId, current, plan);
+        authorizeRollback(deps, actor, clusterId, current);
       } else {
-        const stacks = deps.principals.getStackScope(actor);
-        plan.allowances = await validateRestore(deps, { ...subject, target, current }, plan, stacks);
+        plan.allowances = await validateRestore(deps, { ...subject, target, current }, actor);
       }
       const changeWarnings = current
         ? [

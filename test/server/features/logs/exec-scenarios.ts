@@ -118,9 +118,7 @@ export const defineExecScenarios = (context: { system: () => System; skep: () =>
       }, `${task} runs`);
     expect(await execWhenRunning(dev, 'many.1')).toMatchObject({ code: 0 });
     expect(await execWhenRunning(dev, 'mounts.1')).toMatchObject({
-      err: expect.stringContaining(
-        'a bind mount of /srv: the caller lacks the permission service:privileged',
-      ),
+      err: expect.stringContaining('a bind mount of /srv: requires the permission service:privileged'),
     });
     expect(await execWhenRunning(skep, 'mounts.1')).toMatchObject({ code: 0 });
     expect(await execWhenRunning(skep, 'own.1')).toMatchObject({

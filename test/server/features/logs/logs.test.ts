@@ -225,9 +225,7 @@ describe(`logs, on ${enginesLabel}`, () => {
     ] as const)
       expect(await nosy(line)).toMatchObject({ code: 5, out: '', err: expect.stringContaining(permission) });
     expect(await skep('exec talk.1 sh')).toMatchObject({
-      err: expect.stringMatching(
-        /does not allow running programs in tasks\n.*SKEP_AGENT_ALLOW=default,.*exec.* in \/etc\/skep\/agent\.env/,
-      ),
+      err: expect.stringMatching(/does not allow exec\nHint: .*: skep host add --hosts 1 --allow exec\n/),
     });
   });
 

@@ -204,7 +204,7 @@ describe('a stack', () => {
       state: 'REFUSED',
       failure: {
         code: 'NOT_ALLOWED',
-        message: expect.stringMatching(/^stack.yml:10: the agents of .* do not allow .*services:engine$/),
+        message: expect.stringMatching(/^stack.yml:10: .* a bind mount of .* not allow services:engine$/),
       },
     });
     const external = file('', '  bad: {image: x, secrets: [ext]}').replace(

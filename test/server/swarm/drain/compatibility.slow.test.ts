@@ -36,7 +36,7 @@ it('says before any change that the agents are too old, and a plain maintenance 
   ] as const)
     expect(await lab.perform(mutation, input), mutation).toMatchObject({
       state: 'REFUSED',
-      failure: { code: 'NOT_ALLOWED', hint: expect.stringContaining('too old') },
+      failure: { code: 'NOT_ALLOWED', message: expect.stringContaining('too old') },
     });
   expect(await lab.getAvailabilities()).toEqual(['active', 'active']);
   expect((await lab.inspect('app')).PreviousSpec).toBeUndefined();

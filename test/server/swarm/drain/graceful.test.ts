@@ -64,6 +64,17 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
     expect((await lab.getRunning('spread')).map(({ ID }) => ID)).toContain(staying?.ID);
   });
 
+  it('moves a service with host access, which neither the caller nor the agents may give', async () => {
+    const spec = await lab.create('app', [1], { container: { CapabilityAdd: ['CAP_NET_ADMIN'] } });
+    const admin = createPerform(lab.system.server.url, lab.system.server.adminKey);
+    const { payload } = await admin('createApiKey', { name: 'mover', role: 'OPERATOR' });
+    const drained = await drain({}, payload.key);
+    expect(drained).toMatchObject({ state: 'SUCCEEDED' });
+    expect(getCodes(drained)).not.toContain('NOT_GRACEFUL');
+    expect(JSON.stringify(await lab.getRunning('app'))).toContain(`node.ID!=${lab.ids[1]}`);
+    await lab.expectRestored(spec);
+  });
+
   it('refuses to leave local data behind until the caller chooses', async () => {
     const spec = await lab.create('db', [1], { container: localVolume });
     const { Version } = await lab.inspect('db');

@@ -3,6 +3,7 @@
 import type { Random } from '../../../support/random.ts';
 
 const paths = ['/', '/etc', '/var/run/docker.sock', '/{{"run"}}/docker.sock', '{{"/"}}', 'run'];
+const timeZonePaths = ['/etc/localtime', '/etc/timezone', '/usr/share/zoneinfo'];
 const harmlessOptions = [
   { type: 'nfs', o: 'addr=192.0.2.1,rw', device: ':/export/{{.Task.Slot}}' },
   { type: 'cifs', o: 'addr=192.0.2.1,password=bindweed', device: '//192.0.2.1/share' },
@@ -50,6 +51,15 @@ export const generateSpec = (random: Random, hostNetworks: readonly string[]): o
           o: pick(mountFlags),
           device: pick([...paths, 'proc', 'dev/example1']),
         });
+  const createTimeZoneMount = (): Record<string, unknown> => ({
+    Type: respell('bind'),
+    Source: `${pick(timeZonePaths)}${pick(['', '', '', '/..'])}`,
+    ReadOnly: pick([true, true, true, false, null]),
+  });
+  const createMount = (): Record<string, unknown> => {
+    if (chance(0.2)) return createTimeZoneMount();
+    return chance(0.4) ? createRiskyMount() : createHarmlessMount();
+  };
   const createHostNetworks = (): object[] => [createStruct({ Target: pick(hostNetworks) })];
   return createStruct({
     Labels: { extra: '192.0.2.1,bind' },
@@ -60,9 +70,7 @@ export const generateSpec = (random: Random, hostNetworks: readonly string[]): o
         createStruct({ Name: 'syslog', Options: { 'syslog-address': 'unix:///run/docker.sock' } }),
       ),
       ContainerSpec: createStruct({
-        Mounts: [
-          createStruct({ ...(chance(0.4) ? createRiskyMount() : createHarmlessMount()), Target: '/x' }),
-        ],
+        Mounts: [createStruct({ ...createMount(), Target: '/x' })],
         CapabilityAdd: rarely(() => ['CAP_SYS_ADMIN']),
         Privileges: rarely(() =>
           createStruct(
@@ -86,7 +94,8 @@ const expandTemplates = (text: string, spec: any): string =>
 export const findHostAccess = (spec: any): string[] => {
   const { ContainerSpec: container, Networks = [], LogDriver } = spec.TaskTemplate;
   const found: string[] = [];
-  for (const { Type, VolumeOptions } of container.Mounts ?? []) {
+  for (const { Type, Source, ReadOnly, VolumeOptions } of container.Mounts ?? []) {
+    if (Type === 'bind' && ReadOnly && timeZonePaths.includes(Source)) continue;
     if (Type !== 'volume' && Type !== 'tmpfs') found.push(`mount type ${Type}`);
     const options = VolumeOptions?.DriverConfig?.Options;
     if (!options) continue;

@@ -106,6 +106,28 @@ describe.each(['this version', '8663e03'])('host access with an agent of %s', (v
     await expectRefused('rollbackService', { cluster, service: id });
   });
 
+  it('needs no host access for time zone binds, restarts and temporary constraints, or names the update', async () => {
+    const Mounts = [{ Type: 'bind', Source: '/var/run/docker.sock', Target: '/x' }];
+    const service = await createExternal('proxy', { Mounts });
+    const content = 'services: { a: { image: "bb:1", volumes: ["/etc/localtime:/etc/localtime:ro"] } }';
+    for (const [mutation, input] of [
+      ['deployStack', { stack: 'zoned', files: [{ name: 'stack.yml', content }] }],
+      ['updateService', { service, forceUpdate: true }],
+      ['updateService', { service, constraints: ['node.ID!=abc'] }],
+    ] as const) {
+      const { failure } = await operator(mutation, { cluster, detach: true, ...input });
+      if (version === 'this version') expect(failure).toBeNull();
+      else {
+        await expectRefused(mutation, { cluster, ...input });
+        expect(failure.hint).toMatch(/^to update the agents, .*: skep host add --hosts 1$/);
+      }
+    }
+    for (const change of [{ image: 'bb:2' }, { setEnv: [{ name: 'A', value: '1' }] }])
+      await expectRefused('updateService', { cluster, service, forceUpdate: true, ...change });
+    if (version === 'this version')
+      expect((await createAdminCli(system)('service update --force --detach proxy')).code).toBe(0);
+  });
+
   it('refuses a stack with a volume that binds a folder before it deploys any part', async () => {
     const files = stackWith({ type: 'none', o: 'bind', device: '/srv' });
     await expectRefused('deployStack', { cluster, stack: 'shop', files });

@@ -256,7 +256,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     const { failure } = await createPerform(system.server.url, payload.key)('createService', reaching);
     expect(failure).toMatchObject({
       code: 'NOT_ALLOWED',
-      message: expect.stringMatching(/do not allow services:privileged$/),
+      message: expect.stringMatching(/not allow services:privileged$/),
     });
     const change = { cluster, service: 'taken', dryRun: true };
     expect(await perform('updateService', { ...change, networks: ['nosuch'] })).toMatchObject({

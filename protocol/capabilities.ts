@@ -1,0 +1,35 @@
+// What agents can do beyond their commands, depending on their version. The server lists capabilities among the
+// `needs` of a command, together with entries of the allow list.
+import type { CommandName } from './commands.ts';
+import type { HostReport } from './report.ts';
+
+/** Agents report these names and stored plans contain them, so they must not change. */
+export const capabilities = {
+  /** UpdateService applies only the difference from `before`. Older agents would write the entire change. */
+  specEdits: 'spec-edits',
+  /** Service commands forward registry credentials. Older agents would silently drop them. */
+  registryAuth: 'registry-auth',
+  /** CreateNetwork takes a `spec`. Older agents would ignore it. */
+  networkSpec: 'network-spec',
+  /** Time zone binds, restarts and temporary constraints need no host access. */
+  hostAccessExemptions: 'host-access-exemptions',
+} as const;
+
+export const capabilityNames: readonly string[] = Object.values(capabilities);
+
+/** Agents up to 0.2.0 report no capabilities, but they got each of these in the same release as a command. */
+const introducedWith: ReadonlyMap<string, CommandName> = new Map([
+  [capabilities.specEdits, 'CheckRegistryLogin'],
+  [capabilities.registryAuth, 'CheckRegistryLogin'],
+  [capabilities.networkSpec, 'ReplaceService'],
+]);
+
+/** Returns the allow list entries and capabilities among `needs` that an agent lacks. */
+export const listUnmetNeeds = (
+  report: Pick<HostReport, 'allow' | 'capabilities'> | null,
+  needs: readonly string[],
+): string[] =>
+  needs.filter(
+    (need) =>
+      !report?.capabilities?.includes(need) && !report?.allow.includes(introducedWith.get(need) ?? need),
+  );

@@ -1,0 +1,91 @@
+import type { Actor } from '../../../audit/actor.ts';
+import { buildAllowHint } from '../../../hosts/agents/allow-hint.ts';
+import type { Host } from '../../../hosts/host.ts';
+import type { Hosts } from '../../../hosts/registry.ts';
+import type { Authorize } from '../../../operations/action.ts';
+import type { PermissionHintDeps } from '../../../operations/needs-permission.ts';
+import { Failure, ignoreFailure, type MissingAccess } from '../../../platform/failure.ts';
+import type { ClusterDeps } from '../deps.ts';
+import { requireCluster } from '../find.ts';
+import { listCandidateManagers } from '../managers/suitable-managers.ts';
+import {
+  type AccessDenial,
+  type AccessRequest,
+  type AccessResult,
+  checkAccess,
+  findInvalidSetting,
+} from './host-access.ts';
+
+export type RefusalDeps = PermissionHintDeps & { hosts: Hosts };
+type ManagerSelectionDeps = Pick<ClusterDeps, 'clusters' | 'managers'>;
+export type AccessDeps = RefusalDeps & ManagerSelectionDeps & { authorize: Authorize };
+
+const maxLines = 20;
+
+/** The message has a line for each denial, and the hint a line for each command. */
+export const toAccessRefusal = (
+  { hosts, principals }: RefusalDeps,
+  actor: Actor,
+  denials: readonly AccessDenial[],
+): Failure => {
+  const merge = (field: keyof MissingAccess): string[] => [
+    ...new Set(denials.flatMap(({ missingAccess }) => missingAccess[field])),
+  ];
+  const [hostIds, needs] = [merge('hostIds'), merge('needs')];
+  const permissions = merge('permissions').filter(
+    (permission, _, all) => permission !== 'service:privileged' || !all.includes('service:engine'),
+  );
+  const lines = denials.slice(0, maxLines).map(({ message }) => message);
+  if (denials.length > maxLines) lines.push(`and ${denials.length - maxLines} more`);
+  const hints = [
+    permissions.length > 0 ? principals.getPermissionHint(actor, permissions) : '',
+    buildAllowHint(
+      hosts.list().filter(({ id }) => hostIds.includes(id)),
+      needs,
+    ),
+  ];
+  return new Failure(
+    denials.some(({ code }) => code === 'FORBIDDEN') ? 'FORBIDDEN' : 'NOT_ALLOWED',
+    lines.join('\n'),
+    hints.filter(Boolean).join('\n') || null,
+    { missingAccess: { permissions, hostIds, needs } },
+  );
+};
+
+/** While no manager is available, only the caller is checked. The command waits for a manager, and checks it then. */
+export const checkManagerAccess = (
+  { managers, clusters }: ManagerSelectionDeps,
+  clusterId: string,
+  hasPermission: (permission: string) => boolean,
+  request: AccessRequest,
+): AccessResult => {
+  let hosts: readonly Host[] = [];
+  try {
+    hosts = listCandidateManagers(managers, requireCluster(clusters, clusterId), request.needs);
+  } catch (error) {
+    ignoreFailure(error);
+  }
+  return checkAccess(hosts, hasPermission, request);
+};
+
+/**
+ * @returns what a manager's agent needs for the findings.
+ * @throws Failure FORBIDDEN, NOT_ALLOWED, or from `listCandidateManagers`.
+ */
+export const authorizeChange = (
+  deps: AccessDeps,
+  actor: Actor,
+  clusterId: string,
+  ...requests: AccessRequest[]
+): string[] => {
+  const invalid = findInvalidSetting(requests.flatMap(({ findings = [] }) => findings));
+  if (invalid) throw invalid;
+  const cluster = requireCluster(deps.clusters, clusterId);
+  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, clusterId);
+  const results = requests.map((request) =>
+    checkAccess(listCandidateManagers(deps.managers, cluster, request.needs), hasPermission, request),
+  );
+  const denials = results.flatMap(({ denial }) => denial ?? []);
+  if (denials.length > 0) throw toAccessRefusal(deps, actor, denials);
+  return [...new Set(results.flatMap(({ allowances }) => allowances))];
+};
