@@ -91,10 +91,10 @@ export const formatTaskCauses = (tasks: readonly TaskWithCause[]): string[] => {
     );
     // A pending task matters even if its slot has a running one, because it blocks an update from finishing.
     if (isRunning && slotTasks[0]?.state !== 'PENDING') return [];
-    // A restarting task has no cause, so the failed one is used. A task that is waiting for a node has its
+    // A restarting task has no cause, so the last exit is used. A task that is waiting for a node has its
     // own cause.
-    const failed = slotTasks.find(({ state }) => state === 'FAILED' || state === 'REJECTED');
-    const relevantTask = slotTasks[0]?.state === 'PENDING' ? slotTasks[0] : (failed ?? slotTasks[0]);
+    const lastExit = slotTasks.find(({ state }) => ['FAILED', 'REJECTED', 'COMPLETE'].includes(state));
+    const relevantTask = slotTasks[0]?.state !== 'PENDING' && lastExit?.cause ? lastExit : slotTasks[0];
     return relevantTask?.cause ?? [];
   });
   return [...groupBy(causes, ({ text }) => text)].flatMap(([text, [first, ...others]]) => {

@@ -1,9 +1,10 @@
 // Simulates how the swarm reacts when an engine is killed, frozen, disconnected or started.
 import { updateLeadership } from './election.ts';
 import { replayRaftEvents } from './events.ts';
+import { formatGoTime } from './identifiers.ts';
 import { getObject } from './json-fields.ts';
 import { updateNodeLiveness } from './liveness.ts';
-import type { Engine, Membership, World } from './model.ts';
+import { bumpVersion, type Engine, type Membership, type World } from './model.ts';
 import { canReachLeader, findWorkingLeader } from './quorum.ts';
 import { becomeWorker, promote } from './roles.ts';
 
@@ -24,6 +25,13 @@ export const handleNodeOffline = (world: World, membership: Membership): void =>
   updateLeadership(world, cluster);
   const node = cluster.nodes.get(nodeId);
   if (node) updateNodeLiveness(world, cluster, node, 0);
+};
+
+/** A restarted engine reports its ended tasks again, with the current time. */
+const reportEndedTasks = (world: World, { cluster, nodeId }: Membership): void => {
+  for (const task of cluster.tasks.values())
+    if (task.nodeId === nodeId && ['complete', 'failed', 'shutdown'].includes(task.state))
+      task.stateAt = formatGoTime(bumpVersion(world, cluster, task));
 };
 
 const moveToSuccessor = (world: World, membership: Membership): void => {
@@ -51,6 +59,7 @@ export const handleNodeOnline = (world: World, engine: Engine, cause: keyof type
   }
   updateNodeLiveness(world, cluster, node, RECOVERY_MS[cause].ready);
   // The daemon rereads the tail of its raft log and emits it as new events.
+  if (cause === 'start') reportEndedTasks(world, membership);
   if (cause === 'start' && membership.controlAvailable) replayRaftEvents(cluster, engine);
   if (!canReachLeader(world, cluster, engine)) return;
   if (node.spec.Role === 'worker' && membership.role === 'manager') {

@@ -230,7 +230,7 @@ export const ROUTES: readonly Route[] = [
   { pattern: 'POST /build/prune', handle: ({ engine }) => pruneBuildCache(engine) },
   {
     pattern: 'POST /containers/*/kill',
-    handle: ({ world, engine, ref }) => killContainer(world, engine, ref),
+    handle: ({ world, engine, ref, query }) => killContainer(world, engine, ref, query.get('signal')),
   },
   {
     pattern: 'POST /containers/*/exec',

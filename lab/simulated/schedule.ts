@@ -113,10 +113,13 @@ const endTask = (
 };
 
 /** POST /containers/{id}/kill. */
-export const killContainer = (world: World, engine: Engine, id: string): void => {
+export const killContainer = (world: World, engine: Engine, id: string, signal: string | null): void => {
   const task = requireRunningTask(engine, id);
   const cluster = engine.membership?.cluster;
-  if (cluster) endTask(world, cluster, task, 'failed', 'started', 'task: non-zero exit (137)');
+  if (!cluster) return;
+  if (/^(?:(?:SIG)?TERM|15)$/i.test(signal ?? '') && exitsOnSigterm(task.spec))
+    endTask(world, cluster, task, 'complete', 'finished');
+  else endTask(world, cluster, task, 'failed', 'started', 'task: non-zero exit (137)');
 };
 
 /** @param delayMs the delay of the restart policy, which the task spends waiting on its node. */
@@ -135,6 +138,7 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   });
   world.clock.after(START_MS + delayMs, () => {
     task.isDelayed = false;
+    if (delayMs > 0 && node.spec.Availability === 'drain') reschedule(world, cluster);
     if (isStillDesired('rejected')) {
       task.desiredState = 'shutdown';
       reschedule(world, cluster);
@@ -255,8 +259,12 @@ const getRestartDelayMs = (service: Service, history: readonly Task[]): number |
 
 const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: readonly Task[]): void => {
   service.slots = resizeSlots([...(service.slots ?? [])], getServiceSlots(service).total, tasks);
-  for (const task of tasks)
-    if (!service.slots.has(task.slot) && task.desiredState === 'running') stopTask(world, cluster, task);
+  for (const task of tasks.filter(({ slot }) => !service.slots?.has(slot))) {
+    if (task.desiredState === 'running') stopTask(world, cluster, task);
+    // Swarm removes the ended task of a slot that it gives up, so that scaling up runs the service again.
+    else if (SELF_EXITED_STATES.has(task.state) && task.jobIteration === undefined)
+      cluster.tasks.delete(task.id);
+  }
   for (const slot of service.slots) {
     const history = tasks.filter((task) => task.slot === slot);
     const [running, surplus] = history.filter((task) => task.desiredState === 'running');
@@ -323,9 +331,14 @@ export const reschedule = (world: World, cluster: Cluster, changedService?: Serv
       // The orchestrator of jobs does not react to a drain (swarmkit orchestrator/jobs/orchestrator.go).
       const isJobOnDrainedNode =
         task.jobIteration !== undefined && node?.spec.Availability === 'drain' && node.state !== 'down';
+      // A restart waits for the delay of the task that it replaces (swarmkit orchestrator/restart, `waitRestart`).
+      const waitsOnDrainedNode = task.isDelayed && !isGlobal(service) && node?.spec.Availability === 'drain';
       const mayStay =
         node &&
-        (canKeepRunningOn(service, node) || isDisplaced(cluster, service, task) || isJobOnDrainedNode);
+        (canKeepRunningOn(service, node) ||
+          isDisplaced(cluster, service, task) ||
+          isJobOnDrainedNode ||
+          waitsOnDrainedNode);
       if (!mayStay || isOutdated) stopTask(world, cluster, task);
     }
     if (!service.isPaused) replaceDisplacedTasks(world, cluster, service, tasks);

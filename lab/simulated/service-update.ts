@@ -226,7 +226,7 @@ export const getServiceStatus = (
   return {
     RunningTasks: tasks.filter(({ state }) => state === 'running').length,
     DesiredTasks: isGlobal(service)
-      ? tasks.filter(({ desiredState }) => desiredState === 'running').length
+      ? tasks.filter(({ desiredState, isDelayed }) => desiredState === 'running' && !isDelayed).length
       : getServiceSlots(service).concurrent,
     CompletedTasks:
       service.jobIteration !== undefined

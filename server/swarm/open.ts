@@ -22,6 +22,7 @@ import { createListCluster } from './clusters/observe/read-from-host.ts';
 import { type ClusterWatcher, createClusterWatcher } from './clusters/observe/watch.ts';
 import { createClusters } from './clusters/registry.ts';
 import { createLastKnown } from './last-known/last-known.ts';
+import { loadTimedTasks } from './last-known/rows.ts';
 import { createNodeUpdater } from './nodes/change.ts';
 import { createNodeChangeHistory } from './nodes/change-history.ts';
 import { createDrainGuards } from './nodes/drain-guards.ts';
@@ -114,6 +115,8 @@ export const openSwarm = async ({
   const stopVersionPruning = startVersionPruning({ db, state, clock, log });
   const withValues = versions.isEnabled;
   const lastKnown = await createLastKnown({ db, seal: versionSeal, clusters, state, withValues, clock, log });
+  for (const { id } of clusters.list())
+    state.restoreTaskTimes(await loadTimedTasks({ db, seal: versionSeal }, id));
   const readDeps = {
     clusters,
     managers,

@@ -15,7 +15,13 @@ type Sources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
 };
 
 /** The problems of a service that a lack of addresses causes. Rejected tasks count as crashes. */
-const starvedKinds: ReadonlySet<ProblemKind> = new Set(['TASKS_MISSING', 'CRASH_LOOP', 'UPDATE_STUCK']);
+const starvedKinds: ReadonlySet<ProblemKind> = new Set([
+  'TASKS_MISSING',
+  'CRASH_LOOP',
+  'UPDATE_STUCK',
+  'RUN_OVERDUE',
+  'RUN_FAILED',
+]);
 
 export const createNetworkDetector = ({ clusters, hosts, state, dataPathFaults }: Sources) => {
   const gossip = createGossipDetector(hosts);

@@ -3,7 +3,8 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import type { Cause } from '../../swarm/nodes/task-cause.ts';
-import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
+import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
+import { kindLabel, restartsAfterSuccess } from '../../swarm/services/kinds/service-kind.ts';
 import { hasFailed, isJob } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
@@ -18,15 +19,11 @@ const minStableMs = 30_000;
 /** A task that lasts this long, including its restart delay, does work between two restarts. */
 const intermittentAfterMs = 45_000;
 
-const getLifetimeMs = ({ createdAt, stateAt }: Task): number => Date.parse(stateAt) - Date.parse(createdAt);
 const wasUnhealthy = ({ error }: Task): boolean => /unhealthy container(?::|$)/.test(error ?? '');
 
 /** Whether the program exited with code 0 in a service that starts it again. */
 const isRestartedAfterSuccess = (service: Service, task: Task): boolean =>
-  task.state === 'COMPLETE' &&
-  !task.error &&
-  !isJob(service) &&
-  (service.restartPolicy?.condition ?? 'any') === 'any';
+  hasCompleted(task) && restartsAfterSuccess(service);
 
 /** The replacement of a task that just exited with code 0 passes through waiting states that explain nothing. */
 export const getRestartGraceMs = (service: Service, slotTasks: readonly Task[], now: Date): number =>
@@ -43,7 +40,7 @@ const explainExitZero = ({ name }: Service): Cause => {
   const summary = 'its program ends with exit code 0 and is started again';
   return {
     summary,
-    text: `${summary}. A service must stay in the foreground; for a program that runs once, set --restart-condition on-failure`,
+    text: `${summary}. A server must stay in the foreground. If it exits on purpose, add the service label ${kindLabel}=periodic; to run it only once, set --restart-condition on-failure`,
     next: nextStep('Read its last log lines', sh`skep service logs --tail 50 ${name}`),
   };
 };

@@ -1,9 +1,6 @@
-// Finds the nodes that a service's missing tasks ran on before those nodes failed or were drained.
-import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
+import type { NodeStates } from '../../swarm/services/kinds/run-status.ts';
 import type { Finding } from './problem.ts';
-
-export type NodeStates = ReadonlyMap<string, Pick<NodeObservation, 'status' | 'availability'>>;
 
 /**
  * Returns nothing unless every slot was displaced. A replacement that has failed on a working node is the

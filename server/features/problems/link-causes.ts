@@ -30,7 +30,7 @@ const quorumKinds: ReadonlySet<ProblemKind> = new Set([
   'CLUSTER_UNREACHABLE',
 ]);
 /** What a service shows while its new tasks wait for a node. */
-const waitingKinds: ReadonlySet<ProblemKind> = new Set(['TASKS_MISSING', 'UPDATE_STUCK']);
+const waitingKinds: ReadonlySet<ProblemKind> = new Set(['TASKS_MISSING', 'UPDATE_STUCK', 'RUN_OVERDUE']);
 
 /**
  * Returns the operation that works on each node. A node that is merely drained does not count: managers are

@@ -17,6 +17,7 @@ import { findLocalData, formatLocalData } from '../../swarm/nodes/impact/local-d
 import { countFreeSlots } from '../../swarm/nodes/placement.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
 import type { ServicesDeps } from '../../swarm/services/deps.ts';
+import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import type { ServiceRead } from '../../swarm/services/read.ts';
 import { getRolloutStatus } from '../../swarm/services/rollout/rollout-status.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
@@ -95,7 +96,7 @@ const findStateReason = (read: ServiceRead): string | null => {
 };
 
 /**
- * Reads the cluster. Jobs, global services and single replicas are never uneven.
+ * Reads the cluster. Only a replicated server with several replicas can be uneven.
  * @param serviceIds limits the result to these services.
  */
 export const findUnevenServices = async (
@@ -130,7 +131,7 @@ export const findUnevenServices = async (
   const result: UnevenService[] = [];
   for (const { spec, spread, moves } of uneven) {
     const [read, service] = [await deps.services.one(clusterId, spec.id), model.services.get(spec.id)];
-    if (!read || !service) continue;
+    if (!read || !service || getServiceKind(read).kind !== 'server') continue;
     const refusal = await authorizeTemporary(deps, actor, clusterId, read).catch(catchFailure);
     const skipReason =
       findStorageReason(model, service) ??

@@ -7,6 +7,7 @@ import { matchesAllConstraints } from '../nodes/constraints.ts';
 import type { Task } from '../nodes/tasks.ts';
 import type { WorkloadReader } from '../nodes/workload.ts';
 import type { ServicesDeps } from '../services/deps.ts';
+import { getServiceKind } from '../services/kinds/service-kind.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { groupTasksBySlot, hasFailed } from '../services/rollout/rollout-status.ts';
 import { summarizeTaskErrors } from '../services/rollout/task-errors.ts';
@@ -98,7 +99,8 @@ export const createWorkloadCheck = (
     const desired = isGlobal ? 1 : before.running;
     const read = running >= desired ? null : await deps.services.one(clusterId, id).catch(ignoreFailure);
     const needed = isGlobal ? 1 : Math.min(desired, read?.service.replicas ?? desired);
-    if (stable >= needed) return null;
+    // A service in its first run may have passed for a server when the baseline was recorded.
+    if (stable >= needed || (read && getServiceKind(read).kind !== 'server')) return null;
     const slots = (read ? listReplacements(read, nodeId) : []).filter(
       ([newest]) => newest && newest.state !== 'RUNNING' && (!isGlobal || newest.nodeId === nodeId),
     );

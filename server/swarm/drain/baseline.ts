@@ -7,6 +7,7 @@ import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts'
 import { groupBy } from '../../platform/group-by.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { Workload, WorkloadReader } from '../nodes/workload.ts';
+import { getServiceKind } from '../services/kinds/service-kind.ts';
 import { retryRead } from '../services/remove-temporary.ts';
 import type { SwarmState } from '../services/state.ts';
 
@@ -42,7 +43,7 @@ export const groupRunningTasks = ({ tasks }: Workload): Map<string | null, Workl
   );
 
 /**
- * Jobs and services that are already broken are left out. A task that is still starting counts.
+ * Only servers count, unless they are already broken. A task that is still starting counts.
  * @param isRequired waits out a transient failure of the read. Any other failure only causes a warning.
  */
 export const readBaseline = async (
@@ -70,6 +71,8 @@ export const readBaseline = async (
     if (modes.some((mode) => mode.endsWith('Job')) || !tasks.some((task) => task.nodeId === nodeId))
       return [];
     const history = state.tasks(clusterId, id);
+    const service = state.service(clusterId, id);
+    if (service && getServiceKind({ service, tasks: history }).kind !== 'server') return [];
     const hasFailedBefore = history.some((task) => !hasNotEnded(task) && task.error !== null);
     const healthy = tasks.filter((task) =>
       task.state === 'RUNNING'

@@ -6,6 +6,7 @@ import type { Database } from '../../platform/database/database.ts';
 import type { Seal } from '../../platform/seal.ts';
 import { mapInSlices, yieldToEventLoop } from '../../platform/time-slices.ts';
 import type { Task } from '../nodes/tasks.ts';
+import { restartsAfterSuccess } from '../services/kinds/service-kind.ts';
 import { createSwarmState, type SwarmState } from '../services/state.ts';
 import { engineServiceSchema, type Service } from '../services/swarm-service.ts';
 
@@ -17,6 +18,8 @@ export type RowDraft = { key: string; mark: string; getContent: () => unknown };
 export const observedAtKey = 'observedAt';
 /** Ends the mark of a row that has the values of environment variables and driver options. */
 export const valuesSuffix = ' values';
+/** Ends the mark of a row with tasks whose observed times may decide the kind of their service. */
+const timedSuffix = ' timed';
 /** Small rows and transactions keep other callers from waiting. */
 const maxTasksPerRow = 500;
 const maxRowsPerBatch = 100;
@@ -45,13 +48,15 @@ export const toServiceRow = (service: Service, raw: AnnotatedService, withValues
 };
 
 /** A task's spec is left out, because only the scheduler needs it. */
-export const toTaskRows = (serviceId: string, tasks: readonly Task[]): Promise<RowDraft[]> =>
+export const toTaskRows = (service: Service, tasks: readonly Task[]): Promise<RowDraft[]> =>
   mapInSlices(Array(Math.ceil(tasks.length / maxTasksPerRow)).keys(), (index) => {
     const part = tasks.slice(index * maxTasksPerRow, (index + 1) * maxTasksPerRow);
     const versions = part.map(({ id, version }) => `${id} ${version}`).join();
     return {
-      key: toTasksKey(serviceId, index),
-      mark: createHash('sha256').update(versions).digest('base64url').slice(0, 16),
+      key: toTasksKey(service.id, index),
+      mark:
+        createHash('sha256').update(versions).digest('base64url').slice(0, 16) +
+        (restartsAfterSuccess(service) ? '' : timedSuffix),
       getContent: () => part.map((task) => ({ ...task, spec: {} })),
     };
   });
@@ -113,6 +118,14 @@ export const readContents = async <Content>(
     await yieldToEventLoop();
   }
   return contents;
+};
+
+/** Returns the stored tasks of the services that are not restarted after exit code 0. */
+export const loadTimedTasks = async (deps: RowDeps, clusterId: string): Promise<Task[]> => {
+  const where = { clusterId, mark: { endsWith: timedSuffix } };
+  const rows = await deps.db.read.lastKnownObject.findMany({ where, select: { key: true } });
+  const keys = rows.map(({ key }) => key);
+  return (await readContents<Task[]>(deps, clusterId, keys)).flatMap(({ content }) => content);
 };
 
 /** Returns a state with only this cluster, or null if none is stored. */

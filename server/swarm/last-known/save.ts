@@ -80,11 +80,12 @@ export const createSaver = async (deps: SaveDeps) => {
       .filter(([id]) => ids.has(id))
       .map(([, { service, raw }]) => toServiceRow(service, raw, withValues));
     const taskLists = new Map<string, readonly Task[]>();
-    await mapInSlices(ids, async (id) => {
+    await mapInSlices(state.services(clusterId), async (service) => {
+      const { id } = service;
       const tasks = state.tasks(clusterId, id);
       if (!state.knowsTasks(clusterId, id) || savedTaskLists.has(tasks)) return;
       taskLists.set(id, tasks);
-      drafts.push(...(await toTaskRows(id, tasks)));
+      drafts.push(...(await toTaskRows(service, tasks)));
     });
     const draftKeys = new Set(drafts.map(({ key }) => key));
     const removedKeys = [...marks.keys()].filter((key) => {

@@ -9,7 +9,7 @@ import type { Availability, NodeObservation } from '../clusters/observe/observat
 import type { ClusterReader } from '../clusters/observe/read.ts';
 import { setAvailability } from './availability.ts';
 import type { NodeUpdater } from './change.ts';
-import { hasNotEnded, isActiveJobTask, type Task } from './tasks.ts';
+import { hasNotEnded, isActiveJobTask, isDelayed, type Task } from './tasks.ts';
 import type { WorkloadReader } from './workload.ts';
 
 export type EmptyDeps = { change: NodeUpdater; read: ClusterReader; workload: WorkloadReader; clock: Clock };
@@ -81,7 +81,9 @@ export const awaitEmpty = (
             hints.listNodes.api,
           );
         const tasks = await deps.workload.ofNode(clusterId, nodeId);
-        return { node, left: tasks.filter(hasNotEnded), began: state.began };
+        // Swarm moves a delayed task only when its delay is over, which can take days. It runs nothing until then.
+        const left = tasks.filter((task) => hasNotEnded(task) && !isDelayed(task));
+        return { node, left, began: state.began };
       } catch (error) {
         if (!(error instanceof Failure) || error.code === 'NODE_NOT_FOUND') throw error;
         polled.readError = error;

@@ -90,7 +90,12 @@ export const engineTaskSchema = z
     updatedAt: task.UpdatedAt,
   }));
 
-export type Task = z.infer<typeof engineTaskSchema>;
+export type Task = z.infer<typeof engineTaskSchema> & {
+  /** When the task started, if an earlier read found it running. */
+  startedAt?: string;
+  /** Its engine restarted shortly after it ended. */
+  endedBeforeRestart?: true;
+};
 
 export const parseTasks = (tasks: readonly Json[]): Task[] =>
   tasks.map((task) => engineTaskSchema.parse(task));
@@ -110,6 +115,9 @@ export const hasNotEnded = ({ state }: { state: string }): boolean => !endedStat
 
 /** Whether the task's program exited with code 0. One that was stopped for its health check has an error. */
 export const hasCompleted = (task: Task | undefined): boolean => task?.state === 'COMPLETE' && !task.error;
+
+/** Whether the task waits out its restart delay, or waits for its predecessor to stop. Its program has not started. */
+export const isDelayed = ({ desiredState }: Task): boolean => desiredState === 'READY';
 
 /** The time from the task's creation to its current state, including any restart delay. */
 export const getLifetimeMs = ({ createdAt, stateAt }: Task): number =>

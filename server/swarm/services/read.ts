@@ -15,6 +15,7 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks, type Task } from '../nodes/tasks.ts';
 import { explainFullSubnet, getAddressUsage } from './full-subnet.ts';
+import { withObservedTimes } from './kinds/run-times.ts';
 import type { StoredSpec } from './privileged.ts';
 import type { WritableSwarmState } from './state.ts';
 import { engineServiceSchema, type Service } from './swarm-service.ts';
@@ -115,10 +116,11 @@ export const createReadServices = ({
       of: new Map([[service.id, tasks.map(({ id }) => id)]]),
       at: began,
     });
+    const cached = new Map(state.tasks(clusterId, service.id).map((task) => [task.id, task]));
     return {
       service,
       stored: toStoredSpecs(response, service),
-      tasks: explained,
+      tasks: explained.map((task) => withObservedTimes(task, cached.get(task.id))),
       upToDate: new Set(listUpToDateTasks(response, tasks)),
       startedAt: began,
     };

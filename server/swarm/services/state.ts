@@ -6,6 +6,7 @@ import type { ContainerEvent } from '../../../protocol/messages.ts';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { byName, sortedBy } from '../../platform/order.ts';
 import type { Task } from '../nodes/tasks.ts';
+import { withObservedTimes } from './kinds/run-times.ts';
 import type { Service } from './swarm-service.ts';
 
 /** A service with the id of its cluster. */
@@ -53,6 +54,8 @@ export type WritableSwarmState = SwarmState & {
   keepServices(clusterId: string, read: ServicesRead): void;
   /** @returns the ids of the services for which the read was not outdated. */
   keepTasks(clusterId: string, read: TasksRead): string[];
+  /** Supplies tasks as the previous server process observed them. Only their times are used. */
+  restoreTaskTimes(tasks: readonly Task[]): void;
   setNetworks(clusterId: string, networks: readonly Network[]): void;
   /** Records that all tasks have been read since that time. */
   hasAllTasks(clusterId: string, since: Date): void;
@@ -88,6 +91,7 @@ const countRunningByNode = (cache: ClusterCache): Map<string | null, number> => 
 
 export const createSwarmState = (): WritableSwarmState => {
   const clusters = new Map<string, ClusterCache>();
+  const restoredTasks = new Map<string, Task>();
   const listeners = new Set<(clusterId: string) => void>();
   const notifyListeners = (clusterId: string): void => {
     for (const listener of listeners) listener(clusterId);
@@ -113,7 +117,7 @@ export const createSwarmState = (): WritableSwarmState => {
    * @param other another task of the service. Most share a spec, which is then stored only once.
    */
   const mergeTask = (task: Task, before: Task | undefined, other: Task | undefined): Task => ({
-    ...task,
+    ...withObservedTimes(task, before ?? restoredTasks.get(task.id)),
     // The agent may have reported the task's end before the managers did.
     exitCode: task.exitCode ?? before?.exitCode ?? null,
     outOfMemory: task.outOfMemory || (before?.outOfMemory ?? false),
@@ -195,6 +199,7 @@ export const createSwarmState = (): WritableSwarmState => {
           const [task, known] = [changedTasks.get(id), old.get(id)];
           const current = task ? mergeTask(task, known, tasks.at(-1) ?? before?.tasks[0]) : known;
           if (current) tasks.push(current);
+          restoredTasks.delete(id);
         }
         known.tasks.set(serviceId, { tasks, at });
         known.runningByNode = null;
@@ -202,6 +207,9 @@ export const createSwarmState = (): WritableSwarmState => {
       }
       if (updatedIds.length > 0) notifyListeners(clusterId);
       return updatedIds;
+    },
+    restoreTaskTimes: (tasks) => {
+      for (const task of tasks) restoredTasks.set(task.id, task);
     },
     explainTasks: (clusterId, explained) => {
       for (const { id, serviceId, error, outOfMemory, endedByOomKill } of explained) {

@@ -16,8 +16,10 @@ import { computeCapacities, isEligibleNode, type NodeCapacity, type PlacedTask }
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
 import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/task-requirements.ts';
-import type { Task } from '../nodes/tasks.ts';
+import { isDelayed, type Task } from '../nodes/tasks.ts';
 import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
+import { explainExitedServer } from './kinds/exited-server.ts';
+import { getServiceKind } from './kinds/service-kind.ts';
 import type { SwarmState } from './state.ts';
 
 /** `nodes` is the number of nodes that were evaluated, or 0 if the task is not waiting for a node. */
@@ -30,7 +32,7 @@ export type TaskReason = Cause & { excluded: ExcludedNode[]; nodes: number };
 type StackScope = readonly string[] | null;
 
 export type TaskExplainer = {
-  /** Returns null if the task is running or ended normally. */
+  /** Returns null if the task is running, ended normally or waits for its scheduled run. */
   explain(clusterId: string, task: Task, stacks?: StackScope): Promise<TaskReason | null>;
   /**
    * Computes where tasks with these requirements could run.
@@ -232,6 +234,11 @@ export const createTaskExplainer = ({
     explain: async (clusterId, task, stacks = null) => {
       if (task.state === 'PENDING') return explainPendingTask(clusterId, task, stacks);
       const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
+      const read = service && { service, tasks: state.tasks(clusterId, service.id) };
+      if (read && task.state === 'READY' && isDelayed(task) && getServiceKind(read).kind === 'periodic')
+        return null;
+      const exited = read && explainExitedServer(clusterId, read, task);
+      if (exited) return { ...exited, excluded: [], nodes: 0 };
       const cluster = clusters.find(clusterId);
       const node = cluster?.nodes.get(task.nodeId ?? '');
       const cause = getTaskCause(task, {

@@ -26,9 +26,9 @@ import { authorizeChange, checkManagerAccess } from '../clusters/object-rules/ac
 import { type AccessRequest, markExempt } from '../clusters/object-rules/host-access.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { getServiceLock, type ServicesDeps } from './deps.ts';
+import { getServiceKind } from './kinds/service-kind.ts';
 import type { ServiceRead } from './read.ts';
 import { saveBeforeWrite } from './record-version.ts';
-import { isJob } from './rollout/rollout-status.ts';
 
 export type TemporaryWrite = {
   clusterId: string;
@@ -68,14 +68,22 @@ const toAccessRequest = ({ service, stored }: ServiceRead): Required<AccessReque
 
 /**
  * Checks that the actor and an agent may change where the service runs.
- * @throws Failure FORBIDDEN, NOT_ALLOWED
+ * @throws Failure FORBIDDEN, NOT_ALLOWED, INVALID_ARGUMENT unless the service is a server
  */
 export const authorizeTemporary = async (
   deps: ServicesDeps,
   actor: Actor,
   clusterId: string,
   read: ServiceRead,
-): Promise<void> => void authorizeChange(deps, actor, clusterId, toAccessRequest(read));
+): Promise<void> => {
+  const { kind } = getServiceKind(read);
+  if (kind !== 'server')
+    throw new Failure(
+      'INVALID_ARGUMENT',
+      `${read.service.name} ${kind === 'once' ? 'runs once' : 'is periodic'}, and moving it would start another run`,
+    );
+  authorizeChange(deps, actor, clusterId, toAccessRequest(read));
+};
 
 /** Any write would resume the update. Returns null for a running update, which ends by itself. */
 export const findUnfinishedUpdate = (read: ServiceRead): Failure | null => {
@@ -209,7 +217,7 @@ const updateInProgress = ({ service: { name } }: ServiceRead): Failure =>
 /**
  * Waits for a running update of the service, then adds the change. It returns without a write if the operation is
  * cancelled or the service is gone.
- * @throws Failure FORBIDDEN, NOT_ALLOWED, UPDATE_PAUSED, BUSY, INVALID_ARGUMENT for a job
+ * @throws Failure FORBIDDEN, NOT_ALLOWED, UPDATE_PAUSED, BUSY, INVALID_ARGUMENT
  */
 export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite): Promise<void> =>
   repeatUntilDone(
@@ -220,8 +228,6 @@ export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite
       const { clusterId, change } = write;
       const { service, stored } = read;
       if (isDeepStrictEqual(addTemporaryChange(stored.spec, change), stored.spec)) return 'DONE';
-      if (isJob(service))
-        throw new Failure('INVALID_ARGUMENT', `any change would run the job ${service.name} again`);
       if (change.kind === 'REPLICA' && service.replicas !== change.replicas)
         throw new Failure('CHANGED_SINCE', `${service.name} was scaled meanwhile`, 'try again');
       if (isUpdateRunning(read)) return updateInProgress(read);

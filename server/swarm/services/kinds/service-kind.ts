@@ -1,8 +1,9 @@
 // Classifies a service by its spec and task history. docs/service-kinds.md lists the rules. All functions are pure.
 import type { Json } from '../../../../shared/json.ts';
 import { defaultRestartPolicy } from '../../../../shared/service-defaults.ts';
-import { getLifetimeMs, hasCompleted, type Task } from '../../nodes/tasks.ts';
+import { hasCompleted, type Task } from '../../nodes/tasks.ts';
 import { parseSettableFields, type SettableFields } from '../swarm-service.ts';
+import { type EndedRun, listEndedRuns } from './run-times.ts';
 
 export const kindLabel = 'skep.kind';
 const serviceKinds = ['server', 'periodic', 'once'] as const;
@@ -19,11 +20,13 @@ type KindFields = Pick<
 /** The label with which swarm-cronjob finds the services that it starts. */
 const schedulerLabel = 'swarm.cronjob.enable';
 /** Servers often have a shorter restart delay, as a backoff. */
-const minPeriodMs = 30_000;
+export const minPeriodMs = 30_000;
 /** A restart delay this long is hardly ever a backoff. */
 const longDelayMs = 300_000;
 /** A task that ran longer may be a server that exited with code 0 on SIGTERM. */
 const shortRunMs = 300_000;
+/** The same limit for a single replica, which is how long migrations and imports run. */
+const longRunMs = 3_600_000;
 /** A task that ran longer counts as a server, however it ended. */
 const maxRunMs = 6 * 3_600_000;
 /** A migration may share its health check with the application, and then ends about this soon. */
@@ -48,15 +51,14 @@ const readLabel = ({ labels }: KindFields, name: string): string | undefined =>
 const classifyRestarting = (service: KindFields, tasks: readonly Task[]): Classification => {
   const delayMs = getRestartDelayMs(service);
   if (delayMs < minPeriodMs) return certain('server', 'it is restarted whenever it ends');
-  // A task is created when its predecessor ends, so its lifetime includes the delay.
-  const getRunMs = (task: Task): number => getLifetimeMs(task) - delayMs;
-  const isShort = (task: Task): boolean => getRunMs(task) <= Math.max(delayMs, shortRunMs);
-  const runs = tasks.filter((task) => hasCompleted(task) && getRunMs(task) <= Math.max(delayMs, maxRunMs));
+  const ended = listEndedRuns(tasks, delayMs);
+  const isShort = ({ runMs }: EndedRun): boolean => runMs <= Math.max(delayMs, shortRunMs);
+  const runs = ended.filter(({ task, runMs }) => hasCompleted(task) && runMs <= Math.max(delayMs, maxRunMs));
   if (service.healthCheck && (delayMs < longDelayMs || runs.length === 0))
     return certain('server', 'it has a health check');
   if (runs.some(isShort) || runs.length > 2 * (service.replicas ?? 1))
     return certain('periodic', 'it exits with code 0 and runs again after its restart delay');
-  if (tasks.some((task) => task.state === 'SHUTDOWN' && !isShort(task)))
+  if (ended.some((run) => run.task.state === 'SHUTDOWN' && !isShort(run)))
     return certain('server', 'it ran until it was stopped');
   return likely(
     delayMs < longDelayMs ? 'server' : 'periodic',
@@ -64,23 +66,34 @@ const classifyRestarting = (service: KindFields, tasks: readonly Task[]): Classi
   );
 };
 
+/** Whether a task that exited with code 0 is more likely a server that was shut down than finished work. */
+const isServerExit = (service: KindFields, { task, runMs, isMeasured }: EndedRun): boolean => {
+  if (runMs <= shortRunMs) return false;
+  const restartsOnFailure = service.restartPolicy?.condition === 'on-failure';
+  if (restartsOnFailure && (service.replicas ?? 1) > 1) return true;
+  return isMeasured && (task.endedBeforeRestart || runMs > (restartsOnFailure ? longRunMs : maxRunMs));
+};
+
 const classifyNonRestarting = (service: KindFields, tasks: readonly Task[]): Classification => {
   const isNeverRestarted = service.restartPolicy?.condition === 'none';
-  const completed = tasks.filter(hasCompleted);
-  const stopped = tasks.filter(({ state }) => state === 'SHUTDOWN');
+  const ended = listEndedRuns(tasks);
+  const completed = ended.filter(({ task }) => hasCompleted(task));
+  const stopped = ended.filter(({ task }) => task.state === 'SHUTDOWN');
   const endsByItself = 'it exits with code 0 and is not restarted';
   if (service.healthCheck) {
     const endsEarly =
-      completed.length > stopped.length && completed.every((task) => getLifetimeMs(task) <= maxCheckedRunMs);
+      completed.length > stopped.length && completed.every(({ runMs }) => runMs <= maxCheckedRunMs);
     return endsEarly ? likely('once', endsByItself) : certain('server', 'it has a health check');
   }
-  const shortRuns = completed.filter((task) => getLifetimeMs(task) <= shortRunMs).length;
+  const finished = completed.filter((run) => !isServerExit(service, run));
   const serverRuns =
-    stopped.filter((task) => getLifetimeMs(task) > shortRunMs).length +
-    completed.filter((task) => getLifetimeMs(task) > maxRunMs).length;
-  if (shortRuns > serverRuns) return (serverRuns === 0 ? certain : likely)('once', endsByItself);
-  if (isNeverRestarted && (service.replicas ?? 1) <= 1 && completed.length > serverRuns)
-    return likely('once', endsByItself);
+    completed.length - finished.length + stopped.filter(({ runMs }) => runMs > shortRunMs).length;
+  if (finished.length > serverRuns)
+    return {
+      kind: 'once',
+      isCertain: serverRuns === 0 && finished.some(({ runMs }) => runMs <= shortRunMs),
+      reason: endsByItself,
+    };
   if (completed.length > 0) return likely('server', 'it ran for a long time before it ended');
   if (serverRuns > 0) return certain('server', 'it ran until it was stopped');
   return isNeverRestarted && service.replicas === 0
@@ -96,14 +109,7 @@ const inferKind = (service: KindFields, tasks: readonly Task[]): Classification 
   return restarts ? classifyRestarting(service, tasks) : classifyNonRestarting(service, tasks);
 };
 
-/** `tasks` is the service's whole history, including ended tasks and those of earlier specs. */
-export const getServiceKind = ({
-  service,
-  tasks,
-}: {
-  service: KindFields;
-  tasks: readonly Task[];
-}): Classification => {
+const classify = (service: KindFields, tasks: readonly Task[]): Classification => {
   if (service.mode.endsWith('_JOB')) return certain('once', 'it is a job');
   const label = readLabel(service, kindLabel);
   const declared = serviceKinds.find((kind) => kind === label);
@@ -115,6 +121,24 @@ export const getServiceKind = ({
         inferred.kind,
         `${inferred.reason}; its label ${kindLabel} is ignored, because it is not server, periodic or once`,
       );
+};
+
+/** Callers ask once for each task of a service. */
+const cache = new WeakMap<readonly Task[], { service: KindFields; result: Classification }>();
+
+/** `tasks` is the service's whole history, including ended tasks and those of earlier specs. */
+export const getServiceKind = ({
+  service,
+  tasks,
+}: {
+  service: KindFields;
+  tasks: readonly Task[];
+}): Classification => {
+  const cached = cache.get(tasks);
+  if (cached?.service === service) return cached.result;
+  const result = classify(service, tasks);
+  cache.set(tasks, { service, result });
+  return result;
 };
 
 /** Classifies a stored or planned ServiceSpec, with the tasks of the live service if there is one. */

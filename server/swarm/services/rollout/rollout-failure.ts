@@ -2,7 +2,7 @@
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
 import type { Task } from '../../nodes/tasks.ts';
 import type { ServiceRead } from '../read.ts';
-import { getRolloutStatus, getUpdateState, isComplete, isJob } from './rollout-status.ts';
+import { getRolloutStatus, getUpdateState, isFinishedRun, isJob } from './rollout-status.ts';
 import { type DescribeFullSubnet, findFailedTask, summarizeTaskErrors } from './task-errors.ts';
 
 /** `tasks` are those of `read` that are relevant to the change. */
@@ -45,7 +45,8 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
           ] as const)
         : (['UPDATE_PAUSED', `the rollback of ${name} is paused`, 'update it again'] as const);
   const isCausedByCompletion =
-    !findFailedTask(service, evidence.tasks) && evidence.tasks.some((task) => isComplete(service, task));
+    !findFailedTask(service, evidence.tasks) &&
+    evidence.tasks.some((task) => isFinishedRun(evidence.read, task));
   // Docker's message only names the id of the task, so it is left out if the tasks show the cause.
   const hasCause = summarizeTaskErrors(service, evidence.tasks, evidence.isOverdue).length > 0;
   return isCausedByCompletion

@@ -1,7 +1,8 @@
 // Pure functions that derive a service's rollout status and its obstacles from its tasks. For how the
 // orchestrator handles an ended task, see swarmkit's manager/orchestrator/restart/restart.go.
 import { isPullError } from '../../nodes/pull-error.ts';
-import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
+import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../nodes/tasks.ts';
+import { getServiceKind, restartsAfterSuccess } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import type { Service } from '../swarm-service.ts';
 
@@ -28,10 +29,9 @@ export const isJob = ({ mode }: Service): boolean => mode.endsWith('_JOB');
 /** A task that was stopped for its health check is COMPLETE if it exits with code 0, but has an error. */
 export const hasFailed = ({ state, error }: Task): boolean =>
   state === 'FAILED' || state === 'REJECTED' || (state === 'COMPLETE' && Boolean(error));
-const hasCompleted = (task: Task | undefined): boolean => task?.state === 'COMPLETE' && !task.error;
 
 /** A task is also rejected when its node no longer fits, which is no fault of the service. */
-const hasCrashed = (task: Task): boolean =>
+export const hasCrashed = (task: Task): boolean =>
   hasFailed(task) && !task.error?.endsWith('no longer meets constraints');
 
 /** Jobs have no updater, so the state that a rollback gives them never changes. */
@@ -39,7 +39,7 @@ export const getUpdateState = (service: Service): string | null =>
   isJob(service) ? null : (service.updateStatus?.state ?? null);
 
 /** During an update, the managers decide what happens to a failed task. */
-const isUpdating = (service: Service): boolean =>
+export const isUpdating = (service: Service): boolean =>
   ['updating', 'rollback_started'].includes(getUpdateState(service) ?? '');
 
 export const isPaused = (service: Service): boolean =>
@@ -61,15 +61,32 @@ export const groupTasksBySlot = (service: Service, tasks: readonly Task[]): Map<
   return slots;
 };
 
-/** Whether the task exited successfully and will not be restarted. */
-export const isComplete = ({ restartPolicy }: Service, task: Task | undefined): boolean =>
-  hasCompleted(task) && ['none', 'on-failure'].includes(restartPolicy?.condition ?? 'any');
+/** Whether the task exited with code 0 and gets no successor. */
+export const hasExitedForGood = (service: Service, task: Task): boolean =>
+  hasCompleted(task) && !restartsAfterSuccess(service);
+
+/** Whether the task exited with code 0 in a service that is meant to end. */
+export const isFinishedRun = (read: Omit<ServiceTasks, 'upToDate'>, task: Task | undefined): boolean =>
+  hasCompleted(task) && getServiceKind(read).kind !== 'server';
+
+/**
+ * Whether a slot's last run succeeded, and it now has no task or one that waits out its delay. A waiting task that
+ * was stopped with its node is skipped, but not one that an update replaced, because a run follows that at once.
+ */
+const isIdleAfterSuccess = (read: ServiceTasks, [newest, ...earlier]: readonly Task[]): boolean => {
+  if (!newest || !read.upToDate.has(newest.id)) return false;
+  if (!isDelayed(newest) || !restartsAfterSuccess(read.service)) return isFinishedRun(read, newest);
+  const lastRun = earlier.find(
+    (task) => hasCompleted(task) || hasCrashed(task) || !read.upToDate.has(task.id),
+  );
+  return !hasCrashed(newest) && isFinishedRun(read, lastRun);
+};
 
 /**
  * A restarted task gets a successor immediately. The successor waits out the restart delay with the desired
  * state READY, even if it was already rejected for a missing image.
  */
-const isUnderway = (task: Task): boolean => hasNotEnded(task) || task.desiredState === 'READY';
+const isUnderway = (task: Task): boolean => hasNotEnded(task) || isDelayed(task);
 
 /** Whether a slot's newest task still has an earlier spec. Tasks that were stopped on purpose do not count. */
 export const hasOutdatedTasks = ({ service, tasks, upToDate }: ServiceTasks): boolean =>
@@ -78,12 +95,12 @@ export const hasOutdatedTasks = ({ service, tasks, upToDate }: ServiceTasks): bo
       newest !== undefined &&
       !upToDate.has(newest.id) &&
       newest.desiredState !== 'REMOVE' &&
-      (['READY', 'RUNNING'].includes(newest.desiredState) || isComplete(service, newest)),
+      (['READY', 'RUNNING'].includes(newest.desiredState) || hasExitedForGood(service, newest)),
   );
 
 /**
- * Swarm also pauses an update when a new task exits with code 0. That is no failure if the task is not meant
- * to be restarted and the update has reached every slot.
+ * Swarm also pauses an update when a new task exits with code 0. That is no failure if the service is meant
+ * to end and the update has reached every slot.
  */
 export const isPausedByFailure = (read: ServiceTasks): boolean => {
   const { service, tasks, upToDate } = read;
@@ -92,8 +109,8 @@ export const isPausedByFailure = (read: ServiceTasks): boolean => {
   const slots = [...groupTasksBySlot(service, current).values()];
   return (
     hasOutdatedTasks(read) ||
-    !slots.some(([newest]) => isComplete(service, newest)) ||
-    slots.some((slotTasks) => !isComplete(service, slotTasks[0]) && slotTasks.some(hasFailed))
+    !current.some((task) => isFinishedRun(read, task)) ||
+    slots.some((slotTasks) => !isIdleAfterSuccess(read, slotTasks) && slotTasks.some(hasFailed))
   );
 };
 
@@ -133,20 +150,26 @@ export const getRolloutStatus = (read: ServiceTasks): RolloutStatus => {
   );
   // After a return to an earlier spec, the tasks that completed back then match the spec again.
   const complete = [...groupTasksBySlot(service, retained)]
-    .filter(([, [newest]]) => newest && upToDate.has(newest.id) && isComplete(service, newest))
+    .filter(([, slotTasks]) => isIdleAfterSuccess(read, slotTasks))
     .map(([key]) => key);
   const desiredRunning = tasks.filter(({ desiredState }) => desiredState === 'RUNNING');
   const running = desiredRunning.filter(({ state }) => state === 'RUNNING');
   const current = running.filter(({ id }) => upToDate.has(id));
   const done = new Set([...current.map(getSlotKey), ...complete]);
-  // A node whose task has crashed still needs one, although no task there has the desired state RUNNING.
-  const crashed = [...upToDateBySlot]
-    .filter(([, [newest]]) => newest && (newest.desiredState === 'READY' || hasCrashed(newest)))
+  // A node whose task has exited still needs one, although no task there has the desired state RUNNING.
+  const exited = [...upToDateBySlot]
+    .filter(
+      ([, [newest]]) =>
+        newest && (isDelayed(newest) || hasCrashed(newest) || hasExitedForGood(service, newest)),
+    )
     .map(([key]) => key);
   const desired = isGlobal(service)
-    ? new Set([...desiredRunning.map(getSlotKey), ...complete, ...crashed]).size
+    ? new Set([...desiredRunning.map(getSlotKey), ...complete, ...exited]).size
     : (service.replicas ?? 0);
-  const isDone = done.size === desired && running.length === current.length;
+  // Docker retains finished runs in the slots that a service lost when it was scaled down.
+  const isDone =
+    (done.size === desired || (done.size > desired && !retained.some(isUnderway))) &&
+    running.length === current.length;
   const abandonedSlots = [...upToDateBySlot].filter(
     ([key, slotTasks]) => !done.has(key) && !slotTasks.some(isUnderway),
   );

@@ -5,9 +5,9 @@ import {
   explainAllocationWait,
   wasRejectedForAddress,
 } from '../../nodes/task-cause.ts';
-import type { Task } from '../../nodes/tasks.ts';
+import { hasCompleted, type Task } from '../../nodes/tasks.ts';
 import type { Service } from '../swarm-service.ts';
-import { groupTasksBySlot, hasFailed, isComplete, isJob } from './rollout-status.ts';
+import { groupTasksBySlot, hasFailed, isFinishedRun } from './rollout-status.ts';
 
 const maxReportedErrors = 3;
 
@@ -16,7 +16,7 @@ export type DescribeFullSubnet = () => string | null;
 
 /** Whether the program exited with code 0 although it is meant to keep running. */
 const hasExitedEarly = (service: Service, task: Task): boolean =>
-  task.state === 'COMPLETE' && !task.error && !isJob(service) && !isComplete(service, task);
+  hasCompleted(task) && !isFinishedRun({ service, tasks: [task] }, task);
 
 /** Returns the engine's error for a failed task, with the cause where the engine's text hides it. */
 const describeTaskError = (

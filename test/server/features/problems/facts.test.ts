@@ -24,6 +24,7 @@ const service = (more: object = {}) =>
     name: 'web',
     mode: 'REPLICATED',
     replicas: 2,
+    labels: [],
     constraints: [],
     networks: [],
     ports: [],
@@ -162,10 +163,7 @@ it.each<[string, object, Task[], unknown[][]]>([
     'an update that waits for ever',
     { replicas: 1, updateStatus: updating },
     [task(1, 'PREPARING', 600)],
-    [
-      ['TASKS_MISSING', 'ERROR', 'web has 0 of 1 tasks'],
-      ['UPDATE_STUCK', 'WARNING', 'the update of web makes no progress'],
-    ],
+    [['TASKS_MISSING', 'ERROR', 'web has 0 of 1 tasks']],
   ],
 ])('services: %s', async (_, given, own, problems) => {
   expect(shown(await ofService(service(given), own))).toEqual(problems);

@@ -1,0 +1,30 @@
+// Explains a server that exited with code 0 and is not restarted, as after a reboot. All functions are pure.
+import { sh } from '../../../../shared/shell-quote.ts';
+import { type NextStep, nextStep } from '../../../operations/next-step.ts';
+import type { Cause } from '../../nodes/task-cause.ts';
+import type { Task } from '../../nodes/tasks.ts';
+import { hasExitedForGood } from '../rollout/rollout-status.ts';
+import type { Service } from '../swarm-service.ts';
+import { getServiceKind, kindLabel } from './service-kind.ts';
+
+export const suggestForcedUpdate = (text: string, cluster: string, service: string): NextStep =>
+  nextStep(text, sh`skep service update --force ${service}`, {
+    name: 'updateService',
+    input: { cluster, service, forceUpdate: true },
+  });
+
+/** Returns null unless `task` belongs to such a server. */
+export const explainExitedServer = (
+  clusterId: string,
+  read: { service: Service; tasks: readonly Task[] },
+  task: Task,
+): Cause | null => {
+  const { service } = read;
+  if (!hasExitedForGood(service, task) || getServiceKind(read).kind !== 'server') return null;
+  const summary = 'its program ended with exit code 0 and is not restarted';
+  return {
+    summary,
+    text: `${summary}, because its restart condition is ${service.restartPolicy?.condition}. Many servers end that way when their machine shuts down. If it is meant to end, add the service label ${kindLabel}=once`,
+    next: suggestForcedUpdate('Start it again', clusterId, service.name),
+  };
+};

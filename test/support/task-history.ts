@@ -1,0 +1,101 @@
+// Builds services and task histories as real engines report them, for tests that need no engine.
+import type { Clusters } from '../../server/swarm/clusters/registry.ts';
+import { engineTaskSchema, type Task } from '../../server/swarm/nodes/tasks.ts';
+import { createSwarmState } from '../../server/swarm/services/state.ts';
+import { engineServiceSchema, type Service } from '../../server/swarm/services/swarm-service.ts';
+import { createTaskExplainer } from '../../server/swarm/services/task-explainer.ts';
+import { createClock } from '../../shared/clock.ts';
+
+/** All times are seconds since this moment. */
+export const toDate = (seconds: number): Date => new Date(Date.UTC(2026, 0, 1) + seconds * 1_000);
+const toTimestamp = (seconds: number): string => toDate(seconds).toISOString();
+
+export type ServiceOptions = {
+  condition?: string;
+  delaySeconds?: number;
+  replicas?: number;
+  mode?: string;
+  labels?: Record<string, string>;
+  hasPort?: boolean;
+  container?: object;
+  update?: [state: string, startedAt: number];
+};
+
+export const buildService = (options: ServiceOptions): Service => {
+  const {
+    condition = 'any',
+    delaySeconds = 5,
+    replicas = 1,
+    mode,
+    labels,
+    hasPort,
+    container,
+    update,
+  } = options;
+  return engineServiceSchema.parse({
+    ID: 's',
+    Version: { Index: 1 },
+    CreatedAt: toTimestamp(0),
+    UpdatedAt: toTimestamp(0),
+    Spec: {
+      Name: 'app',
+      Labels: labels,
+      Mode: mode ? { [mode]: {} } : { Replicated: { Replicas: replicas } },
+      TaskTemplate: {
+        ContainerSpec: { Image: 'app:1', ...container },
+        RestartPolicy: { Condition: condition, Delay: delaySeconds * 1e9 },
+      },
+      EndpointSpec: { Ports: hasPort ? [{ TargetPort: 80, PublishedPort: 80 }] : [] },
+    },
+    UpdateStatus: update && { State: update[0], StartedAt: toTimestamp(update[1]) },
+  });
+};
+
+const desiredStates: Record<string, string> = {
+  complete: 'shutdown',
+  failed: 'shutdown',
+  shutdown: 'shutdown',
+  ready: 'ready',
+};
+
+/**
+ * Parses `ready 4 5, complete 0 4 | running 0 2`: slots are separated by `|`, and a task has its state, the time
+ * of its creation, that of its state, and optionally a desired state.
+ */
+export const parseHistory = (history: string): Task[] =>
+  history
+    .split(' | ')
+    .filter(Boolean)
+    .flatMap((slot, index) =>
+      slot.split(', ').map((task) => {
+        const [State = '', createdAt, stateAt, desiredState] = task.split(' ');
+        const Timestamp = toTimestamp(Number(stateAt));
+        return engineTaskSchema.parse({
+          ID: `${index}-${createdAt}`,
+          Version: { Index: 1 },
+          ServiceID: 's',
+          NodeID: `n${index}`,
+          Slot: index + 1,
+          DesiredState: desiredState ?? desiredStates[State] ?? 'running',
+          CreatedAt: toTimestamp(Number(createdAt)),
+          UpdatedAt: Timestamp,
+          Status: { State, Timestamp, Err: State === 'failed' ? 'task: non-zero exit (1)' : null },
+        });
+      }),
+    );
+
+/** Passes successive reads of a service's tasks, separated by ` > `, through the server's state. */
+export const observeService = (options: ServiceOptions, reads: string) => {
+  const [service, state, at] = [buildService(options), createSwarmState(), toDate(0)];
+  state.keepServices('c', { found: [service], gone: [], at, isWhole: true });
+  for (const found of reads.split(' > ').map(parseHistory))
+    state.keepTasks('c', { found, of: new Map([['s', found.map(({ id }) => id)]]), at });
+  const clusters = { find: () => null, onForgotten: () => undefined } as unknown as Clusters;
+  const explainTask = createTaskExplainer({
+    clusters,
+    state,
+    clock: createClock(),
+    findLabelLoss: async () => null,
+  });
+  return { service, tasks: state.tasks('c', 's'), explainTask };
+};
