@@ -36,7 +36,7 @@ export type Operations = ReturnType<typeof createOperations>;
  * targets are resolved.
  * @throws Failure if the request exceeds the limits.
  */
-export type CheckLimits = (action: string, input: unknown, operation: Operation | null) => Promise<void>;
+export type CheckLimits = (action: AnyAction, input: unknown, operation: Operation | null) => Promise<void>;
 
 /** The failure is the same for objects that do not exist and objects that the requester may not see. */
 const notFoundOrHidden = (): Failure =>
@@ -180,14 +180,14 @@ export const createOperations = ({
   ): Promise<boolean> => {
     const checkLimits = getLimits(requester);
     try {
-      await checkLimits?.(action.name, actionInput, null);
+      await checkLimits?.(action, actionInput, null);
       const resolved = await action.resolve(actionInput, requester);
       if (!authorize(requester.actor, action.permission, resolved.clusterId)) throw notFoundOrHidden();
       operation.clusterId = resolved.clusterId;
       operation.plan = resolved.plan;
       operation.locks = [...(resolved.locks ?? [])];
       operation.targets = resolved.targets.map((target) => ({ ...target, state: 'PENDING', failure: null }));
-      await checkLimits?.(action.name, actionInput, operation);
+      await checkLimits?.(action, actionInput, operation);
       return true;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;

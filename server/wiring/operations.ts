@@ -55,6 +55,8 @@ export const wireOperations = ({
   const getOperations = (): Operations => operations;
   const getLimits = createStackLimits({
     principals,
+    scopeOf: access.scopeOf,
+    versions: swarm.versions,
     services,
     clusters,
     managers,

@@ -26,7 +26,7 @@ export const createVolumeCheck = (
   const otherPrefixes = [...new Set(otherServices.flatMap((service) => getStackName(service) ?? []))].map(
     (name) => `${name}_`,
   );
-  const hasForeignPrefix = createForeignPrefixTest(stackScope, allServices);
+  const hasForeignPrefix = createForeignPrefixTest(stackScope, allServices.map(getStackName));
 
   const isForeign = (source: string, serviceName: string): boolean => {
     if (hasArbitraryTemplate(source)) return true;

@@ -1,20 +1,37 @@
-// Enforces what a key that is limited to stacks may change: the services, secrets, configs and networks of
-// those stacks, and its own operations.
-import { isObject } from '../../../shared/json.ts';
+// Enforces what a key that is limited to stacks may change. Every object that the input names is authorized before
+// the action reads it, and every target afterwards. Unknown actions and kinds of objects are refused.
 import type { Principals } from '../../access/principals.ts';
 import type { Requester } from '../../audit/actor.ts';
+import type { GetClusterScope } from '../../hosts/actions.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { CheckLimits, Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
-import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
-import { readNetworks } from '../../swarm/networks/network.ts';
-import { readSecretsOrConfigs } from '../../swarm/secrets/secret-or-config.ts';
-import type { ReadServices } from '../../swarm/services/read.ts';
-import { getStackLabel } from './stack-state.ts';
+import { findWritableCluster } from '../../swarm/clusters/find.ts';
+import { toServiceSubject } from '../../swarm/versions/service-state.ts';
+import type { VersionStore } from '../../swarm/versions/store.ts';
+import { findUnsafeField } from './safe-update-fields.ts';
+import { createStackObjectReader, type StackObjectDeps, type StackObjectReader } from './stack-objects.ts';
+import { createForeignPrefixTest } from './stack-scope.ts';
 
-const stackActions: ReadonlySet<string> = new Set(['deployStack', 'removeStack', 'rollbackStack']);
-const operationActions: ReadonlySet<string> = new Set(['cancelOperation', 'undoOperation']);
+type Deps = StackObjectDeps & {
+  principals: Pick<Principals, 'getStackScope'>;
+  scopeOf: GetClusterScope;
+  versions: Pick<VersionStore, 'list'>;
+  /** A getter, because the operations are created with these limits. */
+  operations: () => Pick<Operations, 'find'>;
+};
+
+/**
+ * These act on a whole stack or operation. The planner checks the objects of a stack (stack-scope.ts), and each step
+ * of an undo is an operation with its own checks.
+ */
+const compositeActions: ReadonlySet<string> = new Set([
+  'deployStack',
+  'removeStack',
+  'rollbackStack',
+  'cancelOperation',
+  'undoOperation',
+]);
 const objectActions: ReadonlySet<string> = new Set([
   'updateService',
   'scaleService',
@@ -27,112 +44,82 @@ const objectActions: ReadonlySet<string> = new Set([
   'removeNetwork',
 ]);
 
-/**
- * The update fields that cannot reach outside the stack. Labels could move a service to another stack, and
- * networks, secrets, configs and mounts could belong to one.
- */
-const safeUpdateFields: ReadonlySet<string> = new Set([
-  'cluster',
-  'service',
-  'deadlineSeconds',
-  'detach',
-  'image',
-  'credentials',
-  'resolveImage',
-  'command',
-  'args',
-  'env',
-  'setEnv',
-  'removeEnv',
-  'hostname',
-  'user',
-  'workingDirectory',
-  'stopGraceSeconds',
-  'replicas',
-  'resources',
-  'restartPolicy',
-  'updateConfig',
-  'rollbackConfig',
-  'constraints',
-  'preferences',
-  'maxReplicasPerNode',
-  'forceUpdate',
-]);
-
-const isSet = (value: unknown): boolean => value != null && value !== false;
-
-/** The same fields as paths in Docker's spec, for `spec` and `from`. */
-const safeSpecPath =
-  /^(?:Mode|UpdateConfig|RollbackConfig|TaskTemplate\.(?:Resources|RestartPolicy|Placement|ForceUpdate)|TaskTemplate\.ContainerSpec\.(?:Image|Command|Args|Env|Hostname|User|Dir|StopGracePeriod|StopSignal|TTY|OpenStdin|ReadOnly|Init|Healthcheck))(?:\.|$)/;
-/** These only hold other fields. Any other empty object is a change: `Labels: {}` removes all labels. */
-const containerPaths: ReadonlySet<string> = new Set(['', 'TaskTemplate', 'TaskTemplate.ContainerSpec']);
-const listPaths = (value: unknown, path: string): string[] =>
-  isObject(value) && containerPaths.has(path)
-    ? Object.entries(value).flatMap(([key, inner]) => listPaths(inner, path === '' ? key : `${path}.${key}`))
-    : [path];
-
-/** Returns the first field of an update that could reach outside the stack, if any. */
-const findUnsafeField = (fields: Record<string, unknown>): string | undefined => {
-  const setFields = Object.keys(fields).filter((key) => isSet(fields[key]));
-  const unsafeField = setFields.find((key) => !safeUpdateFields.has(key) && key !== 'spec' && key !== 'from');
-  const paths = [fields.spec, fields.from].filter(isSet).flatMap((spec) => listPaths(spec, ''));
-  return unsafeField ?? paths.find((path) => !safeSpecPath.test(path));
-};
-
-const forbiddenForStackKey = (action: string): Failure =>
-  new Failure('FORBIDDEN', `a key for stacks cannot ${action}`, 'change the stack file and deploy it');
+const forbiddenForStackKey = (
+  action: string,
+  hint: string = 'change the stack file and deploy it',
+): Failure => new Failure('FORBIDDEN', `a key for stacks cannot ${action}`, hint);
 const notInStacks = (): Failure => new Failure('NOT_FOUND', 'it is not of these stacks');
 
-export const createStackLimits = ({
-  principals,
-  services,
-  operations,
-  ...managerDeps
-}: ManagerDeps & {
-  principals: Pick<Principals, 'getStackScope'>;
-  services: Pick<ReadServices, 'all'>;
-  /** A getter, because the operations are created with these limits. */
-  operations: () => Pick<Operations, 'find'>;
-}): ((requester: Requester) => CheckLimits | null) => {
-  /** Returns the stack of each object of a kind, by id. */
-  const readStackNames = async (clusterId: string, kind: string): Promise<Map<string, string | null>> => {
-    if (kind === 'SERVICE')
-      return new Map((await services.all(clusterId)).map((service) => [service.id, getStackName(service)]));
-    const found =
-      kind === 'NETWORK'
-        ? (await readNetworks(managerDeps, clusterId, true)).networks
-        : (await readSecretsOrConfigs(managerDeps, kind === 'SECRET' ? 'SECRET' : 'CONFIG', clusterId, true))
-            .kept;
-    return new Map(found.map((object) => [object.id, getStackLabel(object)]));
-  };
+/** A name with another stack's prefix could block its deployment, and the engine would confuse a name with an id. */
+const checkNewName = async (
+  objects: StackObjectReader,
+  stacks: readonly string[],
+  { kind, name }: Target,
+): Promise<void> => {
+  const all = await objects.listAll();
+  const hasForeignPrefix = createForeignPrefixTest(
+    stacks,
+    all.map(({ stack }) => stack),
+  );
+  if (hasForeignPrefix(name) || all.some(({ id }) => id === name.toLowerCase()))
+    throw forbiddenForStackKey(
+      `use the ${kind.toLowerCase()} name ${name}`,
+      'choose a name with the prefix of your stack',
+    );
+};
 
-  return ({ actor }) => {
-    const stacks = principals.getStackScope(actor);
-    if (stacks === null) return null;
-    const isInScope = (name: string | null | undefined): boolean => name != null && stacks.includes(name);
-    const checkInput = async (action: string, fields: Record<string, unknown>): Promise<void> => {
-      if (stackActions.has(action)) {
-        if (!isInScope(String(fields.stack))) throw notInStacks();
-      } else if (operationActions.has(action)) {
-        if ((await operations().find(String(fields.id)))?.actor.id !== actor.id) throw notInStacks();
-      } else if (!objectActions.has(action)) throw forbiddenForStackKey(`run ${action}`);
-    };
-    const checkTargets = async (clusterId: string, targets: readonly Target[]): Promise<void> => {
-      const kinds = [...new Set(targets.map(({ kind }) => kind))];
-      const stackNamesByKind = new Map(
-        await Promise.all(kinds.map(async (kind) => [kind, await readStackNames(clusterId, kind)] as const)),
-      );
-      // A target without an id is created by the action, as a new version of another target.
-      if (targets.some(({ kind, id }) => id !== null && !isInScope(stackNamesByKind.get(kind)?.get(id))))
-        throw notInStacks();
-    };
-    return async (action, input, operation) => {
-      const fields = input as Record<string, unknown>;
-      if (operation === null) return checkInput(action, fields);
-      if (!objectActions.has(action) || operation.clusterId === null) return;
-      await checkTargets(operation.clusterId, operation.targets);
-      const unsafeField = action === 'updateService' ? findUnsafeField(fields) : undefined;
-      if (unsafeField) throw forbiddenForStackKey(`change ${unsafeField} of a service`);
-    };
+/** Returns the check for one request. */
+const createCheck = (deps: Deps, requester: Requester, stacks: readonly string[]): CheckLimits => {
+  const isInScope = (stack: string | null | undefined): boolean => stack != null && stacks.includes(stack);
+  const ownsStackOrOperation = async (kind: string, name: string): Promise<boolean> =>
+    kind === 'OPERATION'
+      ? (await deps.operations().find(name))?.actor.id === requester.actor.id
+      : kind === 'STACK' && isInScope(name);
+  let objects: StackObjectReader | undefined;
+
+  return async (action, input, operation) => {
+    const named = action.namedTargets?.(input) ?? [];
+    const isComposite = compositeActions.has(action.name);
+    if (named.length === 0 || !(isComposite || objectActions.has(action.name)))
+      throw forbiddenForStackKey(`run ${action.name}`);
+    if (isComposite) {
+      for (const { kind, name } of named) if (!(await ownsStackOrOperation(kind, name))) throw notInStacks();
+      return;
+    }
+
+    const fields = input as Record<string, unknown>;
+    const { id: clusterId } = findWritableCluster(deps, String(fields.cluster), requester);
+    objects ??= createStackObjectReader(deps, clusterId);
+    if (operation !== null) {
+      for (const target of operation.targets)
+        if (target.id === null) await checkNewName(objects, stacks, target);
+        else if (!isInScope((await objects.find(target.kind, target.id))?.stack)) throw notInStacks();
+      return;
+    }
+
+    const isRollback = action.name === 'rollbackService';
+    for (const { kind, name } of named) {
+      const found = await objects.find(kind, name);
+      // A rollback can restore a removed service, which belongs to the stack of its last version.
+      const [removed] =
+        !found && isRollback ? await deps.versions.list(toServiceSubject(clusterId, name)) : [];
+      if (!isInScope((found ?? removed)?.stack)) throw notInStacks();
+      if (
+        isRollback &&
+        fields.to === null &&
+        found?.previousStack !== undefined &&
+        !isInScope(found.previousStack)
+      )
+        throw forbiddenForStackKey(`roll ${found.name} back to before it was in its stack`);
+    }
+    const unsafeField = action.name === 'updateService' ? findUnsafeField(fields) : undefined;
+    if (unsafeField) throw forbiddenForStackKey(`change ${unsafeField} of a service`);
   };
 };
+
+export const createStackLimits =
+  (deps: Deps) =>
+  (requester: Requester): CheckLimits | null => {
+    const stacks = deps.principals.getStackScope(requester.actor);
+    return stacks && createCheck(deps, requester, stacks);
+  };

@@ -46,14 +46,15 @@ export const filterUsableObjects = (
 /**
  * Returns a test for names that belong to another existing stack by their prefix. The longest prefix decides:
  * `shop_eu_data` belongs to the stack `shop_eu`, not to `shop`.
+ * @param existing the stack of each object in the cluster.
  */
 export const createForeignPrefixTest = (
   stacks: readonly string[],
-  services: readonly Service[],
+  existing: readonly (string | null)[],
 ): ((name: string) => boolean) => {
-  const longestFirst = [
-    ...new Set([...stacks, ...services.flatMap((service) => getStackName(service) ?? [])]),
-  ].sort((a, b) => b.length - a.length);
+  const longestFirst = [...new Set([...stacks, ...existing.filter((stack) => stack !== null)])].sort(
+    (a, b) => b.length - a.length,
+  );
   return (name) => {
     const owner = longestFirst.find((stack) => name.toLowerCase().startsWith(`${stack.toLowerCase()}_`));
     return owner !== undefined && !stacks.includes(owner);
@@ -70,8 +71,12 @@ export const refuseForeignNames = (
   steps: readonly StackStep[],
   state: StackState,
   stacks: readonly string[],
-  hasForeignPrefix: (name: string) => boolean,
+  services: readonly Service[],
 ): void => {
+  const hasForeignPrefix = createForeignPrefixTest(stacks, [
+    ...services.map(getStackName),
+    ...[...state.networks, ...state.secrets, ...state.configs].map(getStackLabel),
+  ]);
   // SwarmKit compares names in lower case.
   const getReservedNames = (objects: readonly SwarmObject[]): Set<string> =>
     new Set(

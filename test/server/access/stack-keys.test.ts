@@ -99,6 +99,10 @@ describe('a key for one stack', () => {
     ['removeService', (of) => ({ service: `${of}_web` })],
     ['removeSecret', (of) => ({ secret: `${of}_key` })],
     ['rotateSecret', (of) => ({ secret: `${of}_key`, value: 'x' })],
+    ['rotateSecret', (of) => ({ secret: `${of}_key`, value: 'x', services: [] })],
+    ['rotateSecret', (of) => ({ secret: `${of}_key`, value: 'x', services: ['shop_web'] })],
+    ['rollbackService', (of) => ({ service: `${of}_web`, to: 1 })],
+    ['scaleService', (of) => ({ services: [0, 1].map((replicas) => ({ service: `${of}_web`, replicas })) })],
     ['removeNetwork', (of) => ({ network: `${of}_default` })],
     ['removeStack', (of) => ({ stack: of })],
     ['rollbackStack', (of) => ({ stack: of })],
@@ -111,6 +115,74 @@ describe('a key for one stack', () => {
     expect(there).toMatchObject({ state: 'REFUSED', failure: { code: 'NOT_FOUND' }, steps: [] });
     expect(there.failure).toEqual(nowhere.failure);
     expect(JSON.stringify(there.targets)).not.toContain(theirService);
+  });
+
+  describe.each([
+    ['Secret', 'secret'],
+    ['Config', 'config'],
+  ])('rotate%s', (type, kind) => {
+    const create = async (name: string, stack: string | null): Promise<void> => {
+      const labels = stack === null ? [] : [{ key: 'com.docker.stack.namespace', value: stack }];
+      expect(await admin(`create${type}`, { cluster, name, labels, value: 'old' })).toMatchObject({
+        state: 'SUCCEEDED',
+      });
+    };
+    const rotate = (old: string, name: string) =>
+      pipeline(`rotate${type}`, { cluster, [kind]: old, name, value: 'new' });
+    const listNames = async (): Promise<string[]> =>
+      (await engine.get(`/${kind}s`)).map(({ Spec }: any) => Spec.Name).sort();
+    beforeAll(async () => {
+      await create('shop_unused', 'shop');
+      await create('bank_unused', 'bank');
+      await create('idle_unused', 'idle');
+      await create('standalone', null);
+    });
+
+    it.each(['bank_unused', 'standalone'])('creates no version of %s', async (old) => {
+      const before = await listNames();
+      expect(await rotate(old, `shop_${old}`)).toMatchObject({
+        state: 'REFUSED',
+        failure: { code: 'NOT_FOUND' },
+      });
+      expect(await listNames()).toEqual(before);
+    });
+
+    it('takes no name or id of another stack, even of one without services', async () => {
+      const before = await listNames();
+      const { ID } = await engine.get(`/${kind}s/bank_unused`);
+      for (const name of ['bank_extra', 'BANK_extra', 'idle_extra', ID])
+        expect(await rotate('shop_unused', name), name).toMatchObject({
+          state: 'REFUSED',
+          failure: { code: 'FORBIDDEN' },
+        });
+      expect(await listNames()).toEqual(before);
+    });
+
+    it.each(['shop_next', 'unprefixed'])('creates %s in its own stack', async (name) => {
+      expect(await rotate('shop_unused', name)).toMatchObject({ state: 'SUCCEEDED' });
+      expect((await engine.get(`/${kind}s/${name}`)).Spec.Labels).toMatchObject({
+        'com.docker.stack.namespace': 'shop',
+      });
+    });
+  });
+
+  it('deploys nothing with the prefix of a stack without services', async () => {
+    const input = { ...deploying('shop', declare('secrets', 'idle_later')), dryRun: true };
+    expect(await pipeline('deployStack', input)).toMatchObject({ state: 'REFUSED' });
+  });
+
+  it('restores a service that it removed, but rolls none back into another stack', async () => {
+    const inStack = (value: string) => ({ cluster, labels: [{ key: 'com.docker.stack.namespace', value }] });
+    await admin('createService', { ...inStack('bank'), name: 'moved', image: 'bb:1', replicas: 0 });
+    await admin('updateService', { ...inStack('shop'), service: 'moved' });
+    const moved = { cluster, service: 'moved' };
+    expect(await pipeline('rollbackService', moved)).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'FORBIDDEN' },
+    });
+    const { id } = await pipeline('removeService', moved);
+    expect(await pipeline('undoOperation', { id })).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    expect(await pipeline('removeService', moved)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('undoes and cancels no operation of others', async () => {

@@ -9,12 +9,7 @@ import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import { createVolumeCheck } from '../foreign-volume.ts';
-import {
-  createForeignPrefixTest,
-  filterOwnedObjects,
-  filterUsableObjects,
-  refuseForeignNames,
-} from '../stack-scope.ts';
+import { filterOwnedObjects, filterUsableObjects, refuseForeignNames } from '../stack-scope.ts';
 import { readStackState, type StackState } from '../stack-state.ts';
 import {
   checkServiceAcceptable,
@@ -98,13 +93,7 @@ export const planStack = async (
     ...planObjects(stack, current),
     ...(await planServices(deps, clusterId, stack, current, options)),
   ];
-  if (options.stackScope)
-    refuseForeignNames(
-      steps,
-      clusterObjects,
-      options.stackScope,
-      createForeignPrefixTest(options.stackScope, allServices),
-    );
+  if (options.stackScope) refuseForeignNames(steps, clusterObjects, options.stackScope, allServices);
   const findForeignVolume =
     options.stackScope && !options.restoredContent
       ? createVolumeCheck(parsedStack.name, options.stackScope, allServices)
