@@ -120,6 +120,7 @@ export const createApp = async ({
     identity,
     rejectedAgents,
     dataPathFaults,
+    serverVersion: version,
     getServerCertificate: () => {
       const certificate = tls.certificate();
       return certificate && { cert: certificate.cert, isSelfSigned: config.tls?.kind === 'self-signed' };

@@ -47,6 +47,7 @@ export const openFeatures = async ({
   dataPathFaults,
   consoleUrl,
   getServerCertificate,
+  serverVersion,
   db,
   events,
   audit,
@@ -66,6 +67,7 @@ export const openFeatures = async ({
     authorize: Authorize;
     principals: Pick<Principals, 'getStackScope' | 'getPermissionHint'>;
     identity: ServerIdentity;
+    serverVersion: string;
     rejectedAgents: RejectedAgents;
     dataPathFaults: DataPathFaults;
     /** Without a trailing slash. */
@@ -118,6 +120,7 @@ export const openFeatures = async ({
     silences,
     diagnoseDisk: (host, space) => diagnoseDisk({ ...swarm, hosts, agentConnections, commands }, host, space),
     getServerCertificate,
+    serverVersion,
     clock,
     log,
     connectionGraceMs: config.webhookGraceSeconds * 1_000,

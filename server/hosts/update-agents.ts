@@ -18,7 +18,7 @@ export type UpdateAgentsDeps = Pick<HostDeps, 'hosts' | 'agentConnections' | 'co
 const restartTimeoutMs = 120_000;
 const commandTimeoutMs = 90_000;
 
-const allowsUpdate = ({ report }: Host): boolean => report?.allow.includes('UpdateAgent') ?? false;
+export const allowsUpdate = ({ report }: Host): boolean => report?.allow.includes('UpdateAgent') ?? false;
 
 const notAllowed = (subject: string): Failure =>
   new Failure(

@@ -24,6 +24,7 @@ import { detectFailoverProblems } from './detect-failover.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
 import { createNetworkDetector } from './detect-network.ts';
+import { detectOutdatedAgents } from './detect-outdated-agents.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
@@ -43,6 +44,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   /** How long a lost connection is tolerated. */
   connectionGraceMs: number;
   agentUrls: readonly string[];
+  serverVersion: string;
 };
 
 /** Agents need this long to reconnect after a start. Until then, earlier problems are assumed to persist. */
@@ -79,6 +81,7 @@ export const createFindingCollector = (
   const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
     const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
     findings.push(...detectServerCertificate(now));
+    findings.push(...detectOutdatedAgents(hosts.list(), clusters, sources.serverVersion));
     for (const cluster of clusters.list()) {
       if (cluster.dissolvedAt) continue;
       findings.push(
@@ -135,8 +138,8 @@ export const createFindingCollector = (
   const isUnknown = ({ kind, clusterId, subject }: Problem, now: Date, startedAt: Date): boolean => {
     const isSettling = now.getTime() - startedAt.getTime() < settleMs;
     if (network.isUnknown({ kind, clusterId }, isSettling)) return true;
-    // This kind is derived from the stored report.
-    if (kind === 'NO_FAILOVER') return false;
+    // These kinds are derived from the stored reports.
+    if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED') return false;
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
     if (subject.kind === 'HOST') return kind !== 'AGENT_SILENT' && isSettling;

@@ -46,6 +46,7 @@ export const problemKinds = {
   SWARM_ERROR: 'The engine of a host reports an error of its swarm, such as an expired certificate.',
   AGENT_SILENT: 'The agent of a host is not connected.',
   NO_FAILOVER: 'The agent of a host lacks the address of a server that can take over.',
+  AGENT_OUTDATED: 'Agents are older than the server.',
   HOST_QUARANTINED: 'Another machine may have the key of a host’s agent.',
   HOST_REJECTED: 'The server turned an agent away.',
   DISK_FULL: 'The disk with Docker’s data is nearly full.',
