@@ -86,8 +86,9 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
         );
       if (requested === undefined && from === undefined) {
         printList(session, versions, columns);
-        if (newest.differingServices?.length && !session.quiet)
-          session.err(formatDriftWarning(name, newest, newest.differingServices));
+        const drifted = versions.findLast(({ differingServices }) => differingServices?.length);
+        if (drifted?.differingServices && !session.quiet)
+          session.err(formatDriftWarning(name, drifted, drifted.differingServices));
         return 'succeeded';
       }
       const number = requested ?? newest.number;

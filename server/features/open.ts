@@ -25,6 +25,7 @@ import { createParsers } from './parsers.ts';
 import type { GetServerCertificate } from './problems/detect-certificates.ts';
 import { createSilences } from './problems/silences.ts';
 import { createProblems } from './problems/watch.ts';
+import { watchReleases } from './stacks/releases/watch-releases.ts';
 import { diagnoseDisk } from './usage/diagnose-disk.ts';
 import { createUsage } from './usage/usage.ts';
 import { openWebhooks, type WebhookSettings } from './webhooks/open.ts';
@@ -180,6 +181,7 @@ export const openFeatures = async ({
         clock,
         log,
       });
+      const stopReleases = watchReleases({ ...swarm, commands, clock, log }, operations.listOpen);
       swarm.dataTracker.start();
       problems.start(operations.listOpen);
       await watchAlarms({ hosts, clusters, declarations, problems });
@@ -201,6 +203,7 @@ export const openFeatures = async ({
           usage.stop(),
           drift.stop(),
           stopCleanUp(),
+          stopReleases(),
           swarm.dataTracker.stop(),
           notifier.stop(),
           stopAlarms(),

@@ -8,7 +8,9 @@ const maxOpenCommands = 64;
 /** Each read is a connection to the engine, whose socket refuses thousands at once. */
 const maxOpenReads = 64;
 
-export const withConcurrencyLimits = <Deps extends StacksDeps>(deps: Deps): Deps & LimitedChanges => {
+export const withConcurrencyLimits = <Deps extends Pick<StacksDeps, 'services'>>(
+  deps: Deps,
+): Deps & LimitedChanges => {
   const limitReads = createConcurrencyLimit(maxOpenReads);
   const { services } = deps;
   return {

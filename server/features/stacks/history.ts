@@ -1,4 +1,5 @@
 // Reads the stored versions of a stack, and compares them with each other and with the running services.
+
 import type { Json } from '../../../shared/json.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -12,6 +13,7 @@ import {
 } from '../../swarm/versions/version.ts';
 import { indexByName } from './by-name.ts';
 import { isSameServiceSpec } from './plan/compare.ts';
+import { isSameRelease, isScheduledSpec } from './releases/release.ts';
 import { createNetworkNameResolver, type StackState } from './stack-state.ts';
 
 export type StackHistory = {
@@ -40,6 +42,19 @@ export const readStackHistory = async (
     },
   };
 };
+
+/** Returns the history as it was when `newest` was its newest version. */
+export const truncateHistory = (
+  history: StackHistory,
+  newest: Pick<Version, 'number'> | null,
+): StackHistory => ({
+  ...history,
+  versions: history.versions.filter(({ number }) => number <= (newest?.number ?? 0)),
+});
+
+/** Returns the newest deployment, rollback or removal. */
+export const findLastWritten = ({ versions }: Pick<StackHistory, 'versions'>): Version | null =>
+  versions.find(({ cause }) => cause !== 'OBSERVED') ?? null;
 
 /** A stack that was removed and deployed again starts anew, so the search ends at a removal. */
 export const findLastGood = ({ versions }: StackHistory, before = Infinity): Version | null => {
@@ -72,7 +87,7 @@ export const findLatestChange = async ({ versions, read }: StackHistory): Promis
 export type Drift = {
   /** The services that others changed, added or removed, with their spec in the newest version, if any. */
   services: ReadonlyMap<string, Json | undefined>;
-  /** The names of all services that differ from the newest version, whatever the cause. */
+  /** The names of all services that differ from the newest version, unless a scheduler only started them. */
   differing: readonly string[];
   /** The running services are exactly those of the newest version. */
   isNewest: boolean;
@@ -112,10 +127,26 @@ export const findDrift = async (history: StackHistory, current: StackState): Pro
   const drifted = differing.filter(
     (name) => !mayBeEarlier(name) || !earlier.some((services) => matches(name, services.get(name)?.spec)),
   );
+  const isTick = (name: string): boolean =>
+    isScheduledSpec(stored.get(name)?.spec) &&
+    isSameRelease(live.get(name)?.spec, stored.get(name)?.spec, networkName);
   return {
     services: new Map(drifted.map((name) => [name, stored.get(name)?.spec])),
-    differing,
+    differing: differing.filter((name) => !isTick(name)),
     isNewest: newest !== null && differing.length === 0,
     newest,
   };
 };
+
+/**
+ * Finds the drift from the last deployment or rollback. An outside release stays drift when Skep has saved it.
+ * @param drift the result of `findDrift`.
+ */
+export const findDriftFromFile = async (
+  history: StackHistory,
+  current: StackState,
+  drift: Drift,
+): Promise<Drift> =>
+  history.versions[0]?.cause === 'OBSERVED'
+    ? findDrift(truncateHistory(history, findLastWritten(history)), current)
+    : drift;

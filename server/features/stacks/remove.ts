@@ -93,7 +93,10 @@ const beginRemoval = async (deps: StacksDeps, run: Run, plan: Plan): Promise<Ver
     observed.content = await withNetworkSpecs(deps, history.subject, current, observed.content);
   await saveBaseline(deps, run, history, baseline);
   plan.fromVersion = baseline.restore.number;
-  return deps.versions.begin(history.subject, run.operation, { cause: 'REMOVE', content: emptyContent });
+  return deps.versions.begin(history.subject, run.operation, {
+    cause: 'REMOVE',
+    content: { ...emptyContent, kinds: baseline.kinds },
+  });
 };
 
 /** @throws Failure NOT_FOUND, FORBIDDEN */

@@ -135,6 +135,7 @@ export const toResolvedContent = (
   const withIds = <Item extends { name: string; id: string | null }>(kind: string, items: readonly Item[]) =>
     items.map((item) => ({ ...item, id: ids.get(`${kind} ${item.name}`) ?? item.id }));
   return {
+    ...content,
     services: withIds('SERVICE', content.services).map((service) => ({
       ...service,
       spec: engineSpecs.get(service.name) ?? service.spec,
@@ -142,6 +143,5 @@ export const toResolvedContent = (
     networks: withIds('NETWORK', content.networks),
     configs: withIds('CONFIG', content.configs),
     secrets: withIds('SECRET', content.secrets),
-    source: content.source,
   };
 };

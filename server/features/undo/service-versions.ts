@@ -1,8 +1,10 @@
 // Plans the undo of a service change from the stored versions before and after it.
+import { getSpecKind, type ServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { isSameUserSpec, toServiceSubject } from '../../swarm/versions/service-state.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { Version } from '../../swarm/versions/version.ts';
+import { hasNoReplicas } from '../stacks/releases/release.ts';
 import type { ChangedObject } from './changed-objects.ts';
 
 export type ServiceUndoDeps = {
@@ -13,11 +15,17 @@ export type ServiceUndoDeps = {
 /**
  * How the service compares with the operation's versions. `before` is the number of the version before them.
  * NO_CHANGE: the operation changed nothing. CREATED: there was no service before. BACK: it is as before.
- * AS_MADE: it is as the operation left it. OTHER: it was changed since.
+ * AS_MADE: it is as the operation left it. OTHER: it was changed since. `kind` is the one it had before.
  */
 export type VersionComparison =
   | { status: 'NOT_STORED' | 'NO_CHANGE' | 'CREATED' }
-  | { status: 'BACK' | 'AS_MADE' | 'OTHER'; before: number; wasRemoved: boolean; isJob: boolean };
+  | {
+      status: 'BACK' | 'AS_MADE' | 'OTHER';
+      before: number;
+      wasRemoved: boolean;
+      kind: ServiceKind;
+      hadReplicas: boolean;
+    };
 
 export const compareWithVersions = async (
   { services, versions }: ServiceUndoDeps,
@@ -43,12 +51,15 @@ export const compareWithVersions = async (
   const [before, after] = await Promise.all([readService(earlier), readService(last)]);
   if (first.cause === 'CREATE' || (earlier && before?.id !== id)) return { status: 'CREATED' };
   if (!earlier || !before) return { status: 'NOT_STORED' };
-  const current = (await services.one(clusterId, name))?.stored.spec;
+  const read = await services.one(clusterId, name);
+  const current = read?.stored.spec;
+  const recordedKinds = new Map(Object.entries((await versions.readContent(first)).kinds ?? {}));
   const isUnchanged = after && current ? isSameUserSpec(after.spec, current) : !after && !current;
   return {
     status: current && isSameUserSpec(before.spec, current) ? 'BACK' : isUnchanged ? 'AS_MADE' : 'OTHER',
     before: earlier.number,
     wasRemoved: last.cause === 'REMOVE',
-    isJob: Object.keys(Object(before.spec.Mode)).some((mode) => mode.endsWith('Job')),
+    kind: recordedKinds.get(name) ?? getSpecKind(before.spec, read?.tasks).kind,
+    hadReplicas: !hasNoReplicas(before.spec),
   };
 };

@@ -1,9 +1,11 @@
 // Plans the undo of a service change. It restores the stored version, or else Docker's previous spec. If the
 // service was changed since, it restores the recorded fields one by one.
+
 import { findSensitiveValues } from '../../../shared/redact.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
+import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import { getUserSetFields, type Service } from '../../swarm/services/swarm-service.ts';
 import type { ChangedObject } from './changed-objects.ts';
 import { compareWithVersions, type ServiceUndoDeps } from './service-versions.ts';
@@ -68,10 +70,17 @@ export const planServiceUndo = async (
   if (comparison.status === 'NO_CHANGE') return cannotUndo(`${name} was not changed`);
   const stored = 'before' in comparison ? comparison : null;
   const restoreCommand = stored && `skep service rollback ${name} --to ${stored.before}`;
-  const service = (await deps.services.one(clusterId, id))?.service;
-  if (stored?.isJob || service?.mode.endsWith('_JOB'))
+  const read = await deps.services.one(clusterId, id);
+  const service = read?.service;
+  const kind = stored?.kind ?? (read && getServiceKind(read).kind);
+  // Unless the whole spec or the count is restored, the service keeps the replicas that it has now.
+  const hasTasksAfterwards =
+    stored?.status === 'AS_MADE'
+      ? stored.hadReplicas
+      : (changes.find(({ path }) => path === 'replicas')?.old ?? service?.replicas) !== 0;
+  if (kind === 'once' && hasTasksAfterwards)
     return cannotUndo(
-      `${name} is a job, and restoring it would run it again${restoreCommand ? `; to do that: ${restoreCommand}` : ''}`,
+      `${name} ${service?.mode.endsWith('_JOB') ? 'is a job' : 'runs once'}, and restoring it would run it again${restoreCommand ? `; to do that: ${restoreCommand}` : ''}`,
     );
   const restoreVersion = (to: number, text: string): UndoSteps => {
     const input = { cluster: clusterId, service: service?.id ?? name, to };

@@ -1,4 +1,5 @@
 // Records the change of a single service as a version, with the state before it.
+
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
@@ -9,9 +10,16 @@ import {
   toServiceContent,
   toServiceSubject,
 } from '../versions/service-state.ts';
-import { isGoodVersion, type Version, type VersionCause, type VersionOutcome } from '../versions/version.ts';
+import {
+  isGoodVersion,
+  type RecordedKinds,
+  type Version,
+  type VersionCause,
+  type VersionOutcome,
+} from '../versions/version.ts';
 import { changeService, type ServiceChange } from './change.ts';
 import type { ServicesDeps } from './deps.ts';
+import { getServiceKind } from './kinds/service-kind.ts';
 import type { ServiceRead } from './read.ts';
 import { getRolloutStatus } from './rollout/rollout-status.ts';
 
@@ -20,6 +28,7 @@ type VersionOptions = {
   cause: VersionCause;
   detach?: boolean | undefined;
   restoredFrom?: number | null;
+  kinds?: RecordedKinds;
 };
 
 export const toEngineSpecs = ({ service: { id, name }, stored }: ServiceRead): EngineSpecs => ({
@@ -42,7 +51,7 @@ const addWrittenVersion = async (
   { services, versions }: ServicesDeps,
   run: Run,
   serviceId: string,
-  { clusterId, cause, restoredFrom = null }: VersionOptions,
+  { clusterId, cause, restoredFrom = null, kinds = {} }: VersionOptions,
 ): Promise<Version | null> => {
   const read = await services.one(clusterId, serviceId);
   if (!read) return null;
@@ -51,7 +60,7 @@ const addWrittenVersion = async (
   const isGood = newest !== undefined && isGoodVersion(newest);
   const [stored] = (isGood && (await versions.readContent(newest).catch(ignoreFailure))?.services) || [];
   if (stored?.id === serviceId && isSameUserSpec(stored.spec, read.stored.spec)) return null;
-  const content = toServiceContent(toEngineSpecs(read));
+  const content = { ...toServiceContent(toEngineSpecs(read)), kinds };
   return versions.begin(subject, run.operation, { cause, content, restoredFrom });
 };
 
@@ -94,11 +103,16 @@ export const changeServiceWithVersion = (
   target: Target,
   request: ServiceChange & VersionOptions,
   progress?: (done: number, total: number) => void,
-): Promise<void> =>
-  recordVersion(deps, run, target, request, (onWritten) => {
-    const beforeWrite = (read: ServiceRead) => saveBeforeWrite(deps, run, request.clusterId, read);
+): Promise<void> => {
+  const kinds: RecordedKinds = {};
+  return recordVersion(deps, run, target, { ...request, kinds }, (onWritten) => {
+    const beforeWrite = (read: ServiceRead) => {
+      kinds[read.service.name] = getServiceKind(read).kind;
+      return saveBeforeWrite(deps, run, request.clusterId, read);
+    };
     return changeService(deps, run, target, { ...request, beforeWrite, onWritten }, progress);
   });
+};
 
 /** For a service that exists by now. */
 export const recordCreation = <Result>(

@@ -1,5 +1,6 @@
 // removeService: like `docker service rm`. It succeeds once the service is no longer listed and none of its
 // tasks is left. https://docs.docker.com/engine/swarm/services/#remove-a-service
+
 import * as z from 'zod';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { defineAction } from '../../operations/action.ts';
@@ -15,6 +16,7 @@ import { toServiceSubject } from '../versions/service-state.ts';
 import { emptyContent } from '../versions/version.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
+import { getServiceKind } from './kinds/service-kind.ts';
 import { warnOfMixedEngines } from './plan/warnings.ts';
 import { saveBeforeWrite } from './record-version.ts';
 import { isStuck } from './rollout/stuck.ts';
@@ -64,7 +66,10 @@ export const removeServiceAction = (deps: RemoveDeps) =>
         });
         await deps.versions.begin(toServiceSubject(clusterId, target.name), run.operation, {
           cause: 'REMOVE',
-          content: emptyContent,
+          content: {
+            ...emptyContent,
+            ...(before && { kinds: { [target.name]: getServiceKind(before).kind } }),
+          },
           outcome: 'SUCCEEDED',
         });
         const deadline = computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);

@@ -59,11 +59,17 @@ export const readVersions = async (
 
 /**
  * Returns the numbers beyond the limit. The last good version before the newest one is exempt, because a
- * rollback returns to it. So is the state before a removal, which an undo restores.
+ * rollback returns to it. So is the state before a removal, which an undo restores. A stack also keeps its last
+ * files and its last write, with which outside changes are compared.
  * @param versions highest number first.
  */
 export const listExpiredNumbers = (versions: readonly Version[], maxVersions: number): number[] => {
-  const exempt = [versions.slice(1).find(isGoodVersion), versions[0]?.cause === 'REMOVE' && versions[1]];
+  const exempt = [
+    versions.slice(1).find(isGoodVersion),
+    versions[0]?.cause === 'REMOVE' && versions[1],
+    versions.find(({ cause }) => cause === 'DEPLOY'),
+    versions.find(({ kind, cause }) => kind === 'STACK' && cause !== 'OBSERVED'),
+  ];
   return versions
     .slice(maxVersions)
     .filter((version) => !exempt.includes(version))

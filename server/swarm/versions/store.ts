@@ -28,7 +28,18 @@ type NewVersion = {
   restoredFrom?: number | null;
   /** Defaults to IN_PROGRESS. */
   outcome?: VersionOutcome;
+  /** An earlier version that stays, even if it is beyond the limit. */
+  retainedNumber?: number | undefined;
+  /** The version is added only if this is still the number of the newest one, or 0 if there is none. */
+  expectedNewest?: number;
 };
+type ObservedOptions = Pick<NewVersion, 'retainedNumber' | 'expectedNewest'> & {
+  outcome: ObservedOutcome;
+  matches: (stored: VersionContent) => boolean;
+};
+
+const isOutdated = (expectedNewest: number | undefined, newest: Version | undefined): boolean =>
+  expectedNewest !== undefined && expectedNewest !== (newest?.number ?? 0);
 
 /** Binds the ciphertext to its row, so that it cannot be read as the version of another stack. */
 const toSealContext = ({ clusterId, kind, name, number }: VersionKey): string =>
@@ -87,12 +98,20 @@ export const createVersionStore = async ({
   const append = async (
     subject: VersionSubject,
     { id: operationId, actor, reason }: Author,
-    { cause, content, restoredFrom = null, outcome = 'IN_PROGRESS' }: NewVersion,
-  ): Promise<Version> => {
+    {
+      cause,
+      content,
+      restoredFrom = null,
+      outcome = 'IN_PROGRESS',
+      retainedNumber,
+      expectedNewest,
+    }: NewVersion,
+  ): Promise<Version | null> => {
     const split = await files.split(subject, content);
     return db.write(async (tx) => {
       const where = toSubject(subject);
       const earlier = await readVersions(tx, where);
+      if (isOutdated(expectedNewest, earlier[0])) return null;
       const existing = earlier.find((item) => item.operationId === operationId && item.cause === cause);
       if (existing && cause !== 'OBSERVED') return existing;
       const key = { ...where, number: (earlier[0]?.number ?? 0) + 1 };
@@ -113,7 +132,9 @@ export const createVersionStore = async ({
         omit: contentColumns,
       });
       const version = fromRow(row);
-      const expired = listExpiredNumbers([version, ...earlier], maxVersions);
+      const expired = listExpiredNumbers([version, ...earlier], maxVersions).filter(
+        (number) => number !== retainedNumber,
+      );
       if (expired.length === 0) return version;
       await tx.version.deleteMany({ where: { ...where, number: { in: expired } } });
       await deleteUnusedFiles(tx, subject);
@@ -165,24 +186,32 @@ export const createVersionStore = async ({
       version: NewVersion,
     ): Promise<Version | null> => (isEnabled ? append(subject, operation, version) : null),
     /**
-     * Sets the outcome. A finished version never changes, except that an UNVERIFIED one can be verified.
+     * Sets the outcome of a version that is in progress or UNVERIFIED.
      * @param resolved replaces the content with what the engine stored, including the ids of new objects.
      */
     finish,
+    /** Corrects the outcome of versions that turned out not to run. */
+    markFailed: async (subject: VersionSubject, versions: readonly Version[]): Promise<void> => {
+      const numbers = versions.map(({ number }) => number);
+      const where = { ...toSubject(subject), number: { in: numbers } };
+      if (numbers.length > 0)
+        await db.write((tx) => tx.version.updateMany({ where, data: { outcome: 'FAILED' } }));
+    },
     /**
-     * Saves the current state before it is overwritten, unless it is the newest version already.
+     * Saves the current state, unless it is the newest version already.
      * @param outcome SUCCEEDED also applies to a stored version that is UNVERIFIED.
      * @param matches compares the newest version with the state.
-     * @returns the version that has this state, or null if it has no services.
+     * @returns the version that has this state, or null if it was not saved.
      */
     saveObserved: async (
       subject: VersionSubject,
-      operation: Pick<Author, 'id'>,
+      operation: Pick<Author, 'id'> | null,
       content: VersionContent,
-      { outcome, matches }: { outcome: ObservedOutcome; matches: (stored: VersionContent) => boolean },
+      { outcome, matches, ...options }: ObservedOptions,
     ): Promise<Version | null> => {
       if (!isEnabled || content.services.length === 0) return null;
       const [newest] = await list(subject);
+      if (isOutdated(options.expectedNewest, newest)) return null;
       const stored = newest ? await findContent(newest) : null;
       if (newest && stored && matches(stored)) {
         if (newest.outcome !== 'UNVERIFIED' || outcome !== 'SUCCEEDED') return newest;
@@ -190,8 +219,8 @@ export const createVersionStore = async ({
         return { ...newest, outcome: 'SUCCEEDED' };
       }
       // Skep's own changes to single services of a stack are saved this way too.
-      const author = { id: operation.id, actor: { ...externalActor, name: 'unknown' }, reason: null };
-      return append(subject, author, { cause: 'OBSERVED', content, outcome });
+      const author = { id: operation?.id ?? '', actor: { ...externalActor, name: 'unknown' }, reason: null };
+      return append(subject, author, { cause: 'OBSERVED', content, outcome, ...options });
     },
   };
 };

@@ -6,7 +6,7 @@ import type { Actor } from '../../audit/actor.ts';
 /** A service is identified by its name, so that its versions outlive its removal. */
 export type VersionSubject = { clusterId: string; kind: 'STACK' | 'SERVICE'; name: string };
 
-/** OBSERVED is a state that Skep found and saved before overwriting it. */
+/** OBSERVED is a state that Skep saved when it saw it run, or before overwriting it. */
 export type VersionCause = 'DEPLOY' | 'CREATE' | 'UPDATE' | 'SCALE' | 'ROLLBACK' | 'REMOVE' | 'OBSERVED';
 
 /** UNVERIFIED means that Skep did not check whether the tasks run, for example after a detached deployment. */
@@ -24,7 +24,7 @@ export type Version = VersionSubject & {
   outcome: VersionOutcome;
   actor: Actor;
   reason: string | null;
-  /** The operation that made the version, or that saved it if it was OBSERVED. */
+  /** The operation that made the version, or that saved it if it was OBSERVED. Empty if none did. */
   operationId: string;
   /** The number of the version that a rollback or undo deployed again. */
   restoredFrom: number | null;
@@ -50,6 +50,8 @@ export type VersionSource = {
   folder: string | null;
 };
 
+export type RecordedKinds = Record<string, 'server' | 'periodic' | 'once'>;
+
 /** The encrypted part of a version. */
 export type VersionContent = {
   services: VersionService[];
@@ -57,6 +59,8 @@ export type VersionContent = {
   configs: VersionConfig[];
   secrets: VersionSecret[];
   source: VersionSource | null;
+  /** The kinds that the services had before this version's writes, by name, as far as they were known. */
+  kinds?: RecordedKinds;
   /** In the version of a service: the spec that `rollbackService` returns to after a housekeeping write. */
   previousSpec?: Json | null;
 };

@@ -23,6 +23,14 @@ const listSpecs = ({ services }: StackState): unknown =>
   Object.fromEntries([...services].map(([name, { spec }]) => [name, spec]));
 const hasChangedSpecs = ({ before, after }: Transition): boolean =>
   !isDeepStrictEqual(listSpecs(before), listSpecs(after));
+/** Replica counts are no part of a release. */
+const isSameRelease = (a: StackState, b: StackState): boolean => {
+  const describe = ({ services }: StackState): unknown =>
+    Object.fromEntries(
+      [...services].map(([name, { spec }]) => [name, { ...spec, Mode: Object.keys(spec.Mode) }]),
+    );
+  return isDeepStrictEqual(describe(a), describe(b));
+};
 const isRunning = ({ services }: StackState): boolean =>
   services.size > 0 && [...services.values()].every((service) => isJob(service) || runsItsSpec(service));
 
@@ -52,6 +60,9 @@ export const createPlayer = (
   let lastGood: StackState[] = [];
   /** Where a rollback without `to` may lead. Empty if it must refuse. */
   let rollbackTargets: StackState[] = [];
+  let hasEarlierRelease = false;
+  /** The good states that docker has replaced since Skep's last successful write. */
+  let replacedByDocker: StackState[] = [];
   let lastChange: { id: string; targets: StackState[] } | null = null;
   const goodVersions = new Map<number, StackState>();
   const secretValues = new Map<string, string>();
@@ -107,10 +118,15 @@ export const createPlayer = (
     if (isRestored) violations.push(...checkRestored(targets, state));
 
     // A deployment that Docker or Skep took back may have left no trace in the specs.
-    if (hasChangedSpecs(transition)) rollbackTargets = targets;
+    if (!isSameRelease(transition.before, state)) rollbackTargets = targets;
     else if (!hasSucceeded) rollbackTargets = [...rollbackTargets, ...targets];
+    if (!isSameRelease(transition.before, state)) hasEarlierRelease = lastGood.length > 0 && !isRolledBack;
+    // Without an earlier release, a rollback returns to the earlier replica counts.
+    else if (hasChangedSpecs(transition) && !hasEarlierRelease)
+      rollbackTargets = [...rollbackTargets, ...targets];
+    else if (isRolledBack) hasEarlierRelease = false;
     if (hasChangedSpecs(transition) && !isRolledBack) lastChange = { id: outcome.id, targets };
-    if (hasSucceeded) lastGood = [state];
+    if (hasSucceeded) [lastGood, replacedByDocker] = [[state], []];
     else if (isRunning(state) && (isRestored || killAfterSteps !== null || !canPull))
       lastGood = [...lastGood, state];
     const version = outcome.stackReport?.version;
@@ -135,8 +151,9 @@ export const createPlayer = (
       violations.push('the rollback changed the stack and then failed');
     if (hasSucceeded && listWrites(transition).length === 0) return { outcome, violations };
     rollbackTargets = hasSucceeded ? [] : [...rollbackTargets, ...targets];
+    if (hasSucceeded) hasEarlierRelease = false;
     if (hasSucceeded) lastChange = { id: outcome.id, targets: earlier };
-    if (hasSucceeded) lastGood = [state];
+    if (hasSucceeded) [lastGood, replacedByDocker] = [[state], []];
     return { outcome, violations };
   };
 
@@ -172,6 +189,10 @@ export const createPlayer = (
         // Skep can verify a state only if its jobs have completed too.
         const isVerified =
           wasGood && lastGood.length === 1 && [...state.services.values()].every(runsItsSpec);
+        // An outside release returns to the state before it. Skep has that only if it was deployed or ran long enough.
+        if (!isSameRelease(before, state))
+          rollbackTargets = [...(isVerified ? [] : rollbackTargets), ...lastGood, ...replacedByDocker];
+        replacedByDocker = [...replacedByDocker, ...lastGood];
         if (isRunning(state)) lastGood = isVerified ? [state] : [...lastGood, state];
         return { outcome: null, violations: [] };
       }

@@ -758,6 +758,8 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'SERVICE_NOT_STORED',
     'ROTATION_REVERTED',
     'JOB_NOT_ROLLED_BACK',
+    'RUNS_AGAIN',
+    'RELEASE_SKIPPED',
     'VERSION_NOT_GOOD',
     'NOTHING_CHANGED',
     'LOCAL_DATA',
@@ -879,6 +881,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   rollbackService: [
     'NO_PREVIOUS_SPEC',
     'ROLLBACK_CHANGES',
+    'RUNS_AGAIN',
     'UPDATE_PAUSED',
     'JOB_FAILED',
     'NOT_CONVERGED',

@@ -8,7 +8,7 @@ import { formatDateTime } from '../ui/format.ts';
 import { Banner } from '../ui/notice.tsx';
 import { VersionDiffDialog } from '../versions/diff-dialog.tsx';
 import type { Version } from '../versions/version-table.tsx';
-import type { OpenedStack } from './open-stack.ts';
+import { findLastWritten, type OpenedStack } from './open-stack.ts';
 import { getEditorPath } from './state.ts';
 
 const exportCauses = {
@@ -28,7 +28,7 @@ export const OriginText = ({ cluster, opened }: { cluster: string; opened: Opene
     <>
       The files of version {number} ({formatActor(actor)}, {formatDateTime(createdAt)})
       {outcome === 'FAILED' && ', which failed'}.{' '}
-      {number !== versions[0]?.number && 'Secrets and configs keep their current values. '}
+      {number !== findLastWritten(versions)?.number && 'Secrets and configs keep their current values. '}
       <Link href={getEditorPath(cluster, source.name, 'running')}>Export the running services instead</Link>
     </>
   );
@@ -42,7 +42,7 @@ export const ExportLimitations = ({ opened: { origin } }: { opened: OpenedStack 
     </Banner>
   );
 
-/** @param versions newest first. The first one is newer than `baseVersion`. */
+/** @param versions newest first. The last deployment or rollback is newer than `baseVersion`. */
 export const OutdatedBanner = ({
   cluster,
   name,
@@ -60,7 +60,7 @@ export const OutdatedBanner = ({
 }) => {
   const openDialog = useDialog();
   const numbers = versions.map(({ number }) => number);
-  const { number, actor, reason } = versions[0] as Version;
+  const { number, actor, reason } = findLastWritten(versions) as Version;
   const from = numbers.includes(baseVersion) ? baseVersion : numbers.at(-1);
   const showChanges = (): void =>
     openDialog((close) => (

@@ -1,4 +1,5 @@
 // The editor for a stack's files, variables and referenced files. The plan updates after each edit.
+
 import { Suspense, useMemo, useState } from 'react';
 import { useLocation } from 'wouter';
 import { DeployStackDocument } from '../../generated/documents.ts';
@@ -16,6 +17,7 @@ import { Page, Section } from '../ui/page.tsx';
 import type { LineDiagnostic } from './compose-editor.tsx';
 import { ExportLimitations, OriginText, OutdatedBanner } from './editor-notices.tsx';
 import type { OpenedStack } from './open-stack.ts';
+import { findLastWritten } from './open-stack.ts';
 import { type StackPlan, StackPlanView, summarizeSteps } from './plan.tsx';
 import { FileButton, ReferencedFiles, VariableFields } from './source-fields.tsx';
 import { getEditorPath } from './state.ts';
@@ -65,7 +67,7 @@ export const StackEditor = ({
   const editing = useStackSource(cluster, opened, from);
   const { source, update, variableDefaults, baseVersion } = editing;
   const { versions, reload: reloadVersions } = useStackVersions(cluster, existingName);
-  const newestVersion = Math.max(versions[0]?.number ?? 0, baseVersion);
+  const newestVersion = Math.max(findLastWritten(versions)?.number ?? 0, baseVersion);
   const [options, setOptions] = useState({
     prune: false,
     rerunJobs: false,

@@ -10,11 +10,11 @@ import { useStackVersions } from './use-versions.ts';
 
 const DriftBanner = ({ cluster, stack }: { cluster: string; stack: string }) => {
   const { data } = useLiveQuery(StackDriftDocument, { cluster, stack }, { topics: ['operation', 'service'] });
-  const [newest] = data?.stackVersions ?? [];
-  if (!newest?.differingServices?.length) return null;
+  const drifted = data?.stackVersions?.findLast(({ differingServices }) => differingServices?.length);
+  if (!drifted?.differingServices) return null;
   return (
-    <Banner is="warn" title={`Version ${newest.number} is not what runs now`}>
-      These services differ: {newest.differingServices.join(', ')}.
+    <Banner is="warn" title={`Version ${drifted.number} is not what runs now`}>
+      These services differ: {drifted.differingServices.join(', ')}.
     </Banner>
   );
 };

@@ -21,6 +21,10 @@ export type OpenedStack = {
   hiddenVariables: readonly string[];
 };
 
+/** States that Skep saved from the cluster have no files, and do not outdate those in the editor. */
+export const findLastWritten = (versions: readonly Version[]): Version | undefined =>
+  versions.find(({ cause }) => cause !== 'OBSERVED');
+
 export const createEmptyStack = (name: string, content = ''): OpenedStack => ({
   source: { name, files: [{ name: 'stack.yml', content }], folder: '/', variables: {}, attachments: [] },
   origin: { kind: 'EMPTY' },
@@ -73,7 +77,7 @@ const openVersion = async (
 };
 
 /**
- * @param from the number of a version, `running` for the export, or empty for the newest version.
+ * @param from the number of a version, `running` for the export, or empty for the last deployment or rollback.
  * @throws RequestError
  */
 export const openStack = async (
@@ -82,7 +86,7 @@ export const openStack = async (
 ): Promise<OpenedStack> => {
   // The versions are read first: a deployment in between then makes the editor outdated, instead of going unnoticed.
   const versions = (await request(StackVersionsDocument, { cluster, stack })).stackVersions ?? [];
-  const version = versions.find(({ number }) => String(number) === from) ?? versions[0];
+  const version = versions.find(({ number }) => String(number) === from) ?? findLastWritten(versions);
   const opened =
     from === 'running'
       ? 'REQUESTED'

@@ -24,7 +24,7 @@ export const RollbackStackDialog = ({
   const action: Action = {
     title: 'Roll back',
     subject: target === null ? name : `${name} to version ${target}`,
-    meaning: 'Deploys the earlier version again. Jobs are left alone.',
+    meaning: 'Deploys the earlier version again. Jobs and other services that run once are not started.',
     permission: 'service:write',
     key: JSON.stringify([cluster, name, to]),
     run: async (args) => {

@@ -34,7 +34,6 @@ const causeLabels: Readonly<Record<string, string>> = {
   OBSERVED: 'Found in the cluster',
 };
 
-/** Skep saves a stack that was changed service by service only before it overwrites it. */
 const describeCause = ({ cause, restoredFrom, previous }: Row, { kind }: VersionSubject): string =>
   cause === 'OBSERVED' && kind === 'STACK' && previous
     ? 'Saved the changes since the last deployment'
@@ -77,7 +76,11 @@ export const VersionTable = ({
       title: 'Change',
       cell: (row) => (
         <>
-          <Link href={`/activity/${row.operationId}`}>{describeCause(row, subject)}</Link>
+          {row.operationId ? (
+            <Link href={`/activity/${row.operationId}`}>{describeCause(row, subject)}</Link>
+          ) : (
+            describeCause(row, subject)
+          )}
           {row.cause !== 'OBSERVED' && (
             <span className="note">
               {formatActor(row.actor)}

@@ -1,4 +1,5 @@
 // Deployment checks beyond the stack file itself: permissions, port conflicts and node placement.
+
 import type { Json } from '../../../../shared/json.ts';
 import { classifyWrite } from '../../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../../shared/spec-policy/fields.ts';
@@ -23,12 +24,13 @@ import {
 import { findPortDeadlock } from '../../../swarm/services/plan/replacement.ts';
 import { findServiceValidationFailure } from '../../../swarm/services/plan/validate-service.ts';
 import { getHostAccessGrants, listHostNetworks } from '../../../swarm/services/privileged.ts';
+import type { SwarmState } from '../../../swarm/services/state.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
 import type { StackState } from '../stack-state.ts';
 import { type StackStep, withLocation } from './step.ts';
 
-export type StacksDeps = ServicesDeps & ManagerDeps & { explainTask: TaskExplainer };
+export type StacksDeps = { state: SwarmState } & ServicesDeps & ManagerDeps & { explainTask: TaskExplainer };
 
 /**
  * Converts a spec to the input of createService, limited to the fields that the checks need. Networks,

@@ -5,6 +5,7 @@ import type { Change } from '../../../platform/events/event.ts';
 import { rotationLabel } from '../../../swarm/secrets/secret-or-config.ts';
 import { indexByName } from '../by-name.ts';
 import type { Drift } from '../history.ts';
+import { isScheduledSpec } from '../releases/release.ts';
 import { createNetworkNameResolver, type StackState } from '../stack-state.ts';
 import { diffServiceSpec } from './compare.ts';
 import { fileKinds, getFileReferences } from './file-versions.ts';
@@ -14,15 +15,17 @@ import { changesService, isCleanupStep, type StackStep } from './step.ts';
 export const markOverwrites = (steps: readonly StackStep[], current: StackState, drift: Drift): void => {
   if (drift.newest === null) return;
   const [live, networkName] = [indexByName(current.services), createNetworkNameResolver(current)];
-  const findOverwrites = ({ name, does, changes }: StackStep): Change[] => {
+  const findOverwrites = ({ name, does, changes, stops }: StackStep): Change[] => {
     const [stored, found] = [drift.services.get(name), live.get(name)];
     if (!stored || !found) {
       const isReverted = !found || does === 'REMOVE';
       return isReverted ? [{ path: 'Name', old: stored ? name : null, new: found ? name : null }] : [];
     }
+    // The replica count that a scheduler has set matters only while its task runs.
+    const ignoresReplicas = stops === 0 && isScheduledSpec(stored);
     const paths = new Set(changes.map(({ path }) => path));
     return diffServiceSpec({ spec: stored }, found.spec, networkName).changes.filter(
-      ({ path }) => does === 'REMOVE' || paths.has(path),
+      ({ path }) => (does === 'REMOVE' || paths.has(path)) && !(ignoresReplicas && path === 'Replicas'),
     );
   };
   for (const step of steps)

@@ -3,22 +3,26 @@
 
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { Failure } from '../../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import type { LocalDataDeps } from '../../../swarm/services/plan/local-data-warnings.ts';
 import { toStackContent } from '../../../swarm/versions/content.ts';
-import { emptyContent, type VersionContent } from '../../../swarm/versions/version.ts';
+import { emptyContent, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import { withConcurrencyLimits } from '../concurrency.ts';
 import {
   type Drift,
   findDrift,
+  findDriftFromFile,
   findLastGood,
-  findLatestChange,
+  findLastWritten,
   readStackHistory,
   type StackHistory,
 } from '../history.ts';
+import { isSameRelease } from '../releases/release.ts';
 import { type Baseline, planBaseline } from '../rollback/baseline.ts';
+import { findDefaultTarget } from '../rollback/rollback-target.ts';
 import type { LoadedSource } from '../source.ts';
+import { createNetworkNameResolver } from '../stack-state.ts';
 import { toPlannedContent } from '../version-content.ts';
 import type { StacksDeps } from './checks.ts';
 import { warnOfLeftData } from './local-data.ts';
@@ -29,9 +33,15 @@ import { changesService, isCleanupStep } from './step.ts';
 
 export type DeploymentPlan = StackPlan & { history: StackHistory; drift: Drift; baseline: Baseline };
 
+/** The states that Skep has saved since have no files that the caller could have missed. */
 const assertBaseVersion = ({ subject, versions }: StackHistory, baseVersion: number | null): void => {
-  const [newest] = versions;
-  if (baseVersion === null || baseVersion === (newest?.number ?? 0)) return;
+  const written = findLastWritten({ versions });
+  const newest = written ?? versions[0];
+  if (
+    baseVersion === null ||
+    (baseVersion >= (written?.number ?? 0) && baseVersion <= (versions[0]?.number ?? 0))
+  )
+    return;
   throw new Failure(
     'OUTDATED_VERSION',
     `this deployment is based on version ${baseVersion} of ${subject.name}, but ${newest ? `${newest.actor.name} has made version ${newest.number}` : 'no version is stored'}`,
@@ -39,17 +49,24 @@ const assertBaseVersion = ({ subject, versions }: StackHistory, baseVersion: num
   );
 };
 
-/** Lists the versions to which an automatic or default rollback can return after this deployment. */
-const readRollbackTargets = async (
+const isRelease = ({ steps, current }: StackPlan): boolean => {
+  const [live, networkName] = [indexByName(current.services), createNetworkNameResolver(current)];
+  return steps
+    .filter(changesService)
+    .some(({ name, desired }) => !isSameRelease(live.get(name)?.spec, desired ?? undefined, networkName));
+};
+
+/** Returns the stored version to which a default rollback returns after this deployment, if there is one. */
+const findNextTarget = async (
   history: StackHistory,
-  { observed, restore }: Baseline,
-  isChange: boolean,
-): Promise<(VersionContent | null)[]> => {
-  if (observed?.outcome === 'SUCCEEDED') return [restore.content];
-  const before = isChange ? Infinity : (await findLatestChange(history))?.number;
-  const target =
-    findLastGood(history, before) ?? history.versions.find(({ number }) => number < (before ?? 0));
-  return [restore.content, await history.read(target)];
+  plan: StackPlan,
+  { observed }: Baseline,
+): Promise<Version | null> => {
+  if (!isRelease(plan))
+    return findDefaultTarget(history, observed && { content: observed.content, isFailing: false }).catch(
+      ignoreFailure,
+    );
+  return observed?.outcome === 'SUCCEEDED' ? null : (findLastGood(history) ?? history.versions[0] ?? null);
 };
 
 /** @throws Failure OUTDATED_VERSION, or if a read fails. */
@@ -72,7 +89,8 @@ export const planDeployment = async (
   await refuseMissingImages(deps, clusterId, plan, missingImages);
 
   const drift = await findDrift(history, current);
-  markOverwrites(plan.steps, current, drift);
+  const fileDrift = await findDriftFromFile(history, current, drift);
+  markOverwrites(plan.steps, current, fileDrift);
   const warnings = [
     ...plan.warnings,
     ...plan.steps
@@ -84,14 +102,20 @@ export const planDeployment = async (
           target: step.id,
         }),
       ),
-    ...warnOfRevertedRotations(plan.steps, current, drift.newest && indexByName(drift.newest.services)),
+    ...warnOfRevertedRotations(
+      plan.steps,
+      current,
+      fileDrift.newest && indexByName(fileDrift.newest.services),
+    ),
     ...(await warnOfLeftData(deps, clusterId, plan)),
   ];
 
   const isOverwritten = plan.steps.some(changesService);
   const baseline = await planBaseline(deps, history, current, drift, { isOverwritten, verify: true });
+  const nextTarget = await findNextTarget(history, plan, baseline);
+  baseline.retainedNumber = nextTarget?.number;
   const targets = plan.steps.some(isCleanupStep)
-    ? await readRollbackTargets(history, baseline, isOverwritten)
+    ? [baseline.restore.content, await history.read(nextTarget)]
     : [];
   const retained = new Set(
     targets.flatMap((content) => [

@@ -35,8 +35,10 @@ export type ServicePlanOptions = {
   /** The caller's registry credentials. */
   credentials?: string | null;
   rerunJobs?: boolean;
-  /** A rollback deploys its specs exactly, leaves jobs alone, and never writes only for credentials. */
+  /** A rollback deploys its specs exactly, and never writes only for credentials. */
   isRollback?: boolean;
+  /** The services that a rollback neither restores nor removes. */
+  leftAlone?: ReadonlySet<string>;
   /** Returns the services of the last good version, whose tasks an unfinished update has left running. */
   readLastGoodServices?: () => Promise<ReadonlyMap<string, { spec: ServiceSpec }>>;
 };
@@ -173,7 +175,7 @@ export const planServices = async (
   const planOrphan = (service: DeployedService): StackStep => {
     const step = createRemoveStep('SERVICE', service);
     const keepStep = { ...step, does: 'KEEP' as const, image: getSpecImage(service.spec) };
-    if (isRollback && isJobSpec(service.spec)) return { ...keepStep, reason: 'JOB_LEFT_ALONE' };
+    if (options.leftAlone?.has(service.name)) return { ...keepStep, reason: 'JOB_LEFT_ALONE' };
     return prune ? { ...step, restarts: service.runningTasks, stops: service.runningTasks } : keepStep;
   };
 

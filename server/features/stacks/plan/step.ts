@@ -6,7 +6,7 @@ import type { Change } from '../../../platform/events/event.ts';
 
 export type StackStepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
 
-/** Why a step writes although nothing differs, and why a job runs or does not. */
+/** Why a step writes although nothing differs, and why a service that ends by itself runs or does not. */
 export const stepReasons = {
   RENEW_CREDENTIALS: 'renews the registry credentials',
   KEEP_CREDENTIALS: 'keeps its registry credentials, because its update has not ended',
@@ -18,6 +18,8 @@ export const stepReasons = {
   JOB_COMPLETED: 'the job does not run: it has completed',
   JOB_RUNNING: 'the job is still running',
   JOB_LEFT_ALONE: 'the job stays as it is and does not run',
+  SCHEDULED_NOT_STARTED: 'gets 0 replicas, and runs when its scheduler starts it',
+  PERIODIC_RUNS: 'the periodic service runs now',
 } as const;
 export type StepReason = keyof typeof stepReasons;
 

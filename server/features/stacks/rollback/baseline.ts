@@ -2,6 +2,7 @@
 
 import type { Run } from '../../../operations/action.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
+import type { ManagerDeps } from '../../../swarm/clusters/managers/query-manager.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
 import { hasConverged } from '../../../swarm/services/rollout/converge.ts';
 import { hasFailed, isPaused } from '../../../swarm/services/rollout/rollout-status.ts';
@@ -9,6 +10,8 @@ import {
   emptyContent,
   isGoodVersion,
   type ObservedOutcome,
+  type RecordedKinds,
+  type Version,
   type VersionContent,
 } from '../../../swarm/versions/version.ts';
 import { withConfigData } from '../config-data.ts';
@@ -17,12 +20,19 @@ import type { StacksDeps } from '../plan/checks.ts';
 import { diffServiceSpec } from '../plan/compare.ts';
 import { createNetworkNameResolver, isJobSpec, type StackState } from '../stack-state.ts';
 import { toCurrentContent } from '../version-content.ts';
+import { readCurrentKinds } from './restored-kinds.ts';
+
+export type BaselineDeps = ManagerDeps &
+  Pick<StacksDeps, 'clusters' | 'services' | 'state' | 'versions' | 'clock'>;
 
 export type Baseline = {
   /** The current state, or null if Skep need not save it or mark it as good before the first write. */
   observed: { content: VersionContent; outcome: ObservedOutcome; isStored: boolean } | null;
   /** The state to return to. `number` is null if no version has it. */
   restore: { number: number | null; content: VersionContent };
+  kinds: RecordedKinds;
+  /** The target of the next default rollback, which the versions of this change must not push out. */
+  retainedNumber?: number | undefined;
 };
 
 const isFailing = ({ service, tasks, upToDate }: ServiceRead): boolean =>
@@ -51,19 +61,21 @@ export const hasFailingDrift = async (
 
 /** @param verify whether to read the tasks of a state that is not known to be good. */
 export const planBaseline = async (
-  deps: StacksDeps,
+  deps: BaselineDeps,
   history: StackHistory,
   current: StackState,
   drift: Drift,
   { isOverwritten, verify }: { isOverwritten: boolean; verify: boolean },
 ): Promise<Baseline> => {
   if (current.services.length === 0)
-    return { observed: null, restore: { number: null, content: emptyContent } };
+    return { observed: null, restore: { number: null, content: emptyContent }, kinds: {} };
   const { clusterId, name } = history.subject;
   const [newest] = history.versions;
   const isNewestGood = newest !== undefined && isGoodVersion(newest);
-  const content = await toCurrentContent(name, current, drift.newest);
-  if (isNewestGood && drift.isNewest) return { observed: null, restore: { number: newest.number, content } };
+  const kinds = await readCurrentKinds(deps, clusterId, current);
+  const content = { ...(await toCurrentContent(name, current, drift.newest)), kinds };
+  if (isNewestGood && drift.isNewest)
+    return { observed: null, restore: { number: newest.number, content }, kinds };
 
   // What a failed deployment wrote only in part is no state to return to, even if it runs.
   const isPartial = !drift.isNewest && drift.services.size === 0;
@@ -84,19 +96,25 @@ export const planBaseline = async (
   const lastGood = isRunning || (isNewestGood && !isBroken) ? null : findLastGood(history);
   const lastGoodContent = await history.read(lastGood);
   if (lastGood && lastGoodContent)
-    return { observed, restore: { number: lastGood.number, content: lastGoodContent } };
+    return { observed, restore: { number: lastGood.number, content: lastGoodContent }, kinds };
   const nextNumber = isSaved && deps.versions.isEnabled ? (newest?.number ?? 0) + 1 : null;
-  return { observed, restore: { number: isStored ? (newest?.number ?? null) : nextNumber, content } };
+  return { observed, restore: { number: isStored ? (newest?.number ?? null) : nextNumber, content }, kinds };
 };
 
+/** @param run null outside an operation. The stack is not locked then, so nothing is saved if it has a newer version. */
 export const saveBaseline = async (
-  deps: StacksDeps,
-  run: Run,
-  { subject }: StackHistory,
-  { observed }: Baseline,
-): Promise<void> => {
-  if (!observed) return;
+  deps: BaselineDeps,
+  run: Run | null,
+  { subject, versions: [newest] }: StackHistory,
+  { observed, retainedNumber }: Baseline,
+): Promise<Version | null> => {
+  if (!observed) return null;
   const { outcome, isStored } = observed;
   const content = await withConfigData(deps, subject, observed.content);
-  await deps.versions.saveObserved(subject, run.operation, content, { outcome, matches: () => isStored });
+  return deps.versions.saveObserved(subject, run?.operation ?? null, content, {
+    outcome,
+    matches: () => isStored,
+    retainedNumber,
+    ...(!run && { expectedNewest: newest?.number ?? 0 }),
+  });
 };

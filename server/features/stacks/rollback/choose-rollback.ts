@@ -16,19 +16,22 @@ import {
   listCreatedObjects,
   toPreviousSpecsTarget,
 } from './previous-specs.ts';
-import { createRefusal, findDefaultTarget, findNumberedTarget } from './rollback-target.ts';
+import {
+  createRefusal,
+  findDefaultTarget,
+  findNumberedTarget,
+  type LiveState,
+  warnOfBadVersion,
+} from './rollback-target.ts';
 
 export type RollbackDeps = StacksDeps & { db: Database };
 type TargetChoice = { target: RollbackTarget; guards: Guard[]; warnings: Warning[] };
 
-const chooseVersion = async ({ versions }: RollbackDeps, version: Version): Promise<TargetChoice> => {
-  const message = `version ${version.number} is not known to have run: its outcome is ${version.outcome.toLowerCase()}`;
-  return {
-    target: { number: version.number, content: await versions.readContent(version) },
-    guards: [],
-    warnings: isGoodVersion(version) ? [] : [{ code: 'VERSION_NOT_GOOD', message, target: null }],
-  };
-};
+const chooseVersion = async ({ versions }: RollbackDeps, version: Version): Promise<TargetChoice> => ({
+  target: { number: version.number, content: await versions.readContent(version) },
+  guards: [],
+  warnings: isGoodVersion(version) ? [] : [warnOfBadVersion(version)],
+});
 
 /** @throws Failure NO_PREVIOUS_SPEC */
 const choosePreviousSpecs = async (
@@ -69,7 +72,6 @@ const choosePreviousSpecs = async (
 
 /**
  * Chooses the target, and records it in `plan`.
- * @param isDriftFailing whether a change made outside the stack file has broken the newest version, which is good.
  * @throws Failure NO_PREVIOUS_SPEC
  */
 export const chooseTarget = async (
@@ -77,10 +79,9 @@ export const chooseTarget = async (
   plan: RollbackPlan,
   state: ClusterState,
   history: StackHistory,
-  isDriftFailing: boolean,
+  live: LiveState | null,
 ): Promise<TargetChoice> => {
-  const findDefault = async (): Promise<Version | null> =>
-    isDriftFailing ? findLastGood(history) : findDefaultTarget(history);
+  const findDefault = (): Promise<Version | null> => findDefaultTarget(history, live);
   const version = plan.to == null ? await findDefault() : findNumberedTarget(history, plan.to);
   plan.version = version?.number ?? null;
   plan.isDefaultTarget = plan.to == null || version === (await findDefault().catch(ignoreFailure));
@@ -103,7 +104,7 @@ export const planTarget = (
     target.number === null
       ? listCreatedObjects(plan.done, state.objects)
       : listAddedNetworks(plan.stack, target, state.objects);
-  return planRollback(deps, plan.clusterId, plan.stack, state, target, {
+  return planRollback(deps, history, state, target, {
     ...rights,
     credentials,
     trustsReferences: plan.isDefaultTarget ?? true,

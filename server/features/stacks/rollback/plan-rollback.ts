@@ -1,4 +1,5 @@
 // Plans a rollback: turns a version into a stack, which the ordinary planner compares with the cluster.
+
 import { isPredefinedNetwork } from '../../../../stack-file/conversion.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
@@ -6,13 +7,23 @@ import { Failure } from '../../../platform/failure.ts';
 import { getSpecImage } from '../../../swarm/versions/content.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
+import type { StackHistory } from '../history.ts';
 import type { StacksDeps } from '../plan/checks.ts';
-import { isSameServiceSpec } from '../plan/compare.ts';
+import { diffServiceSpec } from '../plan/compare.ts';
 import { warnOfRevertedRotations } from '../plan/overwrites.ts';
 import { type ClusterState, type PlanStackOptions, planStack, type StackPlan } from '../plan/plan-stack.ts';
-import { createRemoveStep, createStep, isCleanupStep, type StackStep } from '../plan/step.ts';
+import {
+  createRemoveStep,
+  createStep,
+  isCleanupStep,
+  isServiceStep,
+  type StackStep,
+  type StepReason,
+} from '../plan/step.ts';
 import { getReferencedIds, listReferences } from '../references.ts';
-import { createNetworkNameResolver, getStackLabel, isJobSpec, type StackState } from '../stack-state.ts';
+import { createNetworkNameResolver, getStackLabel, type StackState } from '../stack-state.ts';
+import { classifyTarget, readKindTasks } from './restored-kinds.ts';
+import { selectServices } from './select-services.ts';
 
 /** The state to restore. `number` is null if it is not a stored version. */
 export type RollbackTarget = { number: number | null; content: VersionContent };
@@ -34,17 +45,14 @@ export const describeTarget = ({ number }: Pick<RollbackTarget, 'number'>): stri
 const toStack = (name: string, target: RollbackTarget, current: StackState): [Stack, Warning[]] => {
   const { content } = target;
   const place = { file: describeTarget(target), line: 1 };
-  const jobs = new Set(current.services.filter(({ spec }) => isJobSpec(spec)).map((job) => job.name));
-  const services = content.services
-    .filter((service) => !jobs.has(service.name) && !isJobSpec(service.spec))
-    .map(({ name, spec }) => ({
-      key: name,
-      name,
-      place,
-      volumesPlace: place,
-      image: getSpecImage(spec),
-      spec,
-    }));
+  const services = content.services.map(({ name, spec }) => ({
+    key: name,
+    name,
+    place,
+    volumesPlace: place,
+    image: getSpecImage(spec),
+    spec,
+  }));
   const stack: Stack = { name, services, networks: [], secrets: [], configs: [], external: [], warnings: [] };
   const live = {
     NETWORK: indexByName(current.networks),
@@ -89,26 +97,13 @@ const toStack = (name: string, target: RollbackTarget, current: StackState): [St
   );
 };
 
-/** Any write to a job runs it again, so jobs keep their spec, and removed ones are not created. */
-const listJobs = (target: RollbackTarget, current: StackState): [StackStep[], Warning[]] => {
-  const [live, stored] = [indexByName(current.services), indexByName(target.content.services)];
-  const networkName = createNetworkNameResolver(current);
-  const names = new Set(
-    [...current.services, ...target.content.services]
-      .filter(({ spec }) => isJobSpec(spec))
-      .map(({ name }) => name),
-  );
-  const removed = [...names].filter((name) => !live.has(name));
-  return [
-    removed.map((name) => ({ ...createStep('SERVICE', name, null), does: 'KEEP', reason: 'JOB_LEFT_ALONE' })),
-    [...names]
-      .filter((name) => !isSameServiceSpec(live.get(name)?.spec, stored.get(name)?.spec, networkName))
-      .map((name) => ({
-        code: 'JOB_NOT_ROLLED_BACK',
-        message: `the job ${name} is left alone, because restoring a job would run it`,
-        target: live.get(name)?.id ?? name,
-      })),
-  ];
+/** A periodic service runs only if it gets new tasks. */
+const withReason = (step: StackStep, reason: StepReason | undefined, current: StackState): StackStep => {
+  if (!reason || !isServiceStep(step) || !step.desired || step.does === 'KEEP') return step;
+  const found = current.services.find(({ id }) => id === step.id);
+  const keepsTasks =
+    found && !diffServiceSpec(found, step.desired, createNetworkNameResolver(current)).restartsTasks;
+  return reason === 'PERIODIC_RUNS' && keepsTasks ? step : { ...step, reason: step.reason ?? reason };
 };
 
 /** The stack's networks that the target did not have. Secrets stay, so that the rejected version can return. */
@@ -126,14 +121,18 @@ export const listAddedNetworks = (
 /** @throws Failure NO_PREVIOUS_SPEC, or if a read fails. */
 export const planRollback = async (
   deps: StacksDeps,
-  clusterId: string,
-  name: string,
+  history: StackHistory,
   state: ClusterState,
   target: RollbackTarget,
   { trustsReferences, removable, ...options }: RollbackPlanOptions,
 ): Promise<StackPlan> => {
   const { objects, allServices } = state;
-  const [stack, referenceWarnings] = toStack(name, target, objects);
+  const { clusterId, name } = history.subject;
+  const tasks = await readKindTasks(deps, clusterId, objects);
+  const kinds = await classifyTarget(history, target, objects, tasks);
+  const { restored, leftAlone, reasons, warnings } = selectServices(target.content, objects, kinds, tasks);
+  const content = { ...target.content, services: restored };
+  const [stack, referenceWarnings] = toStack(name, { ...target, content }, objects);
   const plan = await planStack(
     deps,
     clusterId,
@@ -144,14 +143,26 @@ export const planRollback = async (
       mayWrite: { ...options.mayWrite, CONFIG: true },
       prune: true,
       isRollback: true,
+      leftAlone,
       ...(trustsReferences && { restoredContent: target.content }),
     },
     state,
   );
-  const [jobSteps, jobWarnings] = listJobs(target, objects);
+  const live = indexByName(objects.services);
+  const notCreated = [...leftAlone]
+    .filter((service) => !live.has(service))
+    .map(
+      (service): StackStep => ({
+        ...createStep('SERVICE', service, null),
+        does: 'KEEP',
+        reason: 'JOB_LEFT_ALONE',
+      }),
+    );
   const ownIds = new Set(objects.services.map(({ id }) => id));
   const used = new Set([
-    ...objects.services.filter(({ spec }) => isJobSpec(spec)).flatMap(({ spec }) => getReferencedIds(spec)),
+    ...objects.services
+      .filter((service) => leftAlone.has(service.name))
+      .flatMap(({ spec }) => getReferencedIds(spec)),
     ...allServices
       .filter(({ id }) => !ownIds.has(id))
       .flatMap(({ networks, secrets, configs }) => [
@@ -161,8 +172,10 @@ export const planRollback = async (
   ]);
   const needed = new Set(stack.external.map((object) => `${object.kind} ${object.name}`));
   const steps = [
-    ...plan.steps.filter((step) => !isCleanupStep(step)).map((step) => ({ ...step, place: null })),
-    ...jobSteps,
+    ...plan.steps
+      .filter((step) => !isCleanupStep(step))
+      .map((step) => withReason({ ...step, place: null }, reasons.get(step.name), objects)),
+    ...notCreated,
     ...removable.filter((step) => !used.has(step.id ?? '') && !needed.has(`${step.kind} ${step.name}`)),
   ];
   return {
@@ -172,7 +185,7 @@ export const planRollback = async (
     warnings: [
       ...plan.warnings,
       ...referenceWarnings,
-      ...jobWarnings,
+      ...warnings,
       ...warnOfRevertedRotations(steps, plan.current, null),
     ],
   };

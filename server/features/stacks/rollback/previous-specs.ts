@@ -2,13 +2,17 @@
 
 import type { Json } from '../../../../shared/json.ts';
 import { isOpen } from '../../../../shared/operation-states.ts';
+import type { Warning } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { readPastEvents } from '../../../platform/events/past-events.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { isUserChange } from '../../../swarm/objects/compare.ts';
+import { indexByName } from '../by-name.ts';
 import type { AppliedChange } from '../deployment.ts';
+import type { Drift, StackHistory } from '../history.ts';
 import { createRemoveStep, isServiceStep, type StackStep } from '../plan/step.ts';
-import type { StackState } from '../stack-state.ts';
+import { isSameRelease } from '../releases/release.ts';
+import { createNetworkNameResolver, type StackState } from '../stack-state.ts';
 import { toCurrentContent } from '../version-content.ts';
 import type { RollbackTarget } from './plan-rollback.ts';
 
@@ -151,4 +155,25 @@ export const findServicesChangedSince = async (
     }),
   );
   return names.flat();
+};
+
+/** Warns where the rollback overwrites a previous spec that is in no version, because Skep did not see it run. */
+export const warnOfSkippedReleases = async (
+  { versions, read }: StackHistory,
+  { steps, current }: { steps: readonly StackStep[]; current: StackState },
+  drift: Drift,
+): Promise<Warning[]> => {
+  const updated = new Set(steps.filter(({ does }) => does === 'UPDATE').map(({ id }) => id));
+  const drifted = current.services.filter(({ id, name }) => updated.has(id) && drift.services.has(name));
+  if (drifted.length === 0) return [];
+  const networkName = createNetworkNameResolver(current);
+  const stored = (await Promise.all(versions.map(read))).map((content) =>
+    indexByName(content?.services ?? []),
+  );
+  return drifted.flatMap(({ id, name, spec, previous }) => {
+    const known = [spec, ...stored.map((services) => services.get(name)?.spec)];
+    if (!previous || known.some((other) => isSameRelease(previous, other, networkName))) return [];
+    const message = `${name} had another release in between, which Skep did not see run and has not stored; to return to that one instead: skep service rollback ${name}`;
+    return [{ code: 'RELEASE_SKIPPED', message, target: id }];
+  });
 };

@@ -17,7 +17,13 @@ import { isStuck } from '../../../swarm/services/rollout/stuck.ts';
 import { isGoodVersion } from '../../../swarm/versions/version.ts';
 import { withConcurrencyLimits } from '../concurrency.ts';
 import type { RollbackPlan } from '../deployment.ts';
-import { findDrift, readStackHistory, type StackHistory } from '../history.ts';
+import {
+  findDrift,
+  findDriftFromFile,
+  findLastWritten,
+  readStackHistory,
+  type StackHistory,
+} from '../history.ts';
 import { warnOfLeftData } from '../plan/local-data.ts';
 import { describeOverwrites, markOverwrites } from '../plan/overwrites.ts';
 import { readClusterState, type StackPlan } from '../plan/plan-stack.ts';
@@ -26,12 +32,12 @@ import { findPlanRefusal, listPlanWarnings } from '../plan/validate-plan.ts';
 import { createReport, updateReport } from '../report.ts';
 import { executeSteps, toTargets } from '../rollout/execute-steps.ts';
 import { getServiceLockKeys, serviceLockTimeoutMs, stackLockKey } from '../stack-lock.ts';
-import { isJobSpec } from '../stack-state.ts';
+import { toCurrentContent } from '../version-content.ts';
 import { type Baseline, hasFailingDrift, planBaseline, saveBaseline } from './baseline.ts';
 import { chooseTarget, planTarget, type RollbackDeps } from './choose-rollback.ts';
 import { executeRollback } from './execute-rollback.ts';
 import { describeTarget, type RollbackTarget } from './plan-rollback.ts';
-import { assertNotDeploying } from './previous-specs.ts';
+import { assertNotDeploying, warnOfSkippedReleases } from './previous-specs.ts';
 import { resumeRollback } from './resume-rollback.ts';
 import { createRefusal } from './rollback-target.ts';
 
@@ -62,8 +68,10 @@ const assertRepeatable = (
   target: RollbackTarget,
   { steps }: StackPlan,
 ): void => {
-  const { services } = target.content;
-  if (target.number !== null && services.every(({ spec }) => isJobSpec(spec)))
+  if (
+    target.number !== null &&
+    steps.filter(isServiceStep).every(({ reason }) => reason === 'JOB_LEFT_ALONE')
+  )
     throw new Failure(
       'NO_PREVIOUS_SPEC',
       `version ${target.number} of ${stack} has only jobs, and restoring a job would run it`,
@@ -124,15 +132,19 @@ export const rollbackStackAction = (
       ]);
       const drift = await findDrift(history, state.objects);
       const isDriftFailing = await hasFailingDrift(deps, history, state.objects, drift);
-      const { target, guards, warnings } = await chooseTarget(deps, plan, state, history, isDriftFailing);
+      const live =
+        drift.services.size > 0
+          ? { content: await toCurrentContent(stack, state.objects, null), isFailing: isDriftFailing }
+          : null;
+      const { target, guards, warnings } = await chooseTarget(deps, plan, state, history, live);
       const credentials = credentialsByPlan.get(plan) ?? null;
       const planned = await planTarget(deps, operation, plan, { state, history, target, credentials });
       const { steps, current } = planned;
       const refusal = findPlanRefusal(deps, operation.actor, clusterId, planned);
       if (refusal) throw refusal;
       // A rollback that did not finish may only have to wait for its tasks.
-      const [newest] = history.versions;
-      const isRetry = newest?.cause === 'ROLLBACK' && !isGoodVersion(newest);
+      const written = findLastWritten(history);
+      const isRetry = written?.cause === 'ROLLBACK' && !isGoodVersion(written);
       if (!isRetry && !steps.some((step) => isServiceStep(step) && isWriting(step))) {
         assertRepeatable(plan, target, planned);
         const unchanged = { ...planned, steps: steps.filter((step) => !isWriting(step)) };
@@ -144,18 +156,22 @@ export const rollbackStackAction = (
           warnings: [{ code: 'NOTHING_CHANGED', message, target: null }, ...listPlanWarnings(planned)],
         };
       }
-      if (target.number !== null) markOverwrites(steps, current, drift);
+      if (target.number !== null)
+        markOverwrites(steps, current, await findDriftFromFile(history, current, drift));
+      const skipped = target.number === null ? [] : await warnOfSkippedReleases(history, planned, drift);
       const baseline = await planBaseline(deps, history, current, drift, {
         isOverwritten: true,
         verify: false,
       });
       if (baseline.observed && isDriftFailing) baseline.observed.outcome = 'FAILED';
-      const savedNumber = deps.versions.isEnabled ? (newest?.number ?? 0) + (baseline.observed ? 1 : 0) : 0;
+      const savedNumber = deps.versions.isEnabled
+        ? (history.versions[0]?.number ?? 0) + (baseline.observed ? 1 : 0)
+        : 0;
       plan.fromVersion = current.services.length > 0 && savedNumber > 0 ? savedNumber : null;
       validatedByPlan.set(plan, { planned, target, history, baseline });
       const revertOnlyHint =
-        newest && isGoodVersion(newest) && newest.number !== target.number
-          ? `; to revert only that, roll back to version ${newest.number}`
+        written && isGoodVersion(written) && written.number > (target.number ?? 0)
+          ? `; to revert only that, roll back to version ${written.number}`
           : '';
       operation.targets = toTargets(steps);
       operation.report = createReport(operation, steps, target.number);
@@ -171,6 +187,7 @@ export const rollbackStackAction = (
         ],
         warnings: [
           ...warnings,
+          ...skipped,
           ...listPlanWarnings(planned),
           ...(await warnOfLeftData(deps, clusterId, planned)),
           ...warnOfMixedEngines(cluster),

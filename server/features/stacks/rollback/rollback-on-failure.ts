@@ -1,11 +1,14 @@
 // Implements --rollback-on-failure: deploys the state before a failed deployment again. The targets of the
 // operation keep the failure that caused it.
+
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
+import { describePausedUpdate } from '../../../swarm/services/rollout/rollout-failure.ts';
 import { indexByName } from '../by-name.ts';
 import type { DeployPlan } from '../deployment.ts';
+import { readStackHistory } from '../history.ts';
 import { getCallerRights, type StacksDeps } from '../plan/checks.ts';
 import { readClusterState, type StackPlan } from '../plan/plan-stack.ts';
 import { isServiceStep, isWriting, type StackStep } from '../plan/step.ts';
@@ -17,6 +20,7 @@ import type { StackState } from '../stack-state.ts';
 import { executeRollback } from './execute-rollback.ts';
 import { describeTarget, planRollback, type RollbackTarget } from './plan-rollback.ts';
 import { listCreatedObjects } from './previous-specs.ts';
+import { isRejected, warnOfBadVersion } from './rollback-target.ts';
 
 const warnNotRestored = (run: Run, message: string, target: string | null = null): void =>
   run.warn({ code: 'NOT_RESTORED', message, target });
@@ -46,6 +50,11 @@ const markRestoredTargets = (
   );
   for (const target of targets) {
     if (target.failure && target.state === 'FAILED' && isComplete) target.failure.hint = hint;
+    if (target.failure?.code === 'UPDATE_PAUSED' && restored.has(toKey(target)))
+      target.failure.message = target.failure.message.replace(
+        describePausedUpdate(target.name),
+        `the update of ${target.name} failed and was rolled back`,
+      );
     if (target.state !== 'SUCCEEDED' || !restored.has(toKey(target))) continue;
     target.state = 'SKIPPED';
     const message = `was rolled back, because ${cause?.name} failed`;
@@ -92,7 +101,8 @@ export const rollBackFailedDeployment = async (
     const state = await readClusterState(deps, clusterId, stack);
     const target = await findTarget(state.objects);
     const rights = getCallerRights(deps, run.operation, clusterId);
-    const complete = await planRollback(deps, clusterId, stack, state, target, {
+    const history = await readStackHistory(deps.versions, clusterId, stack);
+    const complete = await planRollback(deps, history, state, target, {
       ...rights,
       credentials: run.secrets.credentials ?? null,
       trustsReferences: true,
@@ -110,6 +120,8 @@ export const rollBackFailedDeployment = async (
         run,
         `nothing was rolled back, because no service of ${stack} differs from ${describeTarget(target)}; jobs are left alone`,
       );
+    const version = history.versions.find(({ number }) => number === target.number);
+    if (version && isRejected(history, version)) run.warn(warnOfBadVersion(version));
     // The rollback gets as much time as the deployment had.
     const deadline = computeDeadline(run.clock, run.clock.now(), plan.deadlineSeconds);
     await executeRollback({ deps, run, plan, targets, deadline }, planned, target, restoreAttempt);

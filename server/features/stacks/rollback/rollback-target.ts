@@ -1,7 +1,9 @@
 // Chooses the state to which rollbackStack returns.
-import { Failure } from '../../../platform/failure.ts';
-import { isGoodVersion, type Version } from '../../../swarm/versions/version.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { Failure, ignoreFailure } from '../../../platform/failure.ts';
+import { isGoodVersion, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
 import { findLastGood, findLatestChange, type StackHistory } from '../history.ts';
+import { findLatestRelease, isOutsideRelease } from '../releases/latest-release.ts';
 
 const createHistoryHint = (stack: string): string =>
   `choose a version: skep stack history ${stack}, then skep stack rollback ${stack} --to N`;
@@ -21,16 +23,9 @@ export const isRejected = ({ versions }: StackHistory, version: Version): boolea
   return version.cause === 'REMOVE' || origin?.outcome === 'FAILED' || origin?.outcome === 'CANCELLED';
 };
 
-/**
- * Returns the last good version before the latest change. Without a good one, it returns the state before that
- * change, unless that is known to have failed.
- * @returns null if no version is stored from before the latest change.
- * @throws Failure NO_PREVIOUS_SPEC
- */
-export const findDefaultTarget = async (history: StackHistory): Promise<Version | null> => {
+/** Without a good version before `latest`, it returns the state before it, unless that is known to have failed. */
+const findTargetBefore = async (history: StackHistory, latest: Version): Promise<Version | null> => {
   const { name } = history.subject;
-  const latest = await findLatestChange(history);
-  if (!latest) return null;
   if (latest.cause === 'ROLLBACK') {
     if (latest.outcome === 'SUCCEEDED')
       throw createRefusal(
@@ -53,6 +48,30 @@ export const findDefaultTarget = async (history: StackHistory): Promise<Version 
   return target;
 };
 
+/** The running state. `isFailing` means that a change outside the stack file has broken a good version. */
+export type LiveState = { content: VersionContent; isFailing: boolean };
+
+/**
+ * Chooses the target of a rollback without `to`, by the table in docs/rollbacks.md.
+ * @param live null if no change outside the stack file has followed the newest version.
+ * @returns null if no earlier version is stored.
+ * @throws Failure NO_PREVIOUS_SPEC
+ */
+export const findDefaultTarget = async (
+  history: StackHistory,
+  live: LiveState | null,
+): Promise<Version | null> => {
+  const release = await findLatestRelease(history);
+  if (!release) return null;
+  if (live && (live.isFailing || (await isOutsideRelease(history, release, live.content))))
+    return findLastGood(history) ?? history.versions[0] ?? null;
+  const target = await findTargetBefore(history, release).catch(ignoreFailure);
+  if (target) return target;
+  // There is no earlier release, but a deployment since may have changed replica counts.
+  const change = await findLatestChange(history);
+  return findTargetBefore(history, change && change.number > release.number ? change : release);
+};
+
 /** @throws Failure NO_PREVIOUS_SPEC */
 export const findNumberedTarget = ({ subject: { name }, versions }: StackHistory, to: number): Version => {
   const version = versions.find(({ number }) => number === to);
@@ -66,3 +85,9 @@ export const findNumberedTarget = ({ subject: { name }, versions }: StackHistory
     );
   return version;
 };
+
+export const warnOfBadVersion = ({ number, outcome }: Version): Warning => ({
+  code: 'VERSION_NOT_GOOD',
+  message: `version ${number} is not known to have run: its outcome is ${outcome.toLowerCase()}`,
+  target: null,
+});

@@ -44,10 +44,15 @@ export const executeDeployment = async (
   const { history, baseline } = planned;
   const { targets } = run.operation;
   await saveBaseline(deps, run, history, baseline);
-  const content = await withConfigData(deps, history.subject, plannedContent);
+  const content = await withConfigData(deps, history.subject, { ...plannedContent, kinds: baseline.kinds });
   const repeated = await findRepeatedVersion(planned, content);
   const version =
-    repeated ?? (await deps.versions.begin(history.subject, run.operation, { cause: 'DEPLOY', content }));
+    repeated ??
+    (await deps.versions.begin(history.subject, run.operation, {
+      cause: 'DEPLOY',
+      content,
+      retainedNumber: baseline.retainedNumber,
+    }));
   updateReport(run, { version: version?.number ?? null });
   let engineSpecs: ReadonlyMap<string, Json> = new Map();
   const options = { deps, run, plan, targets, done: plan.done, deadline: getDeployDeadline(run, plan) };

@@ -71,7 +71,7 @@ export const sourceFields = (t: InputFields) => ({
   }),
   baseVersion: t.int({
     description:
-      'The newest version that the caller knows, or 0 for none. If there is another one: OUTDATED_VERSION.',
+      'The newest version that the caller knows, or 0 for none. If the stack was deployed, rolled back or removed since: OUTDATED_VERSION.',
   }),
 });
 

@@ -1,9 +1,11 @@
 // GraphQL queries for the versions of stacks and services.
+
 import { builder, type FieldArgBuilder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../../../swarm/networks/network.ts';
 import type { Version, VersionContent, VersionSubject } from '../../../swarm/versions/version.ts';
+import { findLastWritten } from '../../stacks/history.ts';
 import { diffVersions } from '../differences.ts';
 import { hideConfigContents } from '../hide-configs.ts';
 import { VersionContentRef, VersionDifferenceRef } from './content.ts';
@@ -14,12 +16,14 @@ type SubjectArgs = { cluster: string; kind: VersionSubject['kind']; name: string
 const listVisibleVersions = async (
   { clusters, scopeOf, requester, principals, state, versions }: Context,
   { cluster: clusterId, kind, name: ref }: SubjectArgs,
-): Promise<(Version & { isNewest: boolean })[] | null> => {
+): Promise<(Version & { isCurrent: boolean })[] | null> => {
   if (!listClustersInScope(clusters, scopeOf(requester)).some(({ id }) => id === clusterId)) return null;
   const name = (kind === 'SERVICE' && state.service(clusterId, ref)?.name) || ref;
   const stacks = principals.getStackScope(requester.actor);
-  return (await versions.list({ clusterId, kind, name }))
-    .map((version, index) => ({ ...version, isNewest: index === 0 }))
+  const all = await versions.list({ clusterId, kind, name });
+  const written = findLastWritten({ versions: all });
+  return all
+    .map((version, index) => ({ ...version, isCurrent: index === 0 || version === written }))
     .filter(({ stack }) => stacks === null || (stack !== null && stacks.includes(stack)));
 };
 

@@ -9,7 +9,7 @@ import {
   type VersionCause,
   type VersionOutcome,
 } from '../../../swarm/versions/version.ts';
-import { findDrift, readStackHistory } from '../../stacks/history.ts';
+import { findDrift, readStackHistory, truncateHistory } from '../../stacks/history.ts';
 import { readStackState } from '../../stacks/stack-state.ts';
 
 export const VersionKindEnum = builder.enumType('VersionKind', {
@@ -26,7 +26,7 @@ const VersionCauseEnum = builder.enumType('VersionCause', {
     SCALE: 'The service was scaled.',
     ROLLBACK: 'A rollback or an undo restored an earlier state.',
     REMOVE: 'The stack or service was removed. This version is empty.',
-    OBSERVED: 'Skep found this state, and saved it before overwriting it.',
+    OBSERVED: 'Skep found this state, and saved it when it saw it run or before overwriting it.',
   }),
 });
 
@@ -49,7 +49,7 @@ const VersionImageRef = builder.objectRef<Version['images'][number]>('VersionIma
   }),
 });
 
-export const VersionRef = builder.objectRef<Version & { isNewest: boolean }>('Version').implement({
+export const VersionRef = builder.objectRef<Version & { isCurrent: boolean }>('Version').implement({
   description: 'A stored state of a stack or service. `versionContent` returns its specs and files.',
   fields: (t) => ({
     number: t.exposeInt('number', { description: 'Counts from 1 for each stack or service.' }),
@@ -61,7 +61,10 @@ export const VersionRef = builder.objectRef<Version & { isNewest: boolean }>('Ve
       description: 'EXTERNAL for an OBSERVED version, whose authors the audit log names.',
     }),
     reason: t.exposeString('reason', { nullable: true }),
-    operationId: t.exposeID('operationId', { description: 'The operation that made or saved it.' }),
+    operationId: t.exposeID('operationId', {
+      description:
+        'The operation that made or saved it. Empty for an outside release that Skep saved when it saw it run.',
+    }),
     restoredFrom: t.exposeInt('restoredFrom', {
       nullable: true,
       description: 'The number of the version that a rollback restored.',
@@ -70,14 +73,14 @@ export const VersionRef = builder.objectRef<Version & { isNewest: boolean }>('Ve
     differingServices: t.stringList({
       nullable: true,
       description:
-        'For the newest version of a stack: the services that differ from it now, for example after updateService. Read live. Null for other versions, while it is in progress, or if the cluster cannot be read.',
-      resolve: async ({ kind, isNewest, outcome, clusterId, name }, _, context) => {
-        if (kind !== 'STACK' || !isNewest || outcome === 'IN_PROGRESS') return null;
+        'For the newest version of a stack, and the newest that is not OBSERVED: the services that differ from it now, for example after updateService. Read live. Null for other versions, while it is in progress, or if the cluster cannot be read.',
+      resolve: async ({ kind, isCurrent, number, outcome, clusterId, name }, _, context) => {
+        if (kind !== 'STACK' || !isCurrent || outcome === 'IN_PROGRESS') return null;
         const [history, current] = await Promise.all([
           readStackHistory(context.versions, clusterId, name),
           readStackState(context, clusterId, name).catch(ignoreFailure),
         ]);
-        const drift = current && (await findDrift(history, current));
+        const drift = current && (await findDrift(truncateHistory(history, { number }), current));
         return drift?.newest ? drift.differing.toSorted() : null;
       },
     }),

@@ -38,6 +38,7 @@ import {
   type RollbackSource,
   readRollbackTarget,
 } from './rollback-target.ts';
+import { warnOfRun } from './run-warning.ts';
 
 const inputSchema = z.object({
   cluster: z.string(),
@@ -148,7 +149,13 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
             ...(await warnOfLocalData(deps, cluster, current, target.spec, false)),
           ]
         : [];
-      return { warnings: [...changeWarnings, ...warnOfMixedEngines(cluster)] };
+      return {
+        warnings: [
+          ...warnOfRun(subject.name, current, target.spec),
+          ...changeWarnings,
+          ...warnOfMixedEngines(cluster),
+        ],
+      };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

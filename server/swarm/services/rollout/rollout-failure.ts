@@ -26,6 +26,8 @@ const createFailure = (
   });
 };
 
+export const describePausedUpdate = (name: string): string => `the update of ${name} is paused`;
+
 /**
  * Describes an update that Docker has paused or rolled back.
  * @param reason Docker's message.
@@ -40,7 +42,7 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
       : state === 'paused'
         ? ([
             'UPDATE_PAUSED',
-            `the update of ${name} is paused`,
+            describePausedUpdate(name),
             `roll it back: skep service rollback ${name}; or correct it; or try again: skep service update --force ${name}`,
           ] as const)
         : (['UPDATE_PAUSED', `the rollback of ${name} is paused`, 'update it again'] as const);

@@ -206,6 +206,10 @@ describe.concurrent(`the rollback of a stack, on ${enginesLabel}`, () => {
     expect(await lab.rollBack('outside', { override: ['CHANGED_SINCE'], reason: 'test' })).toMatchObject(
       succeeded,
     );
+    // The new label was the current release.
+    expect((await lab.inspect('outside_web')).Spec.Labels).not.toHaveProperty('later');
+    expect(await lab.listReleases('outside_web')).toEqual(['2']);
+    expect(await lab.rollBack('outside', { to: 2 })).toMatchObject(succeeded);
     expect((await lab.inspect('outside_web')).Spec.Labels).toMatchObject({ by: 'docker' });
     expect(await lab.listReleases('outside_web')).toEqual(['1']);
   });
