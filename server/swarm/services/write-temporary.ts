@@ -25,6 +25,7 @@ import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts'
 import { authorizeChange, checkManagerAccess } from '../clusters/object-rules/access-refusal.ts';
 import { type AccessRequest, markExempt } from '../clusters/object-rules/host-access.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { hasOnlyUnstartedReplacements } from './contested-slots.ts';
 import { getServiceLock, type ServicesDeps } from './deps.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
 import type { ServiceRead } from './read.ts';
@@ -105,8 +106,11 @@ export const canRemoveNow = (read: ServiceRead, change: TemporaryChange): boolea
   if (previous === null || !isDeepStrictEqual(getUserTemplate(previous), getUserTemplate(spec))) return false;
   // A running update that empties another node is left to finish.
   const exclusions = isUpdateRunning(read) ? [change] : listTemporaryChanges(spec.Labels);
-  return outdated.every(({ nodeId }) =>
-    exclusions.some((other) => other.kind === 'EXCLUSION' && other.nodeId === nodeId),
+  return outdated.every(
+    ({ nodeId, state }) =>
+      // A replacement that started just before a pin was written may stay.
+      (change.kind === 'PIN' && nodeId !== change.nodeId && state === 'RUNNING') ||
+      exclusions.some((other) => other.kind === 'EXCLUSION' && other.nodeId === nodeId),
   );
 };
 
@@ -246,8 +250,9 @@ export const addTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite
  * its end after a cancellation.
  * @throws Failure BUSY or UPDATE_PAUSED if another client's update of the service has not finished.
  */
-export const removeTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWrite): Promise<void> =>
-  repeatUntilDone(
+export const removeTemporary = async (deps: ServicesDeps, run: Run, write: TemporaryWrite): Promise<void> => {
+  let pin: TemporaryChange | undefined;
+  await repeatUntilDone(
     deps,
     run,
     write,
@@ -260,7 +265,7 @@ export const removeTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWr
           previous !== null &&
           hasLabel(previous, change) &&
           isDeepStrictEqual(stripTemporaryChanges(previous), stripTemporaryChanges(spec));
-        if (!isOwnWriteLast || isUpdatePaused(read)) return 'DONE';
+        if (pin || !isOwnWriteLast || isUpdatePaused(read)) return 'DONE';
         await writeSpec(deps, run, clusterId, read, {}, {});
         return 'WRITTEN';
       }
@@ -270,8 +275,13 @@ export const removeTemporary = (deps: ServicesDeps, run: Run, write: TemporaryWr
         return updateInProgress(read);
       }
       const { without, within } = toSpecParts(change, isInEffect(spec, change));
-      await writeSpec(deps, run, clusterId, read, within, without);
+      // A pin in place of the exclusion makes Swarm keep the running tasks and drop their replacements.
+      if (change.kind === 'EXCLUSION' && hasOnlyUnstartedReplacements(read, change.nodeId))
+        pin = { ...change, kind: 'PIN' };
+      await writeSpec(deps, run, clusterId, read, within, pin ? toSpecParts(pin, true).within : without);
       return 'WRITTEN';
     },
     () => false,
   );
+  if (pin) await removeTemporary(deps, run, { ...write, change: pin });
+};

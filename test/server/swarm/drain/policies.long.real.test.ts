@@ -60,7 +60,8 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
   it('names a stop-first service that a failed drain leaves without a task', async () => {
     await lab.create('app', [1], {
       replicas: 2,
-      update: { Monitor: 5e9 },
+      // Without a delay, Swarm sometimes stops the second task before it notices the first failure.
+      update: { Monitor: 5e9, Delay: 2e9 },
       container: runningOnlyOnDrainedNode(),
     });
     const { failure, warnings } = await drain();
@@ -73,7 +74,10 @@ describe(`a graceful drain, on ${enginesLabel}`, () => {
     );
   });
 
-  it('keeps the old task of a start-first service whose replacement cannot start', async () => {
+  // Swarm would choose between the two tasks by their random ids, so one round proves little.
+  it('keeps the old task of a start-first service whose replacement cannot start', {
+    repeats: 7,
+  }, async () => {
     const spec = await lab.create('app', [1], {
       update: { Order: 'start-first', Monitor: 5e9 },
       container: runningOnlyOnDrainedNode(),
