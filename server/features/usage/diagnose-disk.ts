@@ -55,13 +55,14 @@ const diagnoseLogs = (deps: DiagnoseDeps, host: Host, logs: HostLogs, space: Dis
   const owners = selectOwners(logs, space.excessBytes);
   const bytes = sumBytes(owners);
   const names = formatOwners(owners);
-  const rotation = owners.every(({ isRotated }) => !isRotated) ? ' and are not rotated' : '';
-  const cause = `the logs of ${names} use about ${formatSize(bytes)}${rotation}`;
   const services = owners.map(({ name }) => name);
   // Containers that have ended may hold so much that the running ones can stay.
   const endedBytes = owners.reduce((sum, { reclaimableBytes }) => sum + reclaimableBytes, 0);
   const isEnded = endedBytes > Math.max(bytes / 2, space.excessBytes);
   const running = isEnded ? [] : owners.filter((owner) => owner.reclaimableBytes < (owner.bytes ?? 0));
+  // Ended containers do not show the current settings, as between the two tasks of an update.
+  const isGrowing = running.length > 0 && running.every(({ isRotated }) => !isRotated);
+  const cause = `the logs of ${names} use about ${formatSize(bytes)}${isGrowing ? ' and are not rotated' : ''}`;
   const prune = sh`skep host prune ${host.name} --logs ${services.join(',')} --force`;
   const updates = running
     .filter(({ isService }) => isService)

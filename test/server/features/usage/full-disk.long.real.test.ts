@@ -57,7 +57,8 @@ describe.skipIf(engines.kind !== 'real' || getSystemdSkipReason() !== null)(
       await startOnWorker(name, printLines(Math.round((ratio * (await getBytesToFill())) / 2_071), 2_000));
     };
     const expectFreed = async (): Promise<void> => {
-      expect(await readUsedBytes()).toBeLessThan(diskBytes / 2);
+      // A deleted log keeps its space while the engine still reads it for a measurement.
+      await until(async () => (await readUsedBytes()) < diskBytes / 2, 'half of the disk is free');
       await waitForProblemToEnd(system, 'DISK_FULL');
     };
 
