@@ -93,12 +93,13 @@ export const suggestLargerSubnet = (
   const { network } = usage;
   const subnet = suggestSubnet(usage, networks, cluster);
   const flags = `${sh`--subnet ${subnet}`}${formatCreateFlags(network)}`;
+  // An engine can keep its local copy of a removed network, and then refuses to use that name again.
+  const name = suggestName(network, networks);
   if (network.ingress)
     return nextStep(
       `Run fewer tasks with published ports, or publish with mode=host. To enlarge ${network.name}, remove the published ports${serviceNames.length > 0 ? ` of ${formatNames(serviceNames)}` : ''}, replace it on a manager, and publish them again`,
-      `${sh`docker network rm ${network.name}`} && docker network create --driver overlay --ingress ${flags} ${quoteForShell(network.name)}`,
+      `${sh`docker network rm ${network.name}`} && docker network create --driver overlay --ingress ${flags} ${quoteForShell(name)}`,
     );
-  const name = suggestName(network, networks);
   const stack = network.labels[stackLabel];
   // The next deployment would undo a change of the services.
   if (stack !== undefined)

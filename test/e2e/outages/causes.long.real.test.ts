@@ -195,6 +195,7 @@ describe.runIf(findRealEngineBlocker() === null)('the causes of outages, on real
     );
     expect(problem.what).toBe('the network ingress has no free IP address');
     expect(problem.nextStep.text).toContain('remove the published ports of site8001, site8002, site8003');
+    expect(problem.nextStep.command).toMatch(/ create .* ingress-2$/);
     expect(JSON.stringify(await problems.list())).not.toMatch(/published port"|--network/);
 
     for (const port of [8_001, 8_002, 8_003])
