@@ -17,7 +17,16 @@ export type ListedProblem = {
   alternativeStep: Step | null;
 };
 
-export type ProblemEvent = { change: string; id: string; kind: string; what: string; cause: string };
+export type ProblemEvent = Omit<ListedProblem, 'nextStep' | 'alternativeStep'> & { change: string };
+
+/** Returns every change of the list, including those that lasted too briefly for a query. */
+export const readProblemHistory = async (dir: string): Promise<ProblemEvent[]> => {
+  const sql = `SELECT "kind", "afterJson" FROM "Event" WHERE "topic" = 'PROBLEM' ORDER BY "seq"`;
+  return (await queryDatabase(dir, sql)).map((row) => {
+    const { id, kind, severity, subject, what, cause } = JSON.parse(row.afterJson);
+    return { change: row.kind, id, kind, severity, subject, what, cause };
+  });
+};
 
 export const createProblemLog = (system: System, skep: CliRunner) => {
   /** Lists the errors and warnings, except those about this machine, which all hosts of a lab share. */
@@ -48,14 +57,7 @@ export const createProblemLog = (system: System, skep: CliRunner) => {
       until(() => find(kind), `${kind} is listed`, timeoutMs),
     waitForNone: (timeoutMs = 60_000): Promise<unknown> =>
       until(async () => expect(await list()).toEqual([]) ?? true, 'no problem is listed', timeoutMs),
-    /** Returns every change of the list, including those that lasted too briefly for a query. */
-    history: async (): Promise<ProblemEvent[]> => {
-      const sql = `SELECT "kind", "afterJson" FROM "Event" WHERE "topic" = 'PROBLEM' ORDER BY "seq"`;
-      return (await queryDatabase(system.dir, sql)).map((row) => {
-        const { id, kind, what, cause } = JSON.parse(row.afterJson);
-        return { change: row.kind, id, kind, what, cause };
-      });
-    },
+    history: (): Promise<ProblemEvent[]> => readProblemHistory(system.dir),
     /** Runs `skep` commands that are joined by `&&`, and returns the result of the last one that ran. */
     runStep: async ({ command }: Step): Promise<CliRunResult> => {
       let result: CliRunResult = { code: 0, out: '', err: '' };

@@ -1,6 +1,7 @@
 // A webhook receiver for tests. It records each request byte for byte and responds as the test configures.
 import { createServer } from 'node:http';
 import { Webhook } from 'standardwebhooks';
+import { listenInNetns } from '../../../../lab/engines/netns-sockets.ts';
 import { reservePort } from '../../../../lab/processes.ts';
 import { until } from '../../../support/until.ts';
 
@@ -53,7 +54,8 @@ export const verifyWebhook = (
   }
 };
 
-export const startReceiver = async (): Promise<Receiver> => {
+/** @param netns the network namespace whose loopback address it listens on. Default: that of this process. */
+export const startReceiver = async (netns?: string): Promise<Receiver> => {
   let mode: ResponseMode = 204;
   let remaining = Number.POSITIVE_INFINITY;
   const received: ReceivedWebhook[] = [];
@@ -72,8 +74,11 @@ export const startReceiver = async (): Promise<Receiver> => {
         response.writeHead(currentMode, currentMode === 302 ? { location: '/elsewhere' } : {}).end();
     });
   let server = createHttpServer();
-  const listen = (port: number): Promise<void> =>
-    new Promise((resolve) => server.listen(port, '127.0.0.1', resolve));
+  const listen = async (port: number): Promise<void> => {
+    const host = '127.0.0.1';
+    const target = netns === undefined ? { host, port } : await listenInNetns(netns, host, port);
+    await new Promise<void>((resolve) => server.listen(target, resolve));
+  };
   // The port is reserved, because the OS could assign an ephemeral port to another process between `close`
   // and `open`.
   const port = await reservePort();

@@ -1,0 +1,89 @@
+// Installs Skep beside the reference swarm by typing the commands of the README on its workstation.
+import { execFile, spawn } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { type ReferenceSwarm, startReferenceSwarm } from '../../../lab/reference/swarm.ts';
+import { at } from '../../support/at.ts';
+import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
+import { engines } from '../../support/engines.ts';
+import { findFirstAdminKey } from '../../support/lab-server-client.ts';
+import { until } from '../../support/until.ts';
+
+export type Installation = {
+  /** Its `down` also ends the server. */
+  swarm: ReferenceSwarm;
+  /** What the server printed at its first start. */
+  firstStart: string;
+  /** Types a line on the workstation. It rejects with the output if the line fails. */
+  run(line: string, input?: string): Promise<{ out: string; err: string }>;
+  pasteOnHosts(line: string): Promise<unknown>;
+};
+
+/** The first start in a checkout downloads the packages of the images. */
+export const startTimeoutMs = 600_000;
+
+const createRunner =
+  ({ workstation }: ReferenceSwarm): Installation['run'] =>
+  (line, input = '') =>
+    new Promise((resolve, reject) => {
+      const child = execFile(workstation.program, ['sh', '-ec', line], (error, out, err) =>
+        error ? reject(new Error(`${line}: exit code ${error.code}\n${out}${err}`)) : resolve({ out, err }),
+      );
+      child.stdin?.on('error', () => undefined).end(input);
+    });
+
+/** The server gets none of the settings of the test run. */
+const startServer = async ({ workstation }: ReferenceSwarm): Promise<string> => {
+  const line = at(findCommands(at(readShellBlocks('README.md', '## Install it'), 0), 'SKEP_'), 0);
+  const server = spawn(workstation.program, ['sh', '-c', `exec env ${line}`], {
+    env: { PATH: process.env.PATH },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  let output = '';
+  server.stdout.setEncoding('utf8').on('data', (text: string) => {
+    output += text;
+  });
+  await until(() => output.includes('"msg":"listening"'), 'the server listens', 120_000);
+  return output;
+};
+
+/** Starts the reference swarm, and a new server that knows no host yet. */
+export const startInstallation = async (): Promise<Installation> => {
+  const swarm = await startReferenceSwarm(engines.kind === 'real' ? { version: engines.version } : {});
+  try {
+    return {
+      swarm,
+      firstStart: await startServer(swarm),
+      run: createRunner(swarm),
+      pasteOnHosts: (line) => Promise.all(swarm.hosts.map((host) => host.exec(['sh', '-c', line]))),
+    };
+  } catch (error) {
+    await swarm.down();
+    throw error;
+  }
+};
+
+/** Connects `skep` and the hosts, and adopts the swarm. @returns what the adoption printed. */
+export const adoptWithCli = async ({ firstStart, run, pasteOnHosts }: Installation): Promise<string> => {
+  const connect = /skep context create .*/.exec(firstStart)?.[0] ?? expect.fail(firstStart);
+  await run(connect, findFirstAdminKey(firstStart));
+  const blocks = readShellBlocks('README.md', '## Connect your swarm');
+  await pasteOnHosts((await run(at(blocks, 0))).out);
+  const { out, err } = await run(at(blocks, 1));
+  return out + err;
+};
+
+/** Gives the images of a stack file another tag. The database keeps its image, as in most releases. */
+export const setImageTags = (text: string, tag: number): string =>
+  text.replaceAll(/(\/(?:nginx|shop|busybox)):\d/g, `$1:${tag}`);
+
+export const deployWithCli = async (
+  { swarm, run }: Installation,
+  stack: string,
+  tag: number,
+): Promise<void> => {
+  const file = join(swarm.workstation.stacksFolder, stack, 'stack.yml');
+  writeFileSync(file, setImageTags(readFileSync(file, 'utf8'), tag));
+  await run(`skep stack deploy -c stacks/${stack}/stack.yml ${stack}`);
+};

@@ -1,0 +1,95 @@
+// The first tasks of an owner on the reference swarm, for the command line and the console. The engines judge each one.
+import { expect, it } from 'vitest';
+import { type ReferenceSwarm, stackNames } from '../../../lab/reference/swarm.ts';
+import { callDocker } from '../../support/docker.ts';
+import { until } from '../../support/until.ts';
+
+/** Each action resolves when Skep reports its success, and rejects if Skep refuses it. */
+export type OwnerActions = {
+  /** Adds the hosts, then adopts the swarm. @returns the report of the adoption. */
+  adopt(): Promise<string>;
+  deploy(stack: string, tag: number): Promise<unknown>;
+  restart(service: string): Promise<unknown>;
+  rollBack(stack: string): Promise<unknown>;
+  expectLogLine(stack: string, text: string): Promise<unknown>;
+  typeInShell(service: string, line: string): Promise<unknown>;
+};
+
+/** One service of each stack. All three have access to their hosts. */
+const services = ['proxy_nginx', 'shop_app', 'ops_monitor'];
+
+export const defineOwnerTests = (getSwarm: () => ReferenceSwarm, owner: OwnerActions): void => {
+  const listContainerIds = async (service?: string): Promise<string[]> =>
+    (await getSwarm().listContainers(service)).map(({ id }) => id).sort();
+
+  const countRuns = (): Record<string, number> => ({
+    db: getSwarm().countRuns('shop_db'),
+    migrate: getSwarm().countRuns('shop_migrate'),
+    backup: getSwarm().countRuns('shop_backup'),
+    cleanup: getSwarm().countRuns('ops_cleanup'),
+  });
+
+  const expectRelease = async (tag: number): Promise<void> => {
+    const containers = await getSwarm().listContainers();
+    expect(containers.map(({ service, image }) => `${service} ${image}`).sort()).toEqual([
+      ...Array(3).fill(`ops_monitor busybox:${tag}`),
+      `proxy_nginx nginx:${tag}`,
+      ...Array(2).fill(`shop_app shop:${tag}`),
+      'shop_db postgres:1',
+      `shop_writer shop:${tag}`,
+    ]);
+    expect(await getSwarm().fetchPage()).toBe(`Hello from shop ${tag}, currency=EUR\n`);
+  };
+
+  it('adopts the swarm without changing a service or restarting a task', async () => {
+    const readState = async () => ({
+      containers: await listContainerIds(),
+      services: await callDocker(getSwarm().manager, 'GET', '/services'),
+    });
+    const before = await readState();
+    const report = await owner.adopt();
+    expect(await readState()).toEqual(before);
+    expect(countRuns()).toEqual({ db: 1, migrate: 1, backup: 0, cleanup: 1 });
+    for (const stack of stackNames) expect(report).toContain(stack);
+    expect(report).not.toContain('skep host add');
+  });
+
+  it('updates every stack', async () => {
+    await Promise.all(stackNames.map((stack) => owner.deploy(stack, 2)));
+    await expectRelease(2);
+    expect(countRuns()).toEqual({ db: 1, migrate: 2, backup: 0, cleanup: 2 });
+  });
+
+  it('restarts a service of every stack', async () => {
+    const replaced = (await Promise.all(services.map(listContainerIds))).flat();
+    await Promise.all(services.map((service) => owner.restart(service)));
+    expect((await listContainerIds()).filter((id) => replaced.includes(id))).toEqual([]);
+    await expectRelease(2);
+  });
+
+  it('rolls every stack back to what docker deployed, without running a one-shot', async () => {
+    expect(await getSwarm().tickScheduler()).toBe('complete');
+    await Promise.all(stackNames.map((stack) => owner.rollBack(stack)));
+    await expectRelease(1);
+    expect(countRuns()).toEqual({ db: 1, migrate: 2, backup: 1, cleanup: 3 });
+    expect((await getSwarm().checkRows()).lost).toEqual([]);
+  });
+
+  it('reads the logs of every stack', async () => {
+    await owner.expectLogLine('proxy', '"GET / HTTP/1.1" 200');
+    await owner.expectLogLine('shop', 'wrote row');
+    await owner.expectLogLine('ops', 'removed old sessions');
+  });
+
+  it.each(services)('opens a shell in %s', async (service) => {
+    await owner.typeInShell(service, 'touch /tmp/visited');
+    const containers = await getSwarm().listContainers(service);
+    await until(
+      () =>
+        Promise.any(
+          containers.map(({ host, id }) => host.exec(['docker', 'exec', id, 'ls', '/tmp/visited'])),
+        ),
+      'a container has the file',
+    );
+  });
+};

@@ -1,0 +1,44 @@
+// Follows the README on the reference swarm, with the command line.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
+import {
+  adoptWithCli,
+  deployWithCli,
+  type Installation,
+  startInstallation,
+  startTimeoutMs,
+} from './installation.ts';
+import { defineOwnerTests } from './owner-tests.ts';
+
+describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${enginesLabel})`, () => {
+  let installation: Installation;
+  const run: Installation['run'] = (line, input) => installation.run(line, input);
+
+  beforeAll(async () => {
+    installation = await startInstallation();
+  }, startTimeoutMs);
+  afterAll(() => installation?.swarm.down());
+
+  defineOwnerTests(() => installation.swarm, {
+    adopt: () => adoptWithCli(installation),
+    deploy: (stack, tag) => deployWithCli(installation, stack, tag),
+    restart: (service) => run(`skep service update --force ${service}`),
+    rollBack: (stack) => run(`skep stack rollback ${stack}`),
+    expectLogLine: async (stack, text) => expect((await run(`skep stack logs ${stack}`)).out).toContain(text),
+    typeInShell: async (service, line) => {
+      const { out } = await run(`skep service ps --quiet --filter desired-state=running ${service}`);
+      await run(`skep exec -i ${at(out.split('\n'), 0)} sh`, `${line}\n`);
+    },
+  });
+
+  it('restarts the database without losing a row, after running the command of the warning', async () => {
+    const { swarm } = installation;
+    const { err } = await run('skep service update --force shop_db --dry-run');
+    await run(/skep service update --constraint-add \S+ shop_db/.exec(err)?.[0] ?? expect.fail(err));
+    await run('skep service update --force shop_db');
+    expect(swarm.countRuns('shop_db')).toBe(2);
+    await swarm.waitUntilReady();
+    expect((await swarm.checkRows()).lost).toEqual([]);
+  });
+});

@@ -1,0 +1,66 @@
+// Starts two single-node reference swarms by hand, and uses the commands that they print.
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createProcessPrefix, getLabFolder } from '../../lab/engines/lab.ts';
+import { runCommand } from '../../lab/engines/run-command.ts';
+import { engines, enginesLabel } from '../support/engines.ts';
+import { until } from '../support/until.ts';
+
+type Shell = (line: string) => Promise<string>;
+
+const startTimeoutMs = 600_000;
+
+describe.skipIf(engines.kind !== 'real')(`npm run reference-swarm (${enginesLabel})`, () => {
+  const programs: { name: string; child: ChildProcess; exited: Promise<unknown> }[] = [];
+  let first: Shell;
+  let second: Shell;
+
+  const start = async (name: string): Promise<Shell> => {
+    const args = ['lab/reference/main.ts', '--single-node', '--name', name, '--engine', engines.version];
+    const child = spawn(process.execPath, ['--import', 'tsx', ...args], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    programs.push({ name, child, exited: once(child, 'exit') });
+    let output = '';
+    child.stdout.on('data', (text) => {
+      output += text;
+    });
+    await until(() => output.includes('Ctrl-C') || child.exitCode !== null, 'it runs', startTimeoutMs);
+    const setPath = /export PATH=.*/.exec(output)?.[0] ?? expect.fail(output);
+    return (line) => runCommand('sh', ['-c', `${setPath}; ${line}`]);
+  };
+  const stopAll = (): Promise<unknown> => {
+    for (const { child } of programs) child.kill('SIGINT');
+    return Promise.all(programs.map(({ exited }) => exited));
+  };
+
+  beforeAll(async () => {
+    [first, second] = await Promise.all([start(createProcessPrefix('ra')), start(createProcessPrefix('rb'))]);
+  }, startTimeoutMs);
+  afterAll(stopAll);
+
+  it('keeps the files of a host to itself, and files, rows and counts over a reboot', async () => {
+    await first('manager touch /srv/mine && lab tick && lab reboot manager');
+    expect(await first('manager ls /srv')).toBe('mine\nshop\n');
+    expect(await second('manager ls /srv')).toBe('shop\n');
+    expect(await first('lab rows')).toMatch(/^[1-9]\d* rows acknowledged, 0 lost/);
+    expect(await first('lab tick && lab runs shop_backup')).toBe('shop_backup: complete\n2\n');
+    expect(await second('lab runs shop_backup')).toBe('0\n');
+  });
+
+  it('reports a lost row', async () => {
+    const db = '$(manager docker ps --quiet --filter name=shop_db)';
+    await second(`manager docker exec ${db} psql -U postgres -c 'DELETE FROM orders WHERE number = 1'`);
+    await expect(second('lab rows >&2')).rejects.toThrow(', 1 lost');
+  });
+
+  it('removes its files at Ctrl-C', async () => {
+    const countFolders = (): number =>
+      programs.filter(({ name }) => existsSync(`${getLabFolder()}/labs/${name}`)).length;
+    expect(countFolders()).toBe(2);
+    await stopAll();
+    expect(countFolders()).toBe(0);
+  });
+});
