@@ -1,5 +1,6 @@
 // Reads the logs of many tasks as one stream: from the host where each ran, merged by time, and including
 // tasks that replace them later.
+import { setMaxListeners } from 'node:events';
 import { minWindowSize } from '../../../protocol/channel.ts';
 import type { LogPosition } from '../../../protocol/streams.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
@@ -40,6 +41,8 @@ export const createReadLogs = (deps: TaskFinderDeps & TaskLogDeps): ReadLogs => 
 
   return async function* read({ clusterId, selection, after, ...args }, signal) {
     const controller = new AbortController();
+    // Each task's log adds a listener.
+    setMaxListeners(0, controller.signal);
     const stop = (): void => controller.abort();
     signal.addEventListener('abort', stop, { once: true });
     if (signal.aborted) stop();

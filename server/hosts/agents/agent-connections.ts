@@ -1,5 +1,5 @@
 // The connected agents: one connection per host, each with a queue of commands to send.
-import { EventEmitter } from 'node:events';
+import { EventEmitter, setMaxListeners } from 'node:events';
 import type { CommandBody } from '../../../protocol/commands.ts';
 import { createWakeSignal } from '../../platform/wake-signal.ts';
 
@@ -35,6 +35,8 @@ export const createAgentConnection = (hostId: string, bootId: string, socket: Ag
   // Aborted with null, because the reason is never read, and creating an error would cost as much as closing
   // the socket.
   const ended = new AbortController();
+  // Each open log or shell adds a listener.
+  setMaxListeners(0, ended.signal);
   let isListening = false;
   const close = (code: number, reason: string): void => {
     ended.abort(null);
