@@ -42,7 +42,10 @@ export async function createWorkstation(options: {
   await cp(join(import.meta.dirname, 'stacks'), stacksFolder, { recursive: true });
   if (isSingleNode) {
     const file = join(stacksFolder, 'shop/stack.yml');
-    await writeFile(file, (await readFile(file, 'utf8')).replace('node.role==worker', 'node.role==manager'));
+    await writeFile(
+      file,
+      (await readFile(file, 'utf8')).replaceAll('node.role==worker', 'node.role==manager'),
+    );
   }
   await writeWrapper(join(binFolder, 'skep'), [process.execPath, join(dist, 'skep-launcher.cjs')]);
   await writeWrapper(join(binFolder, 'skep-server'), [process.execPath, join(dist, 'server.cjs')]);

@@ -18,6 +18,8 @@ services:
     deploy:
       replicas: 2
       endpoint_mode: dnsrr
+      placement:
+        constraints: [node.role==worker]
 
   db:
     image: 10.88.0.254:5000/postgres:1
