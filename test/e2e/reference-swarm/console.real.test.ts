@@ -68,9 +68,9 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
 
   it('signs in with the first link and creates an account', async () => {
     const { page } = first;
-    await page.goto(url + /#ticket=\S+/.exec(installation.firstStart));
+    await page.goto(url + /#ticket=\S+/.exec(installation.server.stdout));
     await page.getByRole('button', { name: 'Set up your account' }).click();
-    await page.getByRole('textbox', { name: 'Name' }).fill('olivia');
+    await page.getByRole('textbox', { name: 'Name', exact: true }).fill('olivia');
     await page.getByLabel('New password').fill('nine wet otters juggle');
     await Promise.all([
       page.waitForEvent('load'),

@@ -10,11 +10,13 @@ import { engines } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { until } from '../../support/until.ts';
 
+/** What the server has printed so far. */
+type ServerOutput = { stdout: string; stderr: string };
+
 export type Installation = {
   /** Its `down` also ends the server. */
   swarm: ReferenceSwarm;
-  /** What the server printed at its first start. */
-  firstStart: string;
+  server: ServerOutput;
   /** Types a line on the workstation. It rejects with the output if the line fails. */
   run(line: string, input?: string): Promise<{ out: string; err: string }>;
   pasteOnHosts(line: string): Promise<unknown>;
@@ -34,17 +36,22 @@ const createRunner =
     });
 
 /** The server gets none of the settings of the test run. */
-const startServer = async ({ workstation }: ReferenceSwarm): Promise<string> => {
+const startServer = async ({ workstation }: ReferenceSwarm): Promise<ServerOutput> => {
   const line = at(findCommands(at(readShellBlocks('README.md', '## Install it'), 0), 'SKEP_'), 0);
   const server = spawn(workstation.program, ['sh', '-c', `exec env ${line}`], {
     env: { PATH: process.env.PATH },
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: ['ignore', 'pipe', 'pipe'],
   });
-  let output = '';
-  server.stdout.setEncoding('utf8').on('data', (text: string) => {
-    output += text;
-  });
-  await until(() => output.includes('"msg":"listening"'), 'the server listens', 120_000);
+  const output = { stdout: '', stderr: '' };
+  for (const stream of ['stdout', 'stderr'] as const)
+    server[stream].setEncoding('utf8').on('data', (text: string) => {
+      output[stream] += text;
+    });
+  await until(
+    () => output.stdout.includes('"msg":"listening"') || expect.fail(output.stderr),
+    'the server listens',
+    120_000,
+  );
   return output;
 };
 
@@ -54,7 +61,7 @@ export const startInstallation = async (): Promise<Installation> => {
   try {
     return {
       swarm,
-      firstStart: await startServer(swarm),
+      server: await startServer(swarm),
       run: createRunner(swarm),
       pasteOnHosts: (line) => Promise.all(swarm.hosts.map((host) => host.exec(['sh', '-c', line]))),
     };
@@ -65,9 +72,9 @@ export const startInstallation = async (): Promise<Installation> => {
 };
 
 /** Connects `skep` and the hosts, and adopts the swarm. @returns what the adoption printed. */
-export const adoptWithCli = async ({ firstStart, run, pasteOnHosts }: Installation): Promise<string> => {
-  const connect = /skep context create .*/.exec(firstStart)?.[0] ?? expect.fail(firstStart);
-  await run(connect, findFirstAdminKey(firstStart));
+export const adoptWithCli = async ({ server, run, pasteOnHosts }: Installation): Promise<string> => {
+  const connect = /skep context create .*/.exec(server.stdout)?.[0] ?? expect.fail(server.stdout);
+  await run(connect, findFirstAdminKey(server.stdout));
   const blocks = readShellBlocks('README.md', '## Connect your swarm');
   await pasteOnHosts((await run(at(blocks, 0))).out);
   const { out, err } = await run(at(blocks, 1));

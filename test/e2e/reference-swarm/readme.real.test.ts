@@ -41,4 +41,9 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
     await swarm.waitUntilReady();
     expect((await swarm.checkRows()).lost).toEqual([]);
   });
+
+  it('ends without a problem, and without a warning of Node from the server', async () => {
+    await run('skep problems');
+    expect(installation.server.stderr).toBe('');
+  });
 });
