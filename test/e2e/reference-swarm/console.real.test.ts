@@ -88,7 +88,7 @@ describe.skipIf(isSkipped)(`an owner in the console (${enginesLabel})`, () => {
       await installation.pasteOnHosts(await page.getByLabel('line to run').inputValue());
       await openPage(page, 'Overview');
       await page.getByRole('button', { name: 'Adopt it' }).click();
-      await page.getByRole('dialog').getByText('shop').first().waitFor();
+      await page.getByRole('dialog').getByText('Skep can change every service.').waitFor();
       const report = await page.getByRole('dialog').innerText();
       await confirm(page, 'Adopt');
       return report;
