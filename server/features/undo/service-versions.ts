@@ -1,10 +1,12 @@
 // Plans the undo of a service change from the stored versions before and after it.
+
 import { getSpecKind, type ServiceKind } from '../../swarm/services/kinds/service-kind.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { isSameUserSpec, toServiceSubject } from '../../swarm/versions/service-state.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { Version } from '../../swarm/versions/version.ts';
 import { hasNoReplicas } from '../stacks/releases/release.ts';
+import { isJobSpec } from '../stacks/stack-state.ts';
 import type { ChangedObject } from './changed-objects.ts';
 
 export type ServiceUndoDeps = {
@@ -24,6 +26,7 @@ export type VersionComparison =
       before: number;
       wasRemoved: boolean;
       kind: ServiceKind;
+      isJob: boolean;
       hadReplicas: boolean;
     };
 
@@ -60,6 +63,7 @@ export const compareWithVersions = async (
     before: earlier.number,
     wasRemoved: last.cause === 'REMOVE',
     kind: recordedKinds.get(name) ?? getSpecKind(before.spec, read?.tasks).kind,
+    isJob: isJobSpec(before.spec),
     hadReplicas: !hasNoReplicas(before.spec),
   };
 };

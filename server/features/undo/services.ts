@@ -78,9 +78,10 @@ export const planServiceUndo = async (
     stored?.status === 'AS_MADE'
       ? stored.hadReplicas
       : (changes.find(({ path }) => path === 'replicas')?.old ?? service?.replicas) !== 0;
-  if (kind === 'once' && hasTasksAfterwards)
+  const isJob = stored?.isJob || service?.mode.endsWith('_JOB');
+  if (isJob || (kind === 'once' && hasTasksAfterwards))
     return cannotUndo(
-      `${name} ${service?.mode.endsWith('_JOB') ? 'is a job' : 'runs once'}, and restoring it would run it again${restoreCommand ? `; to do that: ${restoreCommand}` : ''}`,
+      `${name} ${isJob ? 'is a job' : 'runs once'}, and restoring it would run it again${restoreCommand ? `; to do that: ${restoreCommand}` : ''}`,
     );
   const restoreVersion = (to: number, text: string): UndoSteps => {
     const input = { cluster: clusterId, service: service?.id ?? name, to };

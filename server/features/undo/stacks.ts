@@ -43,17 +43,19 @@ export const planStackUndo = async (
     since,
   });
 
+  const history = await readStackHistory(versions, clusterId, stack);
   if (fromVersion == null) {
     if (!isDeployment) return cannotUndo(`no earlier version of ${stack} is stored`);
     if (fromVersion === null && versions.isEnabled)
       return cannotUndo(`${stack} has no earlier version; to remove it: skep stack rm ${stack}`);
     // Without versions, Docker's previous specs can restore only the last deployment.
     const { deployment } = await findLastDeployment(db, clusterId, stack, { services: [] });
-    return deployment?.id === id
+    const hasOutsideRelease =
+      history.versions.slice(0, 2).filter(({ cause }) => cause === 'OBSERVED').length === 2;
+    return deployment?.id === id && !hasOutsideRelease
       ? toSteps(null, `the services of ${stack} return to their previous specs`)
       : cannotUndo(`${stack} was deployed again later`);
   }
-  const history = await readStackHistory(versions, clusterId, stack);
   const own = history.versions.filter(
     (version) => version.operationId === id && version.cause !== 'OBSERVED',
   );
