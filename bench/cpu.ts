@@ -31,6 +31,10 @@ export const readMemoryUsage = (pid: number): { rssKb: number; pssKb: number } =
   return { rssKb: readField('Rss'), pssKb: readField('Pss') };
 };
 
+/** Returns the highest RSS that a process has had. */
+export const readPeakMemoryMb = (pid: number): number =>
+  Number(/^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024;
+
 /** Runs `work` and returns the CPU time that the process used in the meantime, in milliseconds. */
 export const measureCpuMs = async (pid: number, work: () => Promise<void>): Promise<number> => {
   const before = readCpuMs(pid);

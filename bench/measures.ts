@@ -2,6 +2,7 @@
 import type { Measure } from './measure.ts';
 import { agentTraffic } from './measures/agent-traffic.ts';
 import { agentUsage } from './measures/agent-usage.ts';
+import { concurrentDeployments } from './measures/concurrent-deployments.ts';
 import { consoleFilter } from './measures/console-filter.ts';
 import { deathToProblem } from './measures/death-to-problem.ts';
 import { engineToSubscriber } from './measures/engine-to-subscriber.ts';
@@ -35,6 +36,7 @@ export const measures: readonly Measure[] = [
   deathToProblem,
   stackDeploy,
   stackLimits,
+  concurrentDeployments,
   consoleFilter,
   patching,
 ];

@@ -25,6 +25,7 @@ const statusByErrorCode: Record<string, ExitStatus> = {
   NOT_FOUND: 'failed',
   GRAPHQL_VALIDATION_FAILED: 'usage',
   RATE_LIMITED: 'refused',
+  OVERLOADED: 'refused',
   BUSY: 'refused',
   AUDIT_UNAVAILABLE: 'refused',
 };

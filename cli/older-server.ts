@@ -39,6 +39,9 @@ export const withoutNewerFields = (document: string): string =>
     .filter((line) => !newerFields.includes(line.trim()))
     .join('\n');
 
+export const lacksOperationByKey = (error: unknown): boolean =>
+  error instanceof Error && error.message.startsWith('Cannot query field "operationByKey" ');
+
 /** A fallback for `OperationStep.waitReason`. The detail has the form `0 of 2 tasks run: REASON`. */
 export const parseOlderServerWaitReason = (detail: string): string | null =>
   /^[^:]*: (.+)$/s.exec(detail)?.[1] ?? null;

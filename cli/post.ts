@@ -41,7 +41,13 @@ export const post = async (
     const outgoing = request(
       url,
       { method, headers: { ...headers, ...lengthHeader }, signal, agent },
-      (response) => resolve({ status: response.statusCode ?? 0, text: () => readBody(response) }),
+      (response) => {
+        // The server has refused a request that it answers early, so the rest need not be uploaded.
+        response.once('end', () => {
+          if (!outgoing.writableFinished) outgoing.destroy();
+        });
+        resolve({ status: response.statusCode ?? 0, text: () => readBody(response) });
+      },
     );
     const timer = agent
       ? undefined

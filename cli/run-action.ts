@@ -4,6 +4,7 @@ import { isFinal } from '../shared/operation-states.ts';
 import { CliError } from './cli-error.ts';
 import { type ExitStatus, exitStatusFromError, exitStatusFromOperation } from './exit-codes.ts';
 import { printFailedTaskLogs } from './failed-task-logs.ts';
+import { findOperation } from './find-operation.ts';
 import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow-operation.ts';
 import { describeDryRun, describeFailure, printWarnings } from './format-operation.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
@@ -71,16 +72,17 @@ export const performAction = async <Input extends CommonInput, Payload extends M
     options.wait === false ? 0 : options.wait === undefined ? Number.POSITIVE_INFINITY : options.wait * 1_000;
   const dryRun = options.dryRun === true;
   const idempotencyKey = dryRun ? undefined : (options.idempotencyKey ?? randomUUID());
-  const send = async (waitSeconds: number): Promise<Payload> => {
-    const input = {
+  const toInput = (waitSeconds: number) =>
+    ({
       ...actionInput,
       reason: options.reason,
       dryRun: dryRun || undefined,
       override: options.override,
       idempotencyKey,
       waitSeconds,
-    } as unknown as Input;
-    const [payload] = Object.values(await session.request(document, { input }));
+    }) as unknown as Input;
+  const send = async (waitSeconds: number): Promise<Payload> => {
+    const [payload] = Object.values(await session.request(document, { input: toInput(waitSeconds) }));
     if (payload === undefined) throw new CliError('failed', 'INTERNAL', 'The server returned no operation.');
     return payload;
   };
@@ -97,8 +99,12 @@ export const performAction = async <Input extends CommonInput, Payload extends M
     }
     throw lastError;
   };
-  // The same idempotency key refers to the same operation, so repeating the request only reads it.
-  const fetchOperation = async (): Promise<OperationFieldsFragment> => getOperation(await send(0));
+  const fetchOperation = (): Promise<OperationFieldsFragment | null> =>
+    findOperation(
+      session,
+      { query: String(document), variables: { input: toInput(maxRequestSeconds) } },
+      async () => getOperation(await send(0)),
+    );
 
   const progress = createProgressReporter(session);
   let latest: OperationFieldsFragment | null = null;
@@ -108,7 +114,13 @@ export const performAction = async <Input extends CommonInput, Payload extends M
   });
   const finished = new AbortController();
   const watchProgress = async (): Promise<void> => {
-    latest = await fetchOperation();
+    let found = await fetchOperation();
+    while (found === null) {
+      await waitBeforeRetry(finished.signal);
+      if (finished.signal.aborted) return;
+      found = await fetchOperation();
+    }
+    latest ??= found;
     for await (const update of followOperation(session, latest.id, { signal: finished.signal })) {
       latest = update;
       progress.show(update);

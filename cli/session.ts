@@ -55,8 +55,10 @@ export const openSession = (
         if (!hasNotified) err('No server answers. Waiting up to 45 seconds until one takes over …');
         hasNotified = true;
       };
+      const onOverloaded = (): void =>
+        err('The server is busy with other large requests. Retrying for up to 15 minutes …');
       const { fetch, loadWebSocket } = transport;
-      return createSkepClient({ url: settings.url, key, fetch, loadWebSocket, onWait });
+      return createSkepClient({ url: settings.url, key, fetch, loadWebSocket, onWait, onOverloaded });
     })();
     return clientPromise;
   };

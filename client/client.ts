@@ -3,6 +3,7 @@
 import { createAddresses } from './addresses.ts';
 import { type Connection, createConnection, type WebSocketClass } from './connection.ts';
 import { printDocument, type TypedDocument } from './document.ts';
+import { createOverloadRetry } from './overload.ts';
 import { createPerform } from './perform.ts';
 import { createSend } from './request.ts';
 import { createResend, takeoverResends } from './resend.ts';
@@ -123,6 +124,13 @@ export type SkepClientOptions = {
   /** Called when a request waits for a server to take over. */
   onWait?: (() => void) | undefined;
   /**
+   * How long a request is retried while the server refuses it with OVERLOADED. With 0, it is not retried.
+   * @default 900,000
+   */
+  overloadTimeoutMs?: number | undefined;
+  /** Called when a request begins to wait for an overloaded server. */
+  onOverloaded?: (() => void) | undefined;
+  /**
    * The maximum number of unread events that a subscription buffers. At this limit, the client stops
    * requesting more.
    * @default 1,000
@@ -148,16 +156,19 @@ export const createSkepClient = ({
   timeoutMs = 180_000,
   resends,
   onWait = () => undefined,
+  overloadTimeoutMs = 900_000,
+  onOverloaded = () => undefined,
   mostKept = 1_000,
   pingMs = 10_000,
 }: SkepClientOptions): SkepClient => {
   const addresses = createAddresses(url);
   const key = async (): Promise<string> => (typeof keyOption === 'function' ? keyOption() : keyOption);
-  const send = createResend(
+  const resend = createResend(
     createSend({ addresses, key, fetch: (...args) => fetch(...args), timeoutMs }),
     resends ?? (addresses.count > 1 ? takeoverResends : 2),
     onWait,
   );
+  const send = createOverloadRetry(resend, overloadTimeoutMs, onOverloaded);
   let connection: Promise<Connection> | null = null;
   const subscriptions = createSubscribe({
     mostKept,

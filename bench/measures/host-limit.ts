@@ -1,12 +1,13 @@
 // Measures the limit that the README states: 5,000 connected agents, with a million audit records. The agents
 // reconnect without the jitter that real ones add. All are workers, so no cluster is read meanwhile.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
 import { startServer } from '../../lab/processes.ts';
 import { serializeFleetHost } from '../../test/support/fleet.ts';
+import { readPeakMemoryMb } from '../cpu.ts';
 import { sendFleetCommand } from '../fleet-server.ts';
 import { createLargeInstallation } from '../large-installation.ts';
 import type { Measure, Sample } from '../measure.ts';
@@ -37,9 +38,6 @@ const timePages = async (graphql: GraphQLRequester): Promise<number> => {
   }
   return durationsMs.sort((a, b) => a - b)[pagesPerRound / 2] ?? 0;
 };
-
-const readPeakMemoryMb = (pid: number): number =>
-  Number(/^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024;
 
 const createRow = (id: string, what: string, goal: number, unit = 'ms') =>
   ({ id, what, unit, compare: 'ours', goal }) as const;

@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { callDocker } from '../../test/support/docker.ts';
 import { oversizedFleetDocuments, oversizedStackFiles } from '../../test/support/oversized-input.ts';
 import { until } from '../../test/support/until.ts';
-import type { Measure, MeasureContext, Sample } from '../measure.ts';
-import { startPeer } from '../peer.ts';
+import type { Measure, Sample } from '../measure.ts';
+import { startOtherCaller } from '../other-caller.ts';
 import { type BenchServer, startBenchServer } from '../server.ts';
 
 const planStack = 'query($input: PlanStackInput!) { planStack(input: $input) { steps { name action } } }';
@@ -17,7 +17,7 @@ const createRow = (id: string, what: string, goal: number) =>
   ({ id, what, unit: 'ms', compare: 'ours', goal }) as const;
 
 /** The services have no tasks, because tasks would measure the simulated engine instead. */
-const createStackFile = (services: number, configs: number): string =>
+export const createStackFile = (services: number, configs: number): string =>
   [
     'x-base: &base {image: "bb:1", deploy: {replicas: 0}, environment: {MODE: production, TAG: $TAG}}',
     'services:',
@@ -86,22 +86,6 @@ const planAndDeploy = async (
   const all = await callDocker<{ Spec: { Name: string } }[]>(manager, 'GET', '/services');
   const found = all.filter(({ Spec }) => Spec.Name.startsWith(`${stack}_`));
   if (found.length !== services) throw new Error(`${found.length} services instead of ${services}`);
-};
-
-/** The other caller runs in its own process, because this process is busy with the simulated engine. */
-const startOtherCaller = async (context: MeasureContext, { url, adminKey, pid }: BenchServer) => {
-  const peer = await startPeer(context, 'waiting-caller', { url, key: adminKey, pid });
-  const collect = async (): Promise<Sample> => {
-    const response = await fetch(`http://127.0.0.1:${peer.port}/`);
-    if (!response.ok) throw new Error(`the other caller failed: ${await response.text()}`);
-    const { waitMs, cpuMs } = (await response.json()) as { waitMs: number; cpuMs: number };
-    return { ours: waitMs, reference: cpuMs };
-  };
-  return async (work: () => Promise<unknown>): Promise<Sample> => {
-    await collect();
-    await work();
-    return collect();
-  };
 };
 
 export const stackLimits: Measure = {

@@ -9,7 +9,8 @@ type HttpExtension = { status: number; headers?: Record<string, string> };
 /** Yoga applies this extension to the HTTP response and removes it from the body. */
 const toHttpExtension = ({ code, retryAfterSeconds }: Failure): HttpExtension | null => {
   if (code === 'UNAUTHENTICATED') return { status: 401, headers: { 'www-authenticate': 'Bearer' } };
-  if (code === 'RATE_LIMITED')
+  // The status 503 would make clients and load balancers switch to another server.
+  if (code === 'RATE_LIMITED' || code === 'OVERLOADED')
     return { status: 429, headers: { 'retry-after': `${retryAfterSeconds ?? 1}` } };
   return null;
 };

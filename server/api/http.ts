@@ -10,7 +10,7 @@ import {
   subscribe,
 } from 'graphql';
 import { createYoga, type Plugin } from 'graphql-yoga';
-import type { Context } from '../graphql/context.ts';
+import type { Caller, Context } from '../graphql/context.ts';
 import type { AdmitRequest } from './admit-document.ts';
 import { createResponseCache } from './compiled/response-cache.ts';
 import type { ReadDocument } from './document.ts';
@@ -20,7 +20,7 @@ import { getBodyLimits } from './request-limits.ts';
 import { schema } from './schema.ts';
 import type { TransportDeps } from './transport-deps.ts';
 
-type ServerContext = { graphql: GraphqlRequest | { error: unknown } };
+type ServerContext = { graphql: GraphqlRequest | { error: unknown }; onExecuted: () => void };
 export type HttpEndpoint = (request: IncomingMessage, response: ServerResponse) => void;
 
 /** These headers are set on every response. https://owasp.org/www-project-secure-headers/ */
@@ -85,12 +85,29 @@ const useParsedRequest = (
   return plugin;
 };
 
+/** Yoga's own promise never settles if the client disconnects while the response is being written. */
+const useExecutedCallback: Plugin<Context, ServerContext> = {
+  onResponse: ({ serverContext }) => serverContext.onExecuted(),
+};
+
+/** The socket is watched too, because a pipelined response that is still queued emits no `close`. */
+const onResponseEnd = ({ socket }: IncomingMessage, response: ServerResponse, listener: () => void): void => {
+  const onClose = (): void => {
+    socket.off('close', onClose);
+    response.off('close', onClose);
+    listener();
+  };
+  if (response.writableEnded || socket.destroyed) listener();
+  else for (const emitter of [socket, response]) emitter.on('close', onClose);
+};
+
 export const createHttpEndpoint = ({
   deps,
   readCredentials,
   authenticate,
   readDocument,
   admit,
+  budget,
   origins,
   slowReaders,
   log,
@@ -104,7 +121,7 @@ export const createHttpEndpoint = ({
       if ('error' in graphql) throw graphql.error;
       return { ...deps, ...graphql.caller };
     },
-    plugins: [useGraphqlExecutor, useParsedRequest(readDocument, admit, mask)],
+    plugins: [useGraphqlExecutor, useExecutedCallback, useParsedRequest(readDocument, admit, mask)],
     // `isDev` exposes unexpected errors to clients. By default it depends on NODE_ENV.
     maskedErrors: { isDev: false, maskError: mask },
     graphiql: false,
@@ -118,23 +135,44 @@ export const createHttpEndpoint = ({
     logging: false,
   });
 
-  /** The body is read only after the caller is authenticated. */
-  const readRequest = async (request: IncomingMessage): Promise<GraphqlRequest> => {
+  const authenticatePost = async (request: IncomingMessage): Promise<Caller> => {
     const caller = await authenticate(readCredentials(request), deps.getSourceAddress(request));
     if (request.method !== 'POST')
       throw createHttpError(405, 'use POST for GraphQL requests', { allow: 'POST' });
-    const limits = getBodyLimits(deps.principals, caller.requester);
-    return { caller, ...(await readRequestBody(request, limits, readDocument)) };
+    return caller;
   };
 
-  const handleRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const graphql = await readRequest(request).catch((error: unknown) => ({ error }));
+  const respond = async (
+    request: IncomingMessage,
+    response: ServerResponse,
+    graphql: ServerContext['graphql'],
+  ): Promise<void> => {
     if (!('error' in graphql) && (await respondFromCache(graphql, request, response))) return;
     // Yoga builds a URL from the host and the path, and responds to an invalid one with a stack trace.
     // Nothing here depends on either.
     request.headers.host = 'localhost';
     request.url = '/graphql';
-    await yoga(request, response, { graphql });
+    await new Promise<void>((resolve, reject) => {
+      Promise.resolve(yoga(request, response, { graphql, onExecuted: resolve })).then(resolve, reject);
+    });
+  };
+
+  /** The body is read only after the caller is authenticated. */
+  const handleRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const caller = await authenticatePost(request).catch((error: unknown) => ({ error }));
+    if ('error' in caller) return respond(request, response, caller);
+    const { requester } = caller;
+    const limits = getBodyLimits(deps.principals, requester);
+    const reservation = budget.createReservation(requester.actor.id);
+    try {
+      const graphql = await readRequestBody(request, limits, readDocument, reservation).then(
+        (body) => ({ caller, ...body }),
+        (error: unknown) => ({ error }),
+      );
+      await respond(request, response, graphql);
+    } finally {
+      onResponseEnd(request, response, () => reservation.release(requester.requestId));
+    }
   };
 
   return (request, response) => {

@@ -9,6 +9,7 @@ import type { Caller } from '../graphql/context.ts';
 import { readBodyBytes } from '../platform/read-body-bytes.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
 import type { ReadDocument } from './document.ts';
+import { createOverloadedFailure, type Reservation } from './request-budget.ts';
 import { type BodyLimits, isMostlyStrings, isStackRequest } from './request-limits.ts';
 
 /** The maximum nesting of objects and arrays. */
@@ -99,12 +100,17 @@ const checkContentType = ({ headers }: IncomingMessage): void => {
   if (encoding !== 'identity') throw createHttpError(415, 'the body must not be compressed');
 };
 
-/** @throws GraphQLError with a status */
-const readBody = (request: IncomingMessage, maxBytes: number): Promise<Buffer> => {
+/** @throws GraphQLError with a status, or Failure OVERLOADED */
+const readBody = (request: IncomingMessage, maxBytes: number, reservation: Reservation): Promise<Buffer> => {
   checkContentType(request);
-  if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw createTooLargeError(maxBytes);
-  return readBodyBytes(request, maxBytes, {
-    tooLarge: () => createTooLargeError(maxBytes),
+  const declaredBytes = Number(request.headers['content-length'] ?? 0);
+  if (declaredBytes > maxBytes) throw createTooLargeError(maxBytes);
+  return readBodyBytes(request, {
+    checkSize: (bytes) => {
+      if (bytes > maxBytes) return createTooLargeError(maxBytes);
+      // The declared length is reserved at once, so that an upload is not refused when it is nearly complete.
+      return reservation.resize(Math.max(bytes, declaredBytes)) ? null : createOverloadedFailure();
+    },
     endedEarly: () => createHttpError(400, 'the body ended early'),
   });
 };
@@ -126,13 +132,18 @@ const parseParams = (bytes: Buffer): RequestParams => {
   return validateParams(json);
 };
 
-/** Reads a body within the caller's limits. @throws GraphQLError with a status */
+/**
+ * Reads a body within the caller's limits, and waits until the budget has room to execute it.
+ * @throws GraphQLError with a status, or Failure OVERLOADED
+ */
 export const readRequestBody = async (
   request: IncomingMessage,
   limits: BodyLimits,
   readDocument: ReadDocument,
+  reservation: Reservation,
 ): Promise<Pick<GraphqlRequest, 'body' | 'params'>> => {
-  const body = await readBody(request, limits.stack);
+  const body = await readBody(request, limits.stack, reservation);
+  await reservation.activate(() => request.socket.destroyed);
   let cached: RequestParams | null = null;
   const params = (): RequestParams => {
     cached ??= parseParams(body);

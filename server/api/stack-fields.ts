@@ -122,6 +122,7 @@ const allowedFields: Readonly<Record<string, readonly string[]>> = {
     'network',
     'logs',
     'operation',
+    'operationByKey',
     'operations',
   ],
   Subscription: ['operationChanged', 'logLines'],

@@ -7,6 +7,7 @@ import type { Authenticate, ReadCredentials } from './authenticate.ts';
 import type { ReadDocument } from './document.ts';
 import type { SlowReaders } from './live/slow-readers.ts';
 import type { OriginPolicy } from './origins.ts';
+import type { RequestBudget } from './request-budget.ts';
 
 export type TransportDeps = {
   deps: Deps;
@@ -14,6 +15,7 @@ export type TransportDeps = {
   authenticate: Authenticate;
   readDocument: ReadDocument;
   admit: AdmitRequest;
+  budget: RequestBudget;
   origins: OriginPolicy;
   slowReaders: SlowReaders;
   log: Log;

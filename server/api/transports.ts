@@ -23,6 +23,7 @@ import type { RequestHandler } from './listen.ts';
 import { createSlowReaders, type SlowReaderLimits } from './live/slow-readers.ts';
 import { clientSocketLimits, createSocketEndpoint } from './live/websocket.ts';
 import { createOriginPolicy } from './origins.ts';
+import { createRequestBudget } from './request-budget.ts';
 import { schema } from './schema.ts';
 
 /** @param server the id and public key of the installation, which are used to verify an audit export. */
@@ -71,6 +72,11 @@ export const createTransports = ({
     }),
     readDocument: createReadDocument(schema),
     admit: createAdmit(schema, deps, config),
+    budget: createRequestBudget({
+      maxBytes: config.requestBudgetMib * 1_048_576,
+      waitForOperations: deps.operations.waitForRequest,
+      clock,
+    }),
     origins,
     slowReaders,
     log,

@@ -131,6 +131,8 @@ const environment = z.object({
   SKEP_WRONG_KEYS_PER_MINUTE: limitSchema.default(20),
   /** Maximum mutations per API key or user. */
   SKEP_MUTATIONS_PER_MINUTE: limitSchema.default(600),
+  /** Maximum size of the large requests that run at once. Each MiB needs about 15 MB of memory. */
+  SKEP_REQUEST_BUDGET_MIB: limitSchema.default(48),
   /** Maximum join tokens and unlock keys shown per API key or user. */
   SKEP_REVEALS_PER_HOUR: limitSchema.default(10),
   /** Host that runs this server, by name or id; `none`, or `auto` to detect it. */

@@ -316,6 +316,12 @@ export const createOperationRunner = ({
      */
     listOpen: (): readonly Operation[] => [...activeOperations.values()].map(({ operation }) => operation),
     findActive: (id: string): Operation | undefined => activeOperations.get(id)?.lastSaved,
+    waitForRequest: (requestId: string): Promise<unknown> =>
+      Promise.all(
+        [...activeOperations.values()]
+          .filter(({ operation }) => operation.requestId === requestId)
+          .map(({ ended }) => ended),
+      ),
     /** Waits up to `waitMs` for the operation to end, then returns its last saved state. */
     waitUntilSettled: async (operation: Operation, waitMs: number): Promise<Operation> => {
       const active = activeOperations.get(operation.id);

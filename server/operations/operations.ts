@@ -340,6 +340,8 @@ export const createOperations = ({
     },
     /** Returns the current state of the open operations, in order of arrival. */
     listOpen: (): readonly Operation[] => runner.listOpen(),
+    /** Resolves when the open operations of a request have ended. They hold its input in memory until then. */
+    waitForRequest: (requestId: string): Promise<unknown> => runner.waitForRequest(requestId),
     /**
      * Resumes the operations that an earlier process left open.
      * @param restored true if the database was restored from a backup and is out of date. All open operations

@@ -11,6 +11,8 @@ export const failureCodes = {
   BAD_USER_INPUT: 'The input is invalid. Nothing was changed or recorded.',
   UNAUTHENTICATED: 'The API key or session is missing or no longer valid.',
   RATE_LIMITED: 'Too many requests. Wait `extensions.retryAfter` seconds.',
+  OVERLOADED:
+    'Too many large requests are in progress. Nothing was started; wait `extensions.retryAfter` seconds.',
   STANDBY: 'This server waits to take over. Use the active one, which the hint names.',
   FORBIDDEN: 'The key or user lacks the permission, or another website sent the console’s cookie.',
   SIGN_IN_EXPIRED: 'The sign-in took over ten minutes or began in another browser. Sign in again.',
@@ -138,6 +140,7 @@ export type FailureCode = keyof typeof failureCodes;
 const retryableCodes: ReadonlySet<FailureCode> = new Set<FailureCode>([
   'PROVIDER_UNREACHABLE',
   'RATE_LIMITED',
+  'OVERLOADED',
   'STANDBY',
   'BUSY',
   'CLUSTER_UNREACHABLE',
@@ -188,7 +191,7 @@ export type FailureDetails = {
 export class Failure extends Error {
   readonly code: FailureCode;
   readonly hint: string | null;
-  /** For RATE_LIMITED: how long to wait before retrying. */
+  /** For RATE_LIMITED and OVERLOADED: how long to wait before retrying. */
   readonly retryAfterSeconds: number | null;
   readonly details: FailureDetails;
 

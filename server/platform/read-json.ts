@@ -10,8 +10,8 @@ export const readJsonBody = async (request: IncomingMessage, maxBytes: number): 
   const type = request.headers['content-type']?.split(';', 1)[0]?.trim().toLowerCase();
   // Browsers let a page send some other content types to another site without a CORS preflight.
   if (type !== 'application/json') throw badInput('the body must be application/json');
-  const bytes = await readBodyBytes(request, maxBytes, {
-    tooLarge: () => badInput(`the body is larger than ${maxBytes} bytes`),
+  const bytes = await readBodyBytes(request, {
+    checkSize: (size) => (size > maxBytes ? badInput(`the body is larger than ${maxBytes} bytes`) : null),
     endedEarly: () => badInput('the body ended early'),
   });
   try {

@@ -8,6 +8,7 @@ import { CloseCode, handleProtocols, makeServer } from 'graphql-ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createSocketAdmission, refuseUpgrade, type SocketLimits } from '../../access/socket-admission.ts';
 import type { Requester } from '../../audit/actor.ts';
+import { anonymousActor } from '../../audit/denials.ts';
 import { onAccessEnd } from '../../graphql/access-end.ts';
 import { Failure } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
@@ -15,6 +16,7 @@ import { encodeTextFrame } from '../../platform/text-frame.ts';
 import type { Credentials } from '../authenticate.ts';
 import { createMaskError, omitHttpExtension } from '../errors.ts';
 import { validateParams } from '../request-body.ts';
+import { createOverloadedFailure, type Reservation } from '../request-budget.ts';
 import {
   getBodyLimits,
   isMostlyStrings,
@@ -40,6 +42,9 @@ export const clientSocketLimits = { unidentified: 40, operations: 50 } as const;
 
 const keepAliveMs = 12_000;
 
+/** `reservation` and `requestId` are set once the message has turned out to be an authenticated request. */
+type MessageState = { bytes: number; reservation?: Reservation; requestId?: string };
+
 /**
  * The state of one connection. `credentials` starts as the cookie of the upgrade request, and is replaced by
  * a key in the first message.
@@ -55,8 +60,8 @@ type Connection = {
   credentials: Credentials;
   /** This is null until the caller is authenticated. */
   requester: Requester | null;
-  /** The size of the message that is being handled. */
-  messageBytes: number;
+  /** The message that is being handled. */
+  message: MessageState;
 };
 
 export const createSocketEndpoint = ({
@@ -65,6 +70,7 @@ export const createSocketEndpoint = ({
   authenticate,
   readDocument,
   admit,
+  budget,
   origins,
   slowReaders,
   limits,
@@ -117,7 +123,8 @@ export const createSocketEndpoint = ({
     },
     onSubscribe: async ({ subscriptions, extra }, id, payload) => {
       // This is read before the first await, because the next message replaces it.
-      const isLarge = extra.messageBytes > maxBodyBytes;
+      const { message, socket, stream } = extra;
+      const isLarge = message.bytes > maxBodyBytes;
       try {
         if (Object.keys(subscriptions).length > limits.operations)
           throw new Failure(
@@ -127,6 +134,10 @@ export const createSocketEndpoint = ({
             { retryAfterSeconds: 1 },
           );
         const caller = await authenticate(extra.credentials, extra.sourceAddress);
+        message.requestId = caller.requester.requestId;
+        message.reservation = budget.createReservation(caller.requester.actor.id);
+        if (!message.reservation.resize(message.bytes)) throw createOverloadedFailure();
+        await message.reservation.activate(() => socket.readyState !== socket.OPEN || !(id in subscriptions));
         const { query, operationName, variables } = validateParams(payload);
         const createTooLargeFailure = (): Failure =>
           new Failure(
@@ -139,7 +150,6 @@ export const createSocketEndpoint = ({
         if (isLarge && !isStackRequest(document, operationName)) throw createTooLargeFailure();
         if (errors.length > 0) return errors.map(mask);
         await admit({ document, operationName, variables }, caller);
-        const { socket, stream } = extra;
         const messagePrefix = `{"id":${JSON.stringify(id)},"type":"next","payload":`;
         const args: SubscribeArgs = {
           schema,
@@ -173,11 +183,13 @@ export const createSocketEndpoint = ({
       sourceAddress,
       credentials,
       requester: null,
-      messageBytes: 0,
+      message: { bytes: 0 },
     };
     const maxBytes = (): number =>
       connection.requester ? getBodyLimits(deps.principals, connection.requester).stack : maxBodyBytes;
-    limitIncompleteMessages(socket, stream, maxBytes);
+    limitIncompleteMessages(socket, stream, maxBytes, () =>
+      budget.createReservation((connection.requester?.actor ?? anonymousActor).id),
+    );
     /** A close frame has room for 123 bytes, and the reason may contain an id chosen by the client. */
     const close = (code?: number, reason = ''): void =>
       socket.close(code, Buffer.from(reason).subarray(0, 120).toString());
@@ -195,7 +207,8 @@ export const createSocketEndpoint = ({
           socket.on('message', (data: Buffer) => {
             if (data.length > maxBodyBytes && (data.length > maxBytes() || !isMostlyStrings(data)))
               return close(messageTooBig);
-            connection.messageBytes = data.length;
+            const message: MessageState = { bytes: data.length };
+            connection.message = message;
             deps.requests
               .during({}, () => handleMessage(String(data)))
               .catch((error: unknown) => {
@@ -205,7 +218,8 @@ export const createSocketEndpoint = ({
                   return close(CloseCode.BadRequest, 'Invalid message received');
                 log.error({ err: error }, 'a socket’s message failed unexpectedly');
                 close(CloseCode.InternalServerError, 'Internal server error');
-              });
+              })
+              .finally(() => message.reservation?.release(message.requestId));
           }),
       },
       connection,

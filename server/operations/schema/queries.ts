@@ -71,4 +71,22 @@ builder.queryFields((t) => ({
       return principals.getStackScope(actor) === null || operation.actor.id === actor.id ? operation : null;
     },
   }),
+  operationByKey: t.field({
+    type: OperationRef,
+    nullable: true,
+    ...withPermission(
+      'operation:read',
+      'Your latest operation with this idempotency key, without sending its input again. Null if there is none.',
+    ),
+    args: {
+      action: t.arg.string({ required: true, description: 'The name of the mutation.' }),
+      idempotencyKey: t.arg.string({ required: true }),
+    },
+    resolve: async (_, { action, idempotencyKey }, { operations, principals, requester: { actor } }) => {
+      const operation = await operations.findByKey(actor.id, action, idempotencyKey);
+      return operation && principals.authorize(actor, 'operation:read', operation.clusterId)
+        ? operation
+        : null;
+    },
+  }),
 }));

@@ -381,6 +381,7 @@ describe('a key for one stack', () => {
       'logs',
       'exportStack',
       'operation',
+      'operationByKey',
       'operations',
     ];
     const answers = await Promise.all(
