@@ -63,10 +63,12 @@ const isNotConnected = (error: unknown): boolean => {
 
 const gatewayStatuses: readonly number[] = [502, 503, 504];
 
-const describeForeignResponse = (url: URL, status: number): string =>
-  gatewayStatuses.includes(status)
+const describeForeignResponse = (url: URL, status: number): string => {
+  if (status === 408) return `${url} did not receive the whole request in time`;
+  return gatewayStatuses.includes(status)
     ? `the proxy at ${url} cannot reach the Skep server`
     : `${url} is not a Skep server`;
+};
 
 /** @throws SkepError, SkepUnreachable, or the signal's reason */
 export const createSend =

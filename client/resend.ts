@@ -44,7 +44,10 @@ export const createResend =
         const isConnectionError = error instanceof SkepUnreachable && error.cause !== undefined;
         // A standby server executed nothing, and it or another server is about to take over.
         const isStandby = error instanceof SkepError && error.code === 'STANDBY';
-        const shouldResend = isStandby || (isConnectionError && isSafeToResend(query, variables));
+        // The server executes nothing of a request that it did not receive completely.
+        const isIncomplete = error instanceof SkepUnreachable && error.status === 408;
+        const shouldResend =
+          isStandby || isIncomplete || (isConnectionError && isSafeToResend(query, variables));
         if (!shouldResend || attempt >= maxResends) throw error;
         if (attempt === 2) onWait();
         await sleep(Math.min(maxRetryDelayMs, getRetryDelayMs(attempt)), signal);

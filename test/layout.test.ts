@@ -78,6 +78,7 @@ const inRealTime = [
   'server/swarm/clusters/managers/query-manager.ts',
   'server/commands.ts',
   'server/api/live/slow-readers.ts',
+  'server/api/upload-timeout.ts',
   'server/hosts/agents/agent-session.ts',
   'server/hosts/agents/connection-log.ts',
   'server/hosts/agents/commands.ts',

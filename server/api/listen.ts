@@ -8,6 +8,7 @@ import { refuseUpgrade } from '../access/socket-admission.ts';
 import { agentLimits } from '../hosts/agents/admission.ts';
 import type { Certificate } from './certificate.ts';
 import type { ConsoleHandler } from './console-handler.ts';
+import { maxUploadMs, timeOutSlowUpload } from './upload-timeout.ts';
 
 /** The maximum number of connections other than WebSockets. Further connections are closed immediately. */
 const maxHttpConnections = 5_000;
@@ -73,6 +74,7 @@ export const listen = async ({
       .end(`${body}\n`);
   };
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+    timeOutSlowUpload(request, response);
     const path = getPath(request);
     const handler = routes.get(path);
     // By default, a proxy drops the Upgrade header of a handshake and forwards the other headers.
@@ -107,7 +109,7 @@ export const listen = async ({
   };
   // By default, Node waits five minutes for a body.
   const limits = {
-    requestTimeout: 15_000,
+    requestTimeout: maxUploadMs,
     headersTimeout: 10_000,
     connectionsCheckingInterval: 2_000,
     maxHeaderSize: 16_384,

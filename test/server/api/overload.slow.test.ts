@@ -55,12 +55,15 @@ it('counts an operation until it ends, while skep retries and small requests are
   socket.subscribe('1', 'mutation($input: DeployStackInput!) { deployStack(input: $input) { id } }', {
     input: { ...createInput('stuck', unschedulable), waitSeconds: 0, deadlineSeconds: 86_400 },
   });
-  const { id } = (await until(() => socket.messages[0], 'the deployment is accepted')).payload.data.deployStack;
+  const { id } = (await until(() => socket.messages[0], 'the deployment is accepted')).payload.data
+    .deployStack;
   socket.close();
 
   const file = join(system.dir, 'large.yml');
   writeFileSync(file, createFile(unschedulable));
-  const skep = createAdminCli(system).start(`stack deploy -c ${file} --resolve-image never --deadline 24h next`);
+  const skep = createAdminCli(system).start(
+    `stack deploy -c ${file} --resolve-image never --deadline 24h next`,
+  );
   let output = '';
   skep.stderr?.on('data', (text) => {
     output += text;
@@ -70,14 +73,14 @@ it('counts an operation until it ends, while skep retries and small requests are
     expect(refused).toMatchObject({ status: 429, codes: ['OVERLOADED'] });
     expect(JSON.parse(refused.text).errors[0].extensions).toMatchObject({ retryable: true, retryAfter: 5 });
     await until(() => output.includes('The server is busy'), 'skep is refused');
-    expect(await perform('cancelOperation', { operation: id })).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await perform('cancelOperation', { id })).toMatchObject({ state: 'SUCCEEDED' });
     await until(() => output.includes('next_web'), 'skep shows the progress of its deployment');
   } finally {
     skep.kill('SIGINT');
   }
   await once(skep, 'close');
   const operation = at(/Operation (\S+) continues/.exec(output) ?? [], 1);
-  await perform('cancelOperation', { operation });
+  await perform('cancelOperation', { id: operation });
   expect(await plan()).toMatchObject({ status: 200, codes: [] });
 });
 

@@ -13,7 +13,7 @@ import { startInProcessServer } from '../../support/in-process.ts';
 import { runConcurrently } from '../../support/labels.ts';
 import { transports } from '../../support/transports.ts';
 import { until } from '../../support/until.ts';
-import { send } from './raw.ts';
+import { formatPostRequest, send } from './raw.ts';
 
 const typename = JSON.stringify({ query: '{ __typename }' });
 
@@ -44,6 +44,13 @@ describe('a request that never completes', () => {
   afterAll(async () => {
     await server.stop();
     rmSync(dir, { recursive: true, force: true });
+  });
+
+  it('is not cut off while a large body keeps arriving', async () => {
+    const piece = ' '.repeat(16_384);
+    // The 90 pieces take at least 18 seconds.
+    const request = formatPostRequest(server.adminKey, typename + piece.repeat(90));
+    expect(await drip(server, request.trimEnd(), piece)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
   it('times out, a hundred at once, while others are served', async () => {
