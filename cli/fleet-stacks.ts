@@ -3,17 +3,30 @@
 
 import { dirname, resolve } from 'node:path';
 import { isObject } from '../shared/json.ts';
-import { composeDocuments, measureExpansion } from '../stack-file/bounded-yaml.ts';
+import {
+  composeDocuments,
+  measureExpansion,
+  replaceLoneCarriageReturns,
+} from '../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits } from '../stack-file/limits.ts';
+import type { FileOptions, ImageOptions } from './commands/stack-options.ts';
 import type { FleetStackInput } from './generated/documents.ts';
-import { readStackSource } from './stack-source.ts';
+import { readRegistryCredentials } from './registry-auth.ts';
+import { readStackSource, readVariables } from './stack-source.ts';
+
+export type FleetStackOptions = Pick<FileOptions, 'variablesFile'> & ImageOptions;
 
 /** Returns no stacks for an invalid document, because the server reports its errors with line numbers. */
-const findStacks = (document: string): { name: string; files: string[] }[] => {
+const findStacks = (
+  document: string,
+): { name: string; files: string[]; hostFolder: string | undefined }[] => {
   if (document.length > fleetLimits.fileCharacters) return [];
   let value: unknown;
   try {
-    const [parsed] = composeDocuments(document, { uniqueKeys: false, logLevel: 'error' });
+    const [parsed] = composeDocuments(replaceLoneCarriageReturns(document), {
+      uniqueKeys: false,
+      logLevel: 'error',
+    });
     if (!parsed || parsed.errors.length > 0) return [];
     measureExpansion(parsed.contents, createFleetBudget());
     value = parsed.toJS();
@@ -23,8 +36,9 @@ const findStacks = (document: string): { name: string; files: string[] }[] => {
   const stacks = isObject(value) && Array.isArray(value.stacks) ? value.stacks : [];
   return stacks.flatMap((stack: unknown) => {
     if (!isObject(stack) || typeof stack.name !== 'string' || !Array.isArray(stack.files)) return [];
+    const hostFolder = typeof stack.hostFolder === 'string' ? stack.hostFolder : undefined;
     return stack.files.every((file) => typeof file === 'string')
-      ? [{ name: stack.name, files: stack.files }]
+      ? [{ name: stack.name, files: stack.files, hostFolder }]
       : [];
   });
 };
@@ -36,15 +50,16 @@ const findStacks = (document: string): { name: string; files: string[] }[] => {
 export const readFleetStacks = (
   document: string,
   path: string,
+  { variablesFile = [], resolveImage, withRegistryAuth }: FleetStackOptions,
   env: NodeJS.ProcessEnv,
+  warn: (line: string) => void,
 ): FleetStackInput[] => {
   const folder = path === '-' ? process.cwd() : dirname(resolve(path));
-  return findStacks(document).map(({ name, files }) => ({
-    stack: name,
-    ...readStackSource(
-      name,
-      files.map((file) => resolve(folder, file)),
-      env,
-    ).source,
-  }));
+  const variables = readVariables({ composeFile: [[path]], variablesFile }, env, warn);
+  return findStacks(document).map(({ name, files, hostFolder }) => {
+    const paths = files.map((file) => resolve(folder, file));
+    const { source, images } = readStackSource(name, paths, variables, hostFolder);
+    const credentials = withRegistryAuth ? readRegistryCredentials(images, env, warn) : undefined;
+    return { stack: name, resolveImage, credentials, ...source };
+  });
 };

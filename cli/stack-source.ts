@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { type LoadedStack, loadStack } from '../stack-file/load.ts';
+import { toAbsolutePath } from '../stack-file/path.ts';
 import { readStack } from '../stack-file/stack.ts';
 import { formatDiagnostic, StackFileError } from '../stack-file/value.ts';
 import { parseVariablesFile } from '../stack-file/variables-file.ts';
@@ -26,6 +27,30 @@ const readStackFiles = (paths: readonly string[]): { name: string; text: string 
 /** Relative paths in all files resolve against the folder of the first file. */
 const getBaseFolder = ([first = '-', ...others]: readonly string[]): string =>
   first === '-' && others.length === 0 ? process.cwd() : dirname(resolve(first));
+
+/**
+ * With a host folder, all paths resolve as if the stack file were there, which every server understands as `folder`.
+ * The referenced files are still read next to the stack file.
+ */
+const createFileAccess = (paths: readonly string[], hostFolder: string | undefined) => {
+  if (hostFolder !== undefined && !hostFolder.startsWith('/'))
+    throw usageError(`The host folder '${hostFolder}' is not an absolute path.`, 'Example: /srv/shop');
+  const localFolder = getBaseFolder(paths);
+  const folder = hostFolder ?? localFolder;
+  /** The local path of each referenced file, by the path that the server resolves. */
+  const localPaths = new Map<string, string>();
+  const resolveFile = (written: string): string => {
+    const [sent, local] = [toAbsolutePath(folder, written), toAbsolutePath(localFolder, written)];
+    const other = localPaths.get(sent) ?? local;
+    if (other !== local)
+      throw usageError(
+        `In the host folder, both ${other} and ${local} would be ${sent}. Rename one of them.`,
+      );
+    localPaths.set(sent, local);
+    return local;
+  };
+  return { folder, resolveFile, localPaths };
+};
 
 const withStackFileErrors = <T>(run: () => T): T => {
   try {
@@ -87,14 +112,16 @@ export const readStackSource = (
   stack: string,
   paths: readonly string[],
   env: NodeJS.ProcessEnv,
+  hostFolder?: string,
 ): LocalStack => {
   const files = readStackFiles(paths);
-  const folder = getBaseFolder(paths);
+  const { folder, resolveFile, localPaths } = createFileAccess(paths, hostFolder);
   const variables = new Map<string, string>();
   const attachments = new Map<string, Uint8Array>();
   const { services } = withStackFileErrors(() =>
     readStack(stack, files, {
       folder,
+      resolveFile,
       getVariable: (name) => {
         const value = env[name];
         if (value !== undefined) variables.set(name, value);
@@ -109,11 +136,15 @@ export const readStackSource = (
   );
   const source = {
     files: files.map(({ name, text }) => ({ name, content: text })),
-    attachments: [...attachments].map(([path, bytes]) => ({
-      path,
-      content: Buffer.from(bytes).toString('base64'),
-      encoding: 'BASE64' as const,
-    })),
+    attachments: [...attachments].flatMap(([local, bytes]) =>
+      [...localPaths]
+        .filter(([, localPath]) => localPath === local)
+        .map(([path]) => ({
+          path,
+          content: Buffer.from(bytes).toString('base64'),
+          encoding: 'BASE64' as const,
+        })),
+    ),
     variables: [...variables].map(([name, value]) => ({ name, value })),
     folder,
   };
@@ -125,11 +156,16 @@ export const loadStackFiles = (
   paths: readonly string[],
   env: NodeJS.ProcessEnv,
   skipInterpolation: boolean,
+  hostFolder?: string,
 ): LoadedStack =>
   withStackFileErrors(() =>
     loadStack(
       readStackFiles(paths),
-      { folder: getBaseFolder(paths), getVariable: (name) => env[name] ?? null, readFile: readAttachment },
+      {
+        ...createFileAccess(paths, hostFolder),
+        getVariable: (name) => env[name] ?? null,
+        readFile: readAttachment,
+      },
       skipInterpolation,
     ),
   );

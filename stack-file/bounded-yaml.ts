@@ -180,3 +180,6 @@ export const measureExpansion = (
   measure(root, 0);
   return targets;
 };
+
+/** YAML allows CR alone as a line break, which the library does not recognize. */
+export const replaceLoneCarriageReturns = (text: string): string => text.replace(/\r(?!\n)/g, '\n');

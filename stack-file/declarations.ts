@@ -1,13 +1,12 @@
 // Normalizes the top-level networks, volumes, secrets and configs: resolves external names and makes paths
 // absolute.
 import type { SecretOrConfig, StackFile } from './file-schema.ts';
-import { toAbsolutePath } from './path.ts';
 import type { ParseContext } from './schema.ts';
 
 /** The deprecated form `external: {name: x}` is equivalent to `name: x`. */
 export const normalizeDeclarations = (
   file: StackFile,
-  folder: string,
+  resolveFile: (path: string) => string,
   { version, report, warn }: ParseContext,
 ): void => {
   for (const [kind, since] of [
@@ -18,7 +17,7 @@ export const normalizeDeclarations = (
   ] as const)
     for (const [key, object] of Object.entries<SecretOrConfig>(file[kind] ?? {})) {
       const path = [kind, key];
-      if (object.file) object.file = toAbsolutePath(folder, object.file);
+      if (object.file) object.file = resolveFile(object.file);
       if (!object.external?.external) continue;
       const { name } = object.external;
       if (name && object.name) report(path, 'has both name and external.name; use name');

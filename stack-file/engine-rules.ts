@@ -2,6 +2,7 @@
 // these errors only halfway through a deployment.
 // https://github.com/moby/swarmkit/blob/master/manager/controlapi/service.go
 import type { ConversionContext, Json } from './conversion.ts';
+import { findImageError } from './image-reference.ts';
 import type { Service } from './service-schema.ts';
 import type { Path } from './value.ts';
 
@@ -62,8 +63,8 @@ export const checkService = (service: Service, path: Path, context: ConversionCo
   const { report } = context;
   const { image, deploy = {} } = service;
   checkHealth(service, [...path, 'healthcheck'], context);
-  if (image && /^[/:@]|\/[/:@]|[/:@]$|:@|\s/.test(image))
-    report([...path, 'image'], `${JSON.stringify(image)} is no name of an image; is a variable in it empty?`);
+  const imageError = image && findImageError(image);
+  if (imageError) report([...path, 'image'], `${JSON.stringify(image)} is not a valid image: ${imageError}`);
   service.volumes?.forEach(({ target }, index) => {
     if (target && !/^(?:[/\\]|\p{L}:)/u.test(target))
       report(

@@ -1,4 +1,5 @@
 // Parses env files: https://github.com/docker/cli/blob/master/pkg/kvfile/kvfile.go
+import { isSopsEncrypted, sopsWarning } from './sops.ts';
 import type { VariableLookup } from './variables.ts';
 
 const maxLineLength = 65_536;
@@ -18,7 +19,7 @@ export const parseEnvFile = (
     throw new Error('is not UTF-8');
   }
   const variables: [string, string][] = [];
-  const warnings: string[] = [];
+  const warnings: string[] = isSopsEncrypted(text) ? [sopsWarning] : [];
   for (const [index, rawLine] of text.split('\n').entries()) {
     const line = rawLine.replace(/\r$/, '').replace(/^\s+/, '');
     if (line.length > maxLineLength)

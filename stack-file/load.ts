@@ -15,18 +15,21 @@ import {
   totalSize,
 } from './limits.ts';
 import { mergeStackFiles } from './merge.ts';
-import { expandHome, toAbsolutePath } from './path.ts';
+import { expandHome, isAbsolute, toAbsolutePath } from './path.ts';
 import { type ParseContext, parseWithSchema } from './schema.ts';
 import type { Service } from './service-schema.ts';
 import { checkUnsupportedKeys } from './unsupported-keys.ts';
 import { type Diagnostic, type Path, type SourceLocation, StackFileError } from './value.ts';
 import { replaceVariables, type VariableLookup } from './variables.ts';
+import type { ServiceVolume } from './volume.ts';
 import { type ParsedFile, readYaml, type SourceFile } from './yaml.ts';
 
 /** What a stack file needs from the machine of the user who deploys it. */
 export type LoadEnvironment = {
   /** The base folder for relative paths in all files. */
   folder: string;
+  /** Returns the absolute path of an env file, secret or config, if they are not relative to `folder`. */
+  resolveFile?: (path: string) => string;
   getVariable: VariableLookup;
   /**
    * Reads a file by its absolute path.
@@ -45,6 +48,8 @@ export type LoadedStack = {
   warnings: Diagnostic[];
   /** The budget, including what loading has already spent. */
   budget: Budget;
+  /** The sources, as they were written, of the bind mounts that depend on where and by whom they are deployed. */
+  relativeSources: Map<ServiceVolume, string>;
   /** Locates a path in the last file that contains it, or else the longest prefix of it. */
   locate(path: Path): SourceLocation;
 };
@@ -107,7 +112,7 @@ const createReadEnvFile = ({ getVariable, readFile }: LoadEnvironment, budget: B
 const resolveEnvironment = (
   service: Service,
   servicePath: Path,
-  { folder, getVariable }: LoadEnvironment,
+  { getVariable }: LoadEnvironment,
   { report, warn }: ParseContext,
   readEnvFile: ReadEnvFile,
 ): void => {
@@ -115,7 +120,7 @@ const resolveEnvironment = (
   for (const [index, name] of (service.env_file ?? []).entries()) {
     const itemPath = [...servicePath, 'env_file', index];
     try {
-      const { variables, warnings } = readEnvFile(toAbsolutePath(folder, name));
+      const { variables, warnings } = readEnvFile(name);
       for (const entry of variables) fileVariables.push(entry);
       for (const message of warnings) warn(itemPath, `${name}: ${message}`);
     } catch (error) {
@@ -134,6 +139,7 @@ const resolvePaths = (
   servicePath: Path,
   { folder, getVariable }: LoadEnvironment,
   { report, warn }: ParseContext,
+  { relativeSources, workingFolder }: Pick<LoadedStack, 'relativeSources'> & { workingFolder: string | null },
 ): void => {
   for (const [index, volume] of (service.volumes ?? []).entries()) {
     if (volume.type !== 'bind') continue;
@@ -145,6 +151,9 @@ const resolvePaths = (
     const home = getVariable('HOME');
     if (volume.source.startsWith('~') && home === null)
       warn(itemPath, 'HOME is not set, so ~ is taken for a folder of this name');
+    if (!isAbsolute(volume.source)) relativeSources.set(volume, volume.source);
+    else if (workingFolder && `${volume.source}/`.startsWith(`${workingFolder}/`))
+      relativeSources.set(volume, `$PWD${volume.source.slice(workingFolder.length)}`);
     volume.source = toAbsolutePath(folder, expandHome(volume.source, home));
   }
 };
@@ -158,7 +167,8 @@ const loadFile = (
     skipInterpolation,
     budget,
     readEnvFile,
-  }: Pick<LoadedStack, 'version' | 'warnings' | 'budget'> & {
+    relativeSources,
+  }: Pick<LoadedStack, 'relativeSources' | 'version' | 'warnings' | 'budget'> & {
     skipInterpolation: boolean;
     readEnvFile: ReadEnvFile;
   },
@@ -171,17 +181,26 @@ const loadFile = (
   };
   removeComposeOnlyKeys(source.value, context.warn);
   checkUnsupportedKeys(source.value, context.report, context.warn);
-  if (!skipInterpolation)
-    replaceVariables(source.value, [], environment.getVariable, context.report, context.warn);
+  // PWD is not looked up unless the file uses it, because every variable that is looked up is sent and stored.
+  let workingFolder: string | null = null;
+  const getVariable: VariableLookup = (name) => {
+    const value = environment.getVariable(name);
+    if (name === 'PWD') workingFolder = value;
+    return value;
+  };
+  if (!skipInterpolation) replaceVariables(source.value, [], getVariable, context.report, context.warn);
   throwIfProblems();
   convertComposeValues(source.value);
   const file = parseWithSchema(fileShape, source.value, [], context);
   throwIfProblems();
-  normalizeDeclarations(file, environment.folder, context);
+  const { resolveFile = (path) => toAbsolutePath(environment.folder, path) } = environment;
+  normalizeDeclarations(file, resolveFile, context);
   for (const [name, service] of Object.entries(file.services ?? {})) {
     try {
-      resolveEnvironment(service, ['services', name], environment, context, readEnvFile);
-      resolvePaths(service, ['services', name], environment, context);
+      resolveEnvironment(service, ['services', name], environment, context, (path) =>
+        readEnvFile(resolveFile(path)),
+      );
+      resolvePaths(service, ['services', name], environment, context, { relativeSources, workingFolder });
     } catch (error) {
       if (!(error instanceof LimitError)) throw error;
       report(['services', name], error.message);
@@ -247,10 +266,18 @@ export const loadStack = (
   const { warn } = createDiagnostics(locate, budget, warnings);
   const chargedEnvironment = { ...environment, getVariable: chargeLookup(environment.getVariable, budget) };
   const readEnvFile = createReadEnvFile(chargedEnvironment, budget);
+  const relativeSources: LoadedStack['relativeSources'] = new Map();
   const file = sources
     .map((source) =>
-      loadFile(source, chargedEnvironment, { version, warnings, skipInterpolation, budget, readEnvFile }),
+      loadFile(source, chargedEnvironment, {
+        version,
+        warnings,
+        skipInterpolation,
+        budget,
+        readEnvFile,
+        relativeSources,
+      }),
     )
     .reduce((base, override) => mergeStackFiles(base, override, warn));
-  return { file, version, isInterpolated: !skipInterpolation, warnings, budget, locate };
+  return { file, version, isInterpolated: !skipInterpolation, warnings, budget, relativeSources, locate };
 };

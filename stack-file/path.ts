@@ -1,6 +1,6 @@
 // Joins paths like Go's filepath. It avoids node:path because the console runs this code in a browser.
 
-const isAbsolute = (path: string): boolean => /^(?:\/|[a-z]:[\\/]|\\\\[^.\\])/i.test(path);
+export const isAbsolute = (path: string): boolean => /^(?:\/|[a-z]:[\\/]|\\\\[^.\\])/i.test(path);
 
 const normalizePath = (path: string): string => {
   const parts: string[] = [];

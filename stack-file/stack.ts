@@ -16,6 +16,7 @@ import { readInlineData } from './inline-data.ts';
 import { checkReferencedSize, LimitError, stackLimits } from './limits.ts';
 import { type LoadEnvironment, type LoadedStack, loadStack } from './load.ts';
 import { getNetworkKeys, toServiceSpec } from './service-spec.ts';
+import { isSopsEncrypted, sopsWarning } from './sops.ts';
 import { createSpecSizeCheck } from './spec-size.ts';
 import { compareUtf8, type Diagnostic, type SourceLocation, StackFileError } from './value.ts';
 import type { SourceFile } from './yaml.ts';
@@ -35,12 +36,16 @@ export type DesiredSecretOrConfig = DesiredObject & {
 /** An object that must already exist. */
 export type ExternalObject = StackObject & { kind: 'NETWORK' | 'SECRET' | 'CONFIG' };
 
+/** `written` is the source in the file, such as `./data`, and `source` is the absolute path. */
+export type RelativeBind = { target: string; written: string; source: string };
+
 /** Plain data, so that it can pass between threads. */
 export type Stack = {
   name: string;
   services: (DesiredObject & {
     /** The image as written in the file. */ image: string;
     volumesPlace: SourceLocation;
+    relativeBinds?: RelativeBind[];
   })[];
   networks: DesiredObject[];
   secrets: DesiredSecretOrConfig[];
@@ -131,6 +136,7 @@ const convertSecretsOrConfigs = (
         if (mayOmitFile) isOmitted = true;
         else context.report([...objectPath, 'file'], `${path}: ${(error as Error).message}`);
       }
+    if (data && isSopsEncrypted(data)) context.warn(objectPath, `${path ?? 'its value'} ${sopsWarning}`);
     const spec = omitEmpty({
       Name: base.name,
       Labels: withNamespace(context, object.labels),
@@ -155,7 +161,10 @@ export const readStack = (
     referenced.set(path, (referenced.get(path) ?? 0) + bytes.length);
     return bytes;
   };
-  const { file, warnings, budget, locate } = loadStack(files, { ...environment, readFile: read });
+  const { file, warnings, budget, locate, relativeSources } = loadStack(files, {
+    ...environment,
+    readFile: read,
+  });
   const envFiles = [...referenced.keys()];
   const { problems, report, warn, fail } = createDiagnostics(locate, budget, warnings);
   const objectCount = [file.services, file.networks, file.secrets, file.configs].flatMap((items) =>
@@ -205,7 +214,19 @@ export const readStack = (
       const spec = toServiceSpec(context, key, service, file);
       checkSize(spec, objectPath);
       const places = { place: locate(objectPath), volumesPlace: locate([...objectPath, 'volumes']) };
-      return { key, name: toScopedName(context, key), ...places, image: service.image ?? '', spec };
+      const relativeBinds = (service.volumes ?? []).flatMap((volume) => {
+        const { source = '', target = '' } = volume;
+        const written = relativeSources.get(volume);
+        return written === undefined ? [] : [{ target, written, source }];
+      });
+      return {
+        key,
+        name: toScopedName(context, key),
+        ...places,
+        relativeBinds,
+        image: service.image ?? '',
+        spec,
+      };
     } catch (error) {
       if (!(error instanceof LimitError)) throw error;
       return fail(objectPath, error.message);

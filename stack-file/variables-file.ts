@@ -1,6 +1,7 @@
 // Parses a file of variables for interpolation, with the syntax of Compose's .env files. A service's `env_file`
 // has other rules: see env-file.ts.
 // https://docs.docker.com/compose/how-tos/environment-variables/variable-interpolation/#env-file-syntax
+import { isSopsEncrypted, sopsWarning } from './sops.ts';
 import { type Diagnostic, StackFileError } from './value.ts';
 import type { VariableLookup } from './variables.ts';
 import type { SourceFile } from './yaml.ts';
@@ -91,6 +92,7 @@ export const parseVariablesFile = (
     variables.set(name, quote === "'" ? quoted.replaceAll("\\'", "'") : expand(name, unescaped()));
     return end;
   };
+  if (isSopsEncrypted(text)) warnings.push(toDiagnostic('', sopsWarning));
   while (offset < text.length) {
     let end = findLineEnd(offset);
     const current = text.slice(offset, end);

@@ -13,7 +13,12 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml';
-import { checkWrittenValues, composeDocuments, measureExpansion } from './bounded-yaml.ts';
+import {
+  checkWrittenValues,
+  composeDocuments,
+  measureExpansion,
+  replaceLoneCarriageReturns,
+} from './bounded-yaml.ts';
 import { type Budget, LimitError, stackLimits } from './limits.ts';
 import { parsePlainScalar } from './scalar.ts';
 import { type Path, StackFileError, type YamlValue } from './value.ts';
@@ -43,7 +48,7 @@ const kindLabels = {
  * Finds characters that users paste from web pages by accident. The parser would report the error at another
  * line.
  */
-const findPasteArtifact = (text: string): { line: number; message: string } | null => {
+export const findPasteArtifact = (text: string): { line: number; message: string } | null => {
   const lines = text.split('\n');
   const space = lines.findIndex((line) => /^[^#"']*(?:^\s*|:|-)\u00a0/.test(line));
   if (space !== -1) return { line: space + 1, message: 'has a no-break space; replace it with a space' };
@@ -52,7 +57,7 @@ const findPasteArtifact = (text: string): { line: number; message: string } | nu
 };
 
 const compose = (source: string, counter: LineCounter): Document.Parsed => {
-  const text = source.replace(/\r(?!\n)/g, '\n');
+  const text = replaceLoneCarriageReturns(source);
   checkWrittenValues(text, stackLimits.writtenValues);
   // The composer's own duplicate check compares each pair of keys, which takes seconds for a few thousand
   // keys.

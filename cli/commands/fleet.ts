@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { notFoundError } from '../cli-error.ts';
 import { formatTargetName } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import type { FleetStackOptions } from '../fleet-stacks.ts';
 import { type FleetPlan, formatFleet, formatFleetPlan, formatQuietDifference } from '../format-fleet.ts';
 import {
   ApplyFleetDocument,
@@ -15,6 +16,7 @@ import { resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { readDocument } from '../values.ts';
+import { addImageOptions, createVariablesOption } from './stack-options.ts';
 
 const stdinHelp = '- reads standard input';
 
@@ -33,14 +35,14 @@ const describePartialApply = async (session: Session, cluster: string): Promise<
 
 export const addFleet = (runtime: CliRuntime, program: Command): void => {
   /** Returns undefined for a document without stacks, because older servers do not know this input. */
-  const loadStacks = async (document: string, file: string) => {
+  const loadStacks = async (session: Session, document: string, file: string, options: FleetStackOptions) => {
     if (!/\bstacks\b/.test(document)) return undefined;
     const { readFleetStacks } = await import('../fleet-stacks.ts');
-    return readFleetStacks(document, file, runtime.env);
+    return readFleetStacks(document, file, options, runtime.env, session.err);
   };
   const fleet = addGroup(program, 'fleet', 'Describe a swarm in one document and apply it');
 
-  addSubcommand(
+  addSubcommand<FleetStackOptions>(
     runtime,
     fleet,
     'plan <file>',
@@ -48,10 +50,10 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
       summary: `Show how a swarm differs from a fleet document, and the steps to change it; ${stdinHelp}`,
       examples: ['fleet plan fleet.yaml', 'fleet plan - --format json < fleet.yaml'],
     },
-    noOptions,
-    async (session, [file = '']) => {
+    (command) => command.addOption(createVariablesOption()),
+    async (session, [file = ''], options) => {
       const document = readDocument(file);
-      const stacks = await loadStacks(document, file);
+      const stacks = await loadStacks(session, document, file, options);
       const { planFleet: plan }: { planFleet: FleetPlan | null } = await session.request(PlanFleetDocument, {
         document,
         stacks,
@@ -69,7 +71,7 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand(
+  addSubcommand<FleetStackOptions>(
     runtime,
     fleet,
     'apply <file>',
@@ -78,10 +80,10 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
       isAction: true,
       examples: ['fleet apply fleet.yaml --dry-run', "fleet apply fleet.yaml --reason 'the new rack'"],
     },
-    noOptions,
+    (command) => addImageOptions(command.addOption(createVariablesOption())),
     async (session, [file = ''], options) => {
       const document = readDocument(file);
-      const input = { document, stacks: await loadStacks(document, file) };
+      const input = { document, stacks: await loadStacks(session, document, file, options) };
       return runAction(session, ApplyFleetDocument, input, options, ({ targets }) =>
         targets.length === 0 && !session.quiet
           ? ['The swarm already matches the document.']
@@ -116,8 +118,8 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
           'Apply one: skep fleet apply FILE',
         );
       if (session.format === 'json') session.out(JSON.stringify(cluster.fleet, null, 2));
-      // YAML treats CRLF and LF alike, and carriage returns are never printed to a terminal.
-      else if (session.quiet) session.out(cluster.fleet.document.replaceAll('\r\n', '\n').replace(/\n$/, ''));
+      // YAML treats CR, CRLF and LF alike, and carriage returns are never printed to a terminal.
+      else if (session.quiet) session.out(cluster.fleet.document.replace(/\r\n?/g, '\n').replace(/\n$/, ''));
       else session.out(formatFleet(cluster.name, cluster.fleet));
       return 'succeeded';
     },

@@ -1,28 +1,11 @@
-// The `skep stack` commands that print stack files, and the options that name such files.
+// The `skep stack` commands that print stack files.
 import type { Command } from 'commander';
 import { notFoundError } from '../cli-error.ts';
-import { addSubcommand, type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
+import { addSubcommand, type CliRuntime } from '../command.ts';
 import { ExportStackDocument } from '../generated/documents.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { warnStale } from '../stale.ts';
-
-export type FileOptions = { composeFile?: string[][]; variablesFile?: string[] };
-
-export const addFileOption = (command: Command): Command =>
-  command
-    .addOption(
-      repeatableParsedOption(
-        '-c, --compose-file <file,…>',
-        'stack file; may be repeated; - reads standard input',
-        (text) => text.split(','),
-      ),
-    )
-    .addOption(
-      repeatableOption(
-        '--variables-file <file>',
-        'read variables from a .env file; may be repeated; your environment overrides it',
-      ),
-    );
+import { addFileOption, type FileOptions } from './stack-options.ts';
 
 export const addStackConfig = (runtime: CliRuntime, stack: Command): void => {
   const config = stack
@@ -40,7 +23,7 @@ export const addStackConfig = (runtime: CliRuntime, stack: Command): void => {
       const { formatStackWarnings } = await import('../format-stack-plan.ts');
       const warn = (line: string): void => void process.stderr.write(`${line}\n`);
       const variables = readVariables(options, runtime.env, warn);
-      const loaded = loadStackFiles(composeFile.flat(), variables, skipInterpolation);
+      const loaded = loadStackFiles(composeFile.flat(), variables, skipInterpolation, options.hostFolder);
       for (const line of formatStackWarnings(loaded)) warn(line);
       process.stdout.write(formatStackConfig(loaded));
     });

@@ -10,7 +10,6 @@ import {
   PlanStackDocument,
   PlanStackRollbackDocument,
   RemoveStackDocument,
-  type ResolveImage,
   RollbackStackDocument,
   type ServiceRowFragment,
   StacksDocument,
@@ -24,21 +23,21 @@ import type { Session } from '../session.ts';
 import { reportStackResult } from '../stack-result.ts';
 import { warnStale } from '../stale.ts';
 import { printTasks } from '../tasks.ts';
-import { parseDuration, parseEnum, parsePositiveCount } from '../values.ts';
+import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
-import { addFileOption, addStackConfig, addStackExport, type FileOptions } from './stack-files.ts';
+import { addStackConfig, addStackExport } from './stack-files.ts';
+import { addFileOption, addImageOptions, type FileOptions, type ImageOptions } from './stack-options.ts';
 
-type DeployOptions = FileOptions & {
-  prune?: boolean;
-  rerunJobs?: boolean;
-  detach?: boolean;
-  rollbackOnFailure?: boolean;
-  deadline?: number;
-  resolveImage?: ResolveImage;
-  withRegistryAuth?: boolean;
-};
+type DeployOptions = FileOptions &
+  ImageOptions & {
+    prune?: boolean;
+    rerunJobs?: boolean;
+    detach?: boolean;
+    rollbackOnFailure?: boolean;
+    deadline?: number;
+  };
 
 const stackColumns: Column<{ name: string; services: ServiceRowFragment[] }>[] = [
   ['NAME', ({ name }) => name],
@@ -67,24 +66,21 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
       ],
     },
     (command) =>
-      addFileOption(command)
+      addImageOptions(addFileOption(command))
         .option('--prune', 'remove services that the files no longer have')
         .option('--rerun-jobs', 'also run the jobs that are unchanged and have completed')
-        .addOption(
-          parsedOption(
-            '--resolve-image <when>',
-            'ask registries for the digests of images: always (default), changed or never',
-            parseEnum('ALWAYS', 'CHANGED', 'NEVER'),
-          ),
-        )
-        .option('--with-registry-auth', 'send your docker logins for the registries of the images')
         .addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration))
         .option('--rollback-on-failure', 'if a service does not start, restore the stack as it was')
         .option('-d, --detach', 'end when Docker has taken the services; do not wait for their tasks'),
     async (session, [name = ''], options) => {
       const { readStackSource, readVariables } = await import('../stack-source.ts');
       const variables = readVariables(options, runtime.env, session.err);
-      const { source, images } = readStackSource(name, (options.composeFile ?? []).flat(), variables);
+      const { source, images } = readStackSource(
+        name,
+        (options.composeFile ?? []).flat(),
+        variables,
+        options.hostFolder,
+      );
       const { id: cluster } = await resolveCluster(session);
       const { readRegistryCredentials } = await import('../registry-auth.ts');
       const input = {

@@ -168,7 +168,7 @@ describe('a file is refused, with the reason and the line', () => {
 
   it('also where an engine would refuse it only after half of the stack is deployed', () => {
     for (const image of ['x:$E', '$E/x', 'r.io/$E/x', 'x $A'])
-      expect(() => read(`services: {a: {image: "${image}"}}`)).toThrow('is no name of an image');
+      expect(() => read(`services: {a: {image: "${image}"}}`)).toThrow('is not a valid image');
     for (const image of ['localhost:5000/x', `x@sha256:${'ab'.repeat(32)}`, 'r.io:5/y/x:1'])
       expect(read(`services: {a: {image: "${image}"}}`).services).toHaveLength(1);
     expect(() => read('services: {bb1.24: {image: x}}')).toThrow(

@@ -7,7 +7,7 @@ import { clusterNameSchema, joinAddressFields, swarmInitFields } from '../../swa
 import { networkOptionsSchema } from '../../swarm/networks/create.ts';
 import { labelKeySchema } from '../../swarm/nodes/labels.ts';
 import { createServiceFields, replicasFitMode, replicasModeIssue } from '../../swarm/services/create.ts';
-import { stackNameSchema } from '../stacks/source.ts';
+import { stackNameSchema, stackSourceFields } from '../stacks/source.ts';
 
 /** The only supported version of the format. */
 export const documentVersion = 1;
@@ -49,6 +49,9 @@ const stackSchema = z.object({
     .min(1, 'must name a stack file')
     .max(50)
     .describe('Stack files, beginning at this document. `skep` sends them each time.'),
+  hostFolder: stackSourceFields.folder.describe(
+    'Folder on the nodes for bind mounts such as ./data. `skep` sends it as `folder`.',
+  ),
   prune: optional(z.boolean(), false).describe('Remove services that the files no longer have.'),
 });
 

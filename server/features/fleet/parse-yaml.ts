@@ -1,8 +1,13 @@
 // Parses the text of a fleet document into plain values, with the line of each. The format is YAML 1.2, a
 // superset of JSON.
 import { type Document, isCollection, isMap, isPair, isScalar, LineCounter, visit } from 'yaml';
-import { composeDocuments, measureExpansion } from '../../../stack-file/bounded-yaml.ts';
+import {
+  composeDocuments,
+  measureExpansion,
+  replaceLoneCarriageReturns,
+} from '../../../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits, LimitError } from '../../../stack-file/limits.ts';
+import { findPasteArtifact } from '../../../stack-file/yaml.ts';
 import { Failure } from '../../platform/failure.ts';
 
 export type DocumentPath = readonly (string | number)[];
@@ -80,7 +85,7 @@ const compose = (text: string, lines: LineCounter): Document.Parsed => {
   // The library's own duplicate check compares every pair of keys, which takes seconds for a few thousand
   // keys.
   const options = { strict: true, uniqueKeys: false, logLevel: 'error' } as const;
-  const [parsed, secondDocument] = composeDocuments(text, options, {
+  const [parsed, secondDocument] = composeDocuments(replaceLoneCarriageReturns(text), options, {
     maxDocuments: 2,
     onNewLine: lines.addNewLine,
   });
@@ -102,6 +107,8 @@ export const parseYaml = (text: string): ParsedYaml => {
     const parsed = compose(text, lines);
     // The parser reports a tag outside YAML's core schema only as a warning.
     const problem = parsed.errors[0] ?? parsed.warnings[0];
+    const artifact = problem && findPasteArtifact(text);
+    if (artifact) throw invalidDocument(`line ${artifact.line}: ${artifact.message}`);
     if (problem)
       throw invalidDocument(
         `line ${lines.linePos(problem.pos[0]).line}: ${problem.message}`,

@@ -42,6 +42,8 @@ const normalizeValue = (
     return Object.fromEntries(
       Object.entries(value).map(([key, child]) => {
         const at = [...path, key];
+        if (properties && key.includes('\u00a0'))
+          throw invalidValueAt(source, at, 'has a no-break space; replace it with a space');
         if (properties && !Object.hasOwn(properties, key))
           throw unknownKeyFailure(source, at, Object.keys(properties));
         if (key === '__proto__') throw invalidValueAt(source, at, 'is not a valid key');
@@ -95,6 +97,8 @@ const assertUtf8 = (text: string): void => {
 const assertVersion = (source: ParsedYaml): void => {
   const version = isObject(source.value) ? source.value.skepFleet : undefined;
   if (version === documentVersion) return;
+  if (version === String(documentVersion))
+    throw invalidValueAt(source, ['skepFleet'], 'must be a number, without quotes');
   throw invalidValueAt(
     source,
     version === undefined ? [] : ['skepFleet'],
@@ -115,6 +119,17 @@ const assertUniqueNames = (source: ParsedYaml, list: string, names: readonly str
   }
 };
 
+const typeErrorMessages: readonly [RegExp, string][] = [
+  [/expected string, received (number|boolean)/, 'must be text; put it in quotes'],
+  [/expected (number|int), received string/, 'must be a number, without quotes'],
+  [/expected boolean, received string/, 'must be true or false, without quotes'],
+  [/received undefined/, 'is missing'],
+  [/received null/, 'has no value'],
+];
+
+const rewordTypeError = (message: string): string =>
+  typeErrorMessages.find(([pattern]) => pattern.test(message))?.[1] ?? message;
+
 /** @throws Failure BAD_USER_INPUT with the line and the path */
 export const parseDocument = (text: string): FleetDocument => {
   assertUtf8(text);
@@ -126,11 +141,10 @@ export const parseDocument = (text: string): FleetDocument => {
   const parsed = fleetDocumentSchema.safeParse({ ...normalized, networks, services });
   if (!parsed.success) {
     const issue = parsed.error.issues[0];
-    const isUnquoted = /expected string, received (number|boolean)/.test(issue?.message ?? '');
     throw invalidValueAt(
       source,
       (issue?.path ?? []).map((part) => (typeof part === 'symbol' ? String(part) : part)),
-      isUnquoted ? 'must be text; put it in quotes' : (issue?.message ?? 'is not valid'),
+      rewordTypeError(issue?.message ?? 'is not valid'),
     );
   }
   const { cluster, nodes, dataPathPort, defaultAddrPool, subnetSize, ...lists } = parsed.data;

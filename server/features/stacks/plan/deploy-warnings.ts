@@ -1,5 +1,5 @@
 // Warns about what Docker does silently when parts of a stack already exist: networks and volumes keep their
-// original settings, and a service without a replica count is scaled to 1. See
+// original settings, relative bind mounts move, and a service without a replica count is scaled to 1. See
 // https://github.com/moby/moby/issues/37523 and docker/cli issues 1279 and 2235.
 
 import { isDeepStrictEqual } from 'node:util';
@@ -11,6 +11,7 @@ import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { indexByName } from '../by-name.ts';
 import { getStackLabel, type StackState } from '../stack-state.ts';
+import { describeMovedBind } from './moved-binds.ts';
 
 const findChangedNetworkFields = (spec: NetworkSpec, found: Network): string[] => {
   const isEncrypted = isObject(spec.Options) && 'encrypted' in spec.Options;
@@ -35,6 +36,14 @@ const getVolumeDrivers = (spec: ServiceSpec): Map<string, unknown> =>
         ? [[Source, { Name: Name || 'local', Options: Options ?? {} }]]
         : [];
     }),
+  );
+
+/** Returns the source of each bind mount, by target. */
+const getBindSources = (spec: ServiceSpec): Map<string, string> =>
+  new Map(
+    (spec.TaskTemplate?.ContainerSpec?.Mounts ?? [])
+      .filter(({ Type }) => Type === 'bind')
+      .map(({ Target, Source }) => [Target ?? '', Source ?? '']),
   );
 
 export const collectDeployWarnings = async (stack: Stack, current: StackState): Promise<Diagnostic[]> => {
@@ -64,5 +73,16 @@ export const collectDeployWarnings = async (stack: Stack, current: StackState): 
         message: `nodes that have the volume ${volume} keep it as it was made, with its earlier options; to get another one, set name:`,
       }));
   });
-  return [...networkWarnings, ...replicaWarnings.flat(), ...volumeWarnings.flat()];
+  const bindWarnings = await mapInSlices(
+    stack.services,
+    ({ key, name, relativeBinds = [], volumesPlace }) => {
+      const sources = getBindSources(services.get(name)?.spec ?? {});
+      return relativeBinds.flatMap((bind) => {
+        const current = sources.get(bind.target);
+        const message = current && describeMovedBind(bind, current);
+        return message ? [{ ...volumesPlace, path: `services.${key}.volumes`, message }] : [];
+      });
+    },
+  );
+  return [...networkWarnings, ...replicaWarnings.flat(), ...volumeWarnings.flat(), ...bindWarnings.flat()];
 };

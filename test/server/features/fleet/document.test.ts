@@ -53,6 +53,22 @@ const refused: [what: string, text: string, message: RegExp][] = [
     /line 17: the letter after '.*team: Z' is damaged.*UTF-8/,
   ],
   ['UTF-16 read as something else', [...good].join('\0'), /line 1: the letter after 's' is damaged/],
+  ['a no-break space', without('cluster: ', 'cluster:\u00a0'), /line 2: has a no-break space/],
+  [
+    'no-break spaces as indentation',
+    without('    replicas', '\u00a0\u00a0\u00a0\u00a0replicas'),
+    /line 16: has a no-break space/,
+  ],
+  ['a Markdown fence', `\`\`\`yaml\n${good}\`\`\`\n`, /line 1: ``` is no YAML/],
+  ['a no-break space before the last key', `${good}\u00a0\u00a0stacks: []`, /line 20.*has a no-break space/],
+  [
+    'CR as line break and a quoted number',
+    without('replicas: 2', 'replicas: "2"').replaceAll('\n', '\r'),
+    /line 16, .*must be a number, without quotes/,
+  ],
+  ['a quoted version', without('Fleet: 1', 'Fleet: "1"'), /must be a number, without quotes/],
+  ['an empty value', without(' production'), /line 2, cluster: has no value/],
+  ['no cluster', without('cluster: production\n'), /cluster: is missing/],
   ['a list', '- a', /line 1: has no skepFleet/],
   ['no version', without('skepFleet: 1\n'), /has no skepFleet/],
   [

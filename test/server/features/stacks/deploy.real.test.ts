@@ -1,9 +1,10 @@
-// Behaviour of stack networks that only real engines have: they list a network while its tasks stop, and
-// assign an id to the host network.
+// Behaviour that only real engines have: they list a network while its tasks stop, assign an id to the host
+// network, and validate image references.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
+import { invalidImages, validImages } from '../../../support/image-references.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
@@ -50,4 +51,18 @@ it('stay as they are when a service is in the network of its host', async () => 
   expect(sent(await deploy('host'))).toEqual(['SKIPPED']);
   expect(sent(await deploy('bridge'))).toEqual(['SUCCEEDED']);
   expect(sent(await deploy('bridge'))).toEqual(['SKIPPED']);
+});
+
+it('accepts the same image references as the engine', async () => {
+  const { host } = at(system.members, 0);
+  const accepted: string[] = [];
+  // Without tasks, the engine contacts no registry.
+  for (const Image of [...validImages, ...invalidImages.map(([image]) => image)]) {
+    const spec = { TaskTemplate: { ContainerSpec: { Image } }, Mode: { Replicated: { Replicas: 0 } } };
+    await callDocker(host, 'POST', '/services/create', spec).then(
+      () => accepted.push(Image),
+      (error: unknown) => expect(String(error)).toContain('is not a valid repository/tag'),
+    );
+  }
+  expect(accepted).toEqual(validImages);
 });
