@@ -56,7 +56,7 @@ export const stackSourceFields = {
   ),
   credentials: optional(credentialsListSchema),
   resolveImage: resolveImageSchema,
-  folder: optional(z.string().max(4_096).startsWith('/', 'must be an absolute path')),
+  folder: optional(z.string().max(4_096).regex(/^\//, 'must be an absolute path')),
 };
 /** The fields that planStack and deployStack have in addition. */
 export const deployOptionFields = {

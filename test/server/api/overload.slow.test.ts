@@ -74,7 +74,7 @@ it('counts an operation until it ends, while skep retries and small requests are
     expect(JSON.parse(refused.text).errors[0].extensions).toMatchObject({ retryable: true, retryAfter: 5 });
     await until(() => output.includes('The server is busy'), 'skep is refused');
     expect(await perform('cancelOperation', { id })).toMatchObject({ state: 'SUCCEEDED' });
-    await until(() => output.includes('next_web'), 'skep shows the progress of its deployment');
+    await until(() => output.includes('RUNNING'), 'skep shows the progress of its deployment');
   } finally {
     skep.kill('SIGINT');
   }
