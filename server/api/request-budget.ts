@@ -3,8 +3,9 @@
 import type { Clock } from '../../shared/clock.ts';
 import { maxUnbudgetedBytes } from '../../shared/request-size.ts';
 import { Failure } from '../platform/failure.ts';
+import { limitHeapGrowth } from '../platform/heap-growth.ts';
 import { createBytePool } from './byte-pool.ts';
-import { maxBodyBytes } from './request-limits.ts';
+import { maxBodyBytes, maxValueBodyBytes } from './request-limits.ts';
 
 /** With the default `waitSeconds`, the response still arrives within the minute that proxies allow. */
 const maxWaitMs = 10_000;
@@ -92,6 +93,7 @@ export const createRequestBudget = ({
     return {
       resize,
       activate: async (isAbandoned) => {
+        if (bytes > maxValueBodyBytes) limitHeapGrowth();
         if (bytes <= maxUnbudgetedBytes || tryActivate()) return;
         if (!(await waitForRoom(tryActivate)) || isAbandoned()) throw createOverloadedFailure();
       },

@@ -7,7 +7,7 @@ import type { Requester } from '../audit/actor.ts';
 /** This limit also applies to WebSocket messages. */
 export const maxBodyBytes = 262_144;
 /** The limit for callers who may create secrets or configs: the largest config in base64, plus a margin. */
-const maxValueBodyBytes = 1_572_864;
+export const maxValueBodyBytes = 1_572_864;
 /** The limit for callers who may also deploy stacks: 16 MiB of configs in base64, plus the stack files. */
 export const maxStackBodyBytes = 25_165_824;
 
