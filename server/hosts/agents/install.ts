@@ -30,7 +30,7 @@ const readFirstExisting = (...paths: readonly string[]): Buffer => {
 /** Returns null if this Node may need shared libraries that a host lacks, as distribution builds do. */
 const hashNodeBinary = async (): Promise<string | null> => {
   const isSelfContained = Object.entries(process.config.variables).every(
-    ([name, value]) => !name.startsWith('node_shared') || String(value) === 'false',
+    ([name, value]) => !name.startsWith('node_shared') || String(value) !== 'true',
   );
   if (!isSelfContained || !(process.arch in unameMachines) || !existsSync(runningNode)) return null;
   const hash = createHash('sha256');
