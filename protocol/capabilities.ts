@@ -9,8 +9,10 @@ export const capabilities = {
   specEdits: 'spec-edits',
   /** Service commands forward registry credentials. Older agents would silently drop them. */
   registryAuth: 'registry-auth',
-  /** CreateNetwork takes a `spec`. Older agents would ignore it. */
-  networkSpec: 'network-spec',
+  /** Networks, secrets and configs take a `spec`. Older agents would ignore it. */
+  objectSpecs: 'object-specs',
+  /** UpdateSwarm takes `externalCas`. Older agents would ignore them. */
+  externalCas: 'external-cas',
   /** Time zone binds, restarts and temporary constraints need no host access. */
   hostAccessExemptions: 'host-access-exemptions',
 } as const;
@@ -21,7 +23,8 @@ export const capabilityNames: readonly string[] = Object.values(capabilities);
 const introducedWith: ReadonlyMap<string, CommandName> = new Map([
   [capabilities.specEdits, 'CheckRegistryLogin'],
   [capabilities.registryAuth, 'CheckRegistryLogin'],
-  [capabilities.networkSpec, 'ReplaceService'],
+  [capabilities.objectSpecs, 'ReplaceService'],
+  [capabilities.externalCas, 'ReplaceService'],
 ]);
 
 /** Returns the allow list entries and capabilities among `needs` that an agent lacks. */

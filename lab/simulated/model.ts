@@ -61,6 +61,9 @@ export type Task = {
   /** 0 for a global service. */
   readonly slot: number;
   readonly spec: JsonObject;
+  /** The service's EndpointSpec and credentials when the task was created. */
+  readonly endpointSpec: JsonObject;
+  readonly registryAuth: string;
   nodeId: string | undefined;
   state: string;
   message: string;

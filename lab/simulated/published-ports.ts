@@ -1,6 +1,6 @@
 // The published ports of services. The managers assign ports from 30000 up where the spec has none.
 import { getNumber, getObject, getString, type JsonObject } from './json-fields.ts';
-import type { Cluster, Service } from './model.ts';
+import type { Cluster, Service, Task } from './model.ts';
 
 const firstDynamicPort = 30_000;
 const assignedPortsByCluster = new WeakMap<Cluster, Map<string, number>>();
@@ -9,8 +9,7 @@ const assignedPortsByCluster = new WeakMap<Cluster, Map<string, number>>();
  * Returns the `PortStatus` of a running task. Host-mode ports without a published port are assigned from
  * 32768 up.
  */
-export const getPortStatus = (service: Service | undefined): JsonObject => {
-  const { Ports } = getObject(service?.spec ?? {}, 'EndpointSpec');
+export const getPortStatus = ({ endpointSpec: { Ports } }: Task): JsonObject => {
   const hostPorts = (Array.isArray(Ports) ? Ports : []).filter(
     (port) => getString(port, 'PublishMode') === 'host',
   );

@@ -221,6 +221,8 @@ const createTask = (world: World, cluster: Cluster, service: Service, slot: numb
     serviceId: service.id,
     slot,
     spec: getObject(service.spec, 'TaskTemplate'),
+    endpointSpec: getObject(service.spec, 'EndpointSpec'),
+    registryAuth: service.registryAuth,
     nodeId: undefined,
     state: 'pending',
     message: 'pending task scheduling',

@@ -56,7 +56,7 @@ const getDesiredState = ({ desiredState, isDelayed, jobIteration, state }: Task)
   return isJobTask ? 'complete' : desiredState;
 };
 
-const toTaskJson = (cluster: Cluster, task: Task): JsonObject => ({
+const toTaskJson = (task: Task): JsonObject => ({
   ID: task.id,
   Version: { Index: task.versionIndex },
   CreatedAt: task.createdAt,
@@ -74,7 +74,7 @@ const toTaskJson = (cluster: Cluster, task: Task): JsonObject => ({
     ...(statesWithContainer.has(task.state)
       ? { ContainerStatus: { ContainerID: getContainerId(task), PID: 0, ExitCode: getTaskExitCode(task) } }
       : {}),
-    PortStatus: task.state === 'running' ? getPortStatus(cluster.services.get(task.serviceId)) : {},
+    PortStatus: task.state === 'running' ? getPortStatus(task) : {},
   },
   DesiredState: getDesiredState(task),
   ...(task.jobIteration === undefined ? {} : toIterationJson(task.jobIteration)),
@@ -254,7 +254,7 @@ export const listTasks = async (
           (service !== undefined && isUpToDate(service, task) && !isDisplaced(cluster, service, task)))
       );
     })
-    .map((task) => toTaskJson(cluster, task));
+    .map(toTaskJson);
 };
 
 /** GET /tasks/{id}. */
@@ -262,5 +262,5 @@ export const inspectTask = async (world: World, engine: Engine, id: string): Pro
   const cluster = await accessCluster(world, engine, 'read');
   const task = cluster.tasks.get(id);
   if (!task) throw new ApiError(404, `task ${id} not found`);
-  return toTaskJson(cluster, task);
+  return toTaskJson(task);
 };

@@ -38,14 +38,35 @@ const toComparisonKey = (template: JsonObject): string => {
   return key;
 };
 
+const toPlacementKey = ({ Placement }: JsonObject): string =>
+  JSON.stringify(Placement ?? null, (name, value) =>
+    value === 0 || value?.length === 0 ? undefined : toCanonical(name, value),
+  );
+
+const toEndpointKey = ({ Mode, Ports }: JsonObject): string =>
+  JSON.stringify([
+    Mode || 'vip',
+    ...(Array.isArray(Ports) ? Ports : []).map((port) => [
+      getNumber(port, 'TargetPort'),
+      getNumber(port, 'PublishedPort'),
+      getString(port, 'Protocol') || 'tcp',
+      getString(port, 'PublishMode') || 'ingress',
+    ]),
+  ]);
+
 /**
- * Checks whether a task matches the service's current spec. This approximates swarmkit's
- * orchestrator.IsTaskDirty, which tolerates only changed constraints and no other change of placement or
- * resources.
+ * Checks whether a task matches the service's current spec, as swarmkit's orchestrator.IsTaskDirty does. A task
+ * with another placement must have the same credentials, and its endpoint is not compared.
  */
-export const isUpToDate = (service: Service, task: Task): boolean =>
-  task.jobIteration === service.jobIteration &&
-  toComparisonKey(task.spec) === toComparisonKey(getObject(service.spec, 'TaskTemplate'));
+export const isUpToDate = (service: Service, task: Task): boolean => {
+  const template = getObject(service.spec, 'TaskTemplate');
+  if (task.jobIteration !== service.jobIteration) return false;
+  if (task.spec === template) return true;
+  if (toComparisonKey(task.spec) !== toComparisonKey(template)) return false;
+  return toPlacementKey(task.spec) === toPlacementKey(template)
+    ? toEndpointKey(task.endpointSpec) === toEndpointKey(getObject(service.spec, 'EndpointSpec'))
+    : task.registryAuth === service.registryAuth;
+};
 
 export const isGlobal = ({ spec }: Service): boolean =>
   Object.entries(getObject(spec, 'Mode')).some(
@@ -145,6 +166,7 @@ const handleUpdateFailure = (
   const action = getString(config, 'FailureAction') || 'pause';
   if (action === 'rollback' && !isRollback && service.previousSpec) {
     service.spec = service.previousSpec;
+    service.registryAuth = service.previousAuth;
     service.previousSpec = undefined;
     setUpdateStatus(
       world,

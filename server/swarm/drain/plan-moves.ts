@@ -10,6 +10,7 @@ import { computeImpact } from '../nodes/impact/impact.ts';
 import { disposableLabel } from '../nodes/impact/local-data.ts';
 import type { ImpactState } from '../nodes/impact/state.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
+import { listTasksWithOlderCredentials } from '../services/moved-tasks.ts';
 import type { ServiceRead } from '../services/read.ts';
 import {
   assertAgentsCanWrite,
@@ -165,6 +166,13 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     if (!isPinned && !hasLiveTask) return;
     const unfinished = findUnfinishedUpdate(read);
     if (unfinished) throw unfinished;
+    const others = listTasksWithOlderCredentials(read, deps.registries.list(request.clusterId)).filter(
+      ({ nodeId }) => !nodeIds.has(nodeId ?? ''),
+    );
+    if (others.length > 0 && !moves.moved.includes(serviceId)) {
+      const message = `Docker may also replace ${others.length} of the tasks of ${name} on other nodes, because they started before its registry credentials were renewed`;
+      moves.warnings.push({ code: 'CREDENTIALS_RESTART_TASKS', message, target: serviceId });
+    }
     moves[isPinned ? 'pinned' : 'moved'].push(serviceId);
   };
 

@@ -243,7 +243,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
       getWritableCluster(deps, plan.cluster);
       authorizeChange(deps, actor, plan.cluster, {
         subject: plan.name,
-        needs: ['CreateNetwork', ...(plan.spec ? [capabilities.networkSpec] : [])],
+        needs: ['CreateNetwork', ...(plan.spec ? [capabilities.objectSpecs] : [])],
         findings: findUnknownFields(plan),
       });
       checkNoConflict(plan, (await readNetworks(deps, plan.cluster, true)).networks);
@@ -270,7 +270,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
             {
               step: 'create',
               body: { kind: 'CreateNetwork', ...desired, spec },
-              needs: spec ? [capabilities.networkSpec, ...requiredAllowances(findUnknownFields(plan))] : [],
+              needs: spec ? [capabilities.objectSpecs, ...requiredAllowances(findUnknownFields(plan))] : [],
             },
             setDetail,
           ),

@@ -1,4 +1,6 @@
 // Creates a secret or config: sends the command with its value, then polls until a manager lists it.
+
+import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Completion } from '../../hosts/agents/command-result.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -75,8 +77,7 @@ const send = async (
   };
   const isPlain = Object.keys(spec).length === 0;
   const body = { kind: createCommands[kind], name, value: value ?? '', labels, ...(!isPlain && { spec }) };
-  // Older agents would ignore the fields that they do not know.
-  const needs = isPlain ? [] : ['ReplaceService'];
+  const needs = isPlain ? [] : [capabilities.objectSpecs];
   try {
     return await changeThroughManager(deps, run, cluster, { step: 'create', body, needs }, setDetail);
   } catch (error) {

@@ -1,6 +1,7 @@
 // Applies one change to an existing service: sends the command, handles its result, and polls until the
 // service has converged.
 
+import { isDeepStrictEqual } from 'node:util';
 import { capabilities } from '../../../protocol/capabilities.ts';
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
@@ -13,9 +14,10 @@ import type { Change as SeenChange } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { expectObjects } from '../clusters/changes/object-expectations.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { getCredentialNeeds, resolveRegistryAuth } from '../registries/credentials.ts';
+import { emptyRegistryAuth, getCredentialNeeds, resolveRegistryAuth } from '../registries/credentials.ts';
 import { requireService, type ServicesDeps } from './deps.ts';
 import { keepTemporaryChanges } from './keep-temporary.ts';
+import { forceIfPortsWouldStay, hasMovedTaskWithData, predictSpec } from './moved-tasks.ts';
 import { listChangedOptions, readServiceOptions } from './options.ts';
 import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
@@ -48,6 +50,22 @@ export type ServiceChange = {
   onWritten?: () => void;
 };
 
+/** Whether credentials that the caller did not ask to renew would be the only reason to replace a task with data. */
+const mustKeepCredentials = (
+  { service, stored, tasks }: ServiceRead,
+  body: CommandBodyOf<'UpdateService'>,
+): boolean => {
+  const next = predictSpec(stored.spec, body);
+  return (
+    !(body.forceUpdate || body.env || body.setEnv || body.removeEnv) &&
+    isDeepStrictEqual(
+      [next.TaskTemplate, next.EndpointSpec],
+      [stored.spec.TaskTemplate, stored.spec.EndpointSpec],
+    ) &&
+    hasMovedTaskWithData(service.id, tasks, stored.spec)
+  );
+};
+
 /**
  * Adds the registry credentials for the service's image. Existing credentials are retained, unless the image
  * now comes from another registry.
@@ -55,9 +73,10 @@ export type ServiceChange = {
 const withRegistryAuth = (
   { registries }: ServicesDeps,
   { clusterId, body, credentials = null, renewAuth = false }: ServiceChange,
-  before: Service,
+  read: ServiceRead,
 ): ServiceChange['body'] => {
   if (body.kind !== 'UpdateService') return body;
+  const before = read.service;
   const { image, labels: changedLabels } = readServiceOptions(body.change, 'image', 'labels');
   const labels = body.before
     ? applyLabelEdit(before.labels, body.before, body.change)
@@ -67,6 +86,7 @@ const withRegistryAuth = (
   const after = getPullContext({ image, labels }, before);
   const authContext = { after, before: getPullContext({}, before), credentials };
   const registryAuth = resolveRegistryAuth(registries, clusterId, authContext);
+  if (!renewAuth && registryAuth !== emptyRegistryAuth && mustKeepCredentials(read, body)) return body;
   return registryAuth === null ? body : { ...body, registryAuth, ...(renewAuth && { renewAuth }) };
 };
 
@@ -85,9 +105,10 @@ export const changeService = async (
   const { clusterId, deadlineSeconds, step, rollingBack = false } = request;
   const serviceId = request.body.service;
   const before = await requireService(deps, clusterId, serviceId, [target]);
-  const requested = withRegistryAuth(deps, request, before.service);
-  const body =
+  const requested = withRegistryAuth(deps, request, before);
+  const write =
     requested.kind === 'UpdateService' ? keepTemporaryChanges(requested, before.stored.spec) : requested;
+  const body = write.kind === 'RollBackService' ? write : forceIfPortsWouldStay(before, write);
   // Rollbacks are authorized here because a restore after a failed deployment has no earlier check. After a
   // restart, the rollback may already have been executed.
   const hasStarted =
@@ -147,9 +168,11 @@ export const changeService = async (
   if (observed)
     run.changed(serviceId, [
       ...(run.resumed && !unchanged
-        ? diffFromPreviousSpec(observed.service, body)
+        ? diffFromPreviousSpec(observed.service, write)
         : diffValues(getUserSetFields(before.service), getUserSetFields(observed.service))),
-      ...(body.kind === 'UpdateService' && body.before ? diffUnmappedFields(body.before, body.change) : []),
+      ...(write.kind === 'UpdateService' && write.before
+        ? diffUnmappedFields(write.before, write.change)
+        : []),
     ]);
 };
 

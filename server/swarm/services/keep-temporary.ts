@@ -3,13 +3,13 @@ import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
-import { applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
 import {
   addTemporaryChange,
   isInEffect,
   listTemporaryChanges,
   toTemporaryLabel,
 } from '../../../shared/temporary-changes.ts';
+import { predictSpec } from './moved-tasks.ts';
 
 type Update = CommandBodyOf<'UpdateService'>;
 
@@ -21,7 +21,7 @@ const pickLabelsAndConstraints = (spec: ServiceSpec): Json => ({
 /** An edit removes a temporary constraint on purpose if it removes the label too. */
 export const keepTemporaryChanges = (update: Update, current: Json): Update => {
   const { before, change } = update;
-  const result = before ? applySpecDifference(current, before, change) : applySpecChange(current, change);
+  const result = predictSpec(current, update);
   const hasLabel = (spec: ServiceSpec | null | undefined, label: string): boolean =>
     label in Object(spec?.Labels ?? {});
   const dropped = listTemporaryChanges(current.Labels).filter((temporary) => {

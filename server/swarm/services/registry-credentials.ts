@@ -5,17 +5,16 @@ import { getDockerConfigKey, getImageRegistry, normalizeRegistryName } from '../
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
-import type { Target } from '../../operations/operation.ts';
+import type { Warning } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { findCluster } from '../clusters/find.ts';
-import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { usesSavedCredentials } from '../registries/credentials.ts';
 import { explainRegistryError } from '../registries/read-image.ts';
-import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
+import type { ServicesDeps } from './deps.ts';
 import { getPullContext } from './pin-image.ts';
-import { saveBeforeWrite } from './record-version.ts';
+import { type RenewalDeps, renewCredentials, warnOfRenewal } from './renew-credentials.ts';
 import type { Service } from './swarm-service.ts';
 
 type RegistryDeps = ServicesDeps & ManagerDeps;
@@ -52,8 +51,6 @@ const saveInputSchema = z.object({
   updateServices: optional(z.boolean(), false),
 });
 type SavePlan = RegistryPlan & { username: string };
-/** How long to wait for another update of the same service. */
-const lockTimeoutMs = 60_000;
 
 /**
  * Detects a wrong password now instead of when a node pulls an image.
@@ -110,39 +107,7 @@ const warnAboutOldCredentials = async (
   run.warn({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: plan.registry });
 };
 
-/** The tasks are not restarted, because only later image pulls need the credentials. */
-const updateServiceCredentials = async (
-  deps: RegistryDeps,
-  run: Run,
-  clusterId: string,
-  target: Target,
-): Promise<void> => {
-  const serviceId = target.id ?? '';
-  const release = await run.acquireLocks([getServiceLock(serviceId)], lockTimeoutMs);
-  try {
-    const read = await requireService(deps, clusterId, serviceId, [target]);
-    const { service } = read;
-    if (service.updateStatus?.state === 'updating')
-      throw new Failure('BUSY', `${service.name} is being updated`, 'save the credentials again afterwards');
-    const registryAuth = deps.registries.authFor(clusterId, service.image ?? '');
-    const body = {
-      kind: 'UpdateService' as const,
-      service: serviceId,
-      change: {},
-      env: null,
-      forceUpdate: false,
-      mayPrivileged: false,
-      registryAuth,
-      renewAuth: true,
-    };
-    await saveBeforeWrite(deps, run, clusterId, read);
-    await changeThroughManager(deps, run, clusterId, { step: `renew:${serviceId}`, body });
-  } finally {
-    release();
-  }
-};
-
-export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
+export const saveRegistryCredentialsAction = (deps: RenewalDeps) =>
   defineAction({
     name: 'saveRegistryCredentials',
     permission: 'registry:write',
@@ -161,6 +126,14 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
         name: service.name,
       }));
       return { ...saved, targets: [...saved.targets, ...services] };
+    },
+    validate: async ({ clusterId }, { targets }) => {
+      const warnings: Warning[] = [];
+      for (const { id } of targets.filter(({ kind }) => kind === 'SERVICE')) {
+        const read = await deps.services.one(clusterId, id ?? '').catch(ignoreFailure);
+        if (read) warnings.push(...(await warnOfRenewal(deps, clusterId, read)));
+      }
+      return { warnings };
     },
     execute: async (run, plan) => {
       const { clusterId, registry: name, username } = plan;
@@ -184,7 +157,7 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
         });
       if (registryTarget?.state !== 'SUCCEEDED') return skipPendingTargets(run);
       for (const service of services)
-        await run.runTarget(service, (item) => updateServiceCredentials(deps, run, clusterId, item));
+        await run.runTarget(service, (item) => renewCredentials(deps, run, clusterId, item));
       if (!plan.updateServices)
         await warnAboutOldCredentials(
           deps,

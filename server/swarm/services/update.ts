@@ -19,6 +19,7 @@ import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
+import { listMovedTasks, needsForcedUpdate } from './moved-tasks.ts';
 import {
   getPlannedOptions,
   mergeSpecChange,
@@ -169,10 +170,16 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       const replacesTasks = editsTasks || changesWorkload(desired, envGiven, forceUpdate);
       const spec = computeResultingSpec(read, edit, buildChange(plan, desired));
       const changesEnv = envGiven || edit?.setsEnv || edit?.removeEnv != null;
-      const restarts = changesEnv || forceUpdate;
+      const restarts = changesEnv || forceUpdate || needsForcedUpdate(read, spec);
+      const renewsCredentials =
+        plan.credentialsGiven ||
+        (plan.pinned != null && deps.registries.authFor(clusterId, plan.pinned.image) !== null);
+      const restartsMovedTasks = renewsCredentials && listMovedTasks(read.tasks, spec).length > 0;
       const needsHostAccess = changesEnv || changesHostAccess(read.stored.spec, spec);
       const findings = [
-        ...(needsHostAccess || replacesTasks ? await findHostAccess(deps, clusterId, spec, read.stored) : []),
+        ...(needsHostAccess || replacesTasks || restarts
+          ? await findHostAccess(deps, clusterId, spec, read.stored)
+          : []),
         ...(replacesTasks ? service.privileged : []).map((description) => ({
           level: 'privileged' as const,
           description,
@@ -217,7 +224,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         ...(replacesTasks && desired.updateConfig?.parallelism == null
           ? warnIfAllAtOnce(service, 'updateConfig')
           : []),
-        ...(await warnOfLocalData(deps, cluster, read, spec, Boolean(restarts))),
+        ...(await warnOfLocalData(deps, cluster, read, spec, restarts || restartsMovedTasks)),
         ...warnOfIgnoredPreferences(desired.preferences),
         ...warnOfManyTasks(cluster, service.name, desired.replicas),
         ...getUpdateSubnetWarnings(deps.state, cluster, read, spec),

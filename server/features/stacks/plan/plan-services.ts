@@ -28,6 +28,7 @@ import {
 } from '../stack-state.ts';
 import type { StacksDeps } from './checks.ts';
 import { diffServiceSpec, withDeployedImage } from './compare.ts';
+import { planCredentials } from './plan-credentials.ts';
 import { createRemoveStep, createStep, type StackStep, type StepReason, type StepWrite } from './step.ts';
 
 export type ServicePlanOptions = {
@@ -180,7 +181,9 @@ export const planServices = async (
   };
 
   return [
-    ...(await mapInSlices(stack.services, planService)),
+    ...(await mapInSlices(stack.services, (service) =>
+      planCredentials(deps, clusterId, planService(service)),
+    )),
     ...findOrphanedServices(stack, current).map(planOrphan),
   ];
 };

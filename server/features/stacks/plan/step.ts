@@ -10,6 +10,8 @@ export type StackStepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
 export const stepReasons = {
   RENEW_CREDENTIALS: 'renews the registry credentials',
   KEEP_CREDENTIALS: 'keeps its registry credentials, because its update has not ended',
+  KEEP_CREDENTIALS_FOR_DATA:
+    'keeps its registry credentials, because new ones would restart a task with local data',
   RESUME_UPDATE: 'resumes the paused update',
   JOB_NEW: 'the job runs: it is new',
   JOB_CHANGED: 'the job runs: it has changed',

@@ -6,7 +6,9 @@ import type { Target } from '../../../operations/operation.ts';
 import { skipPendingTargets } from '../../../operations/skip-targets.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { startInSlices } from '../../../platform/time-slices.ts';
+import { forceIfPortsWouldStay } from '../../../swarm/services/moved-tasks.ts';
 import { pickHostAccessGrants } from '../../../swarm/services/privileged.ts';
+import type { ServiceRead } from '../../../swarm/services/read.ts';
 import { type ConvergeOptions, converge } from '../../../swarm/services/rollout/converge.ts';
 import { createProgressAggregator } from '../../../swarm/services/rollout/progress-aggregator.ts';
 import { splitEnv } from '../../../swarm/services/split-env.ts';
@@ -83,6 +85,7 @@ const sendService = async (
   context: ExecutionContext,
   target: Target,
   { spec: planned, needs, data: _, ...credentials }: StepWrite,
+  before: ServiceRead | null,
   stepSuffix = '',
 ): Promise<ResultOf<'CreateService' | 'ReplaceService'>> => {
   const send = (suffix: string) => {
@@ -90,21 +93,22 @@ const sendService = async (
       withReferenceIds(planned, (kind, name) => findPlannedId(context, kind, name)),
     );
     const fields = { env, ...credentials, ...pickHostAccessGrants(context.plan) };
-    return target.id === null
-      ? sendDeployCommand(
-          context,
-          target,
-          { kind: 'CreateService', spec: toCreateSpec(spec), ...fields },
-          needs,
-          suffix,
-        )
-      : sendDeployCommand(
-          context,
-          target,
-          { kind: 'ReplaceService', service: target.id, spec, ...fields },
-          needs,
-          suffix,
-        );
+    if (target.id === null)
+      return sendDeployCommand(
+        context,
+        target,
+        { kind: 'CreateService', spec: toCreateSpec(spec), ...fields },
+        needs,
+        suffix,
+      );
+    const body = { kind: 'ReplaceService', service: target.id, spec, ...fields } as const;
+    return sendDeployCommand(
+      context,
+      target,
+      before ? forceIfPortsWouldStay(before, body) : body,
+      needs,
+      suffix,
+    );
   };
   try {
     return await send(stepSuffix);
@@ -156,9 +160,10 @@ const executeServiceStep = async (
 ): Promise<void> => {
   const { deps, run, plan, deadline } = context;
   const { id, write, does, reason } = step;
-  const before = id !== null && write && deadline ? await deps.services.one(plan.clusterId, id) : null;
+  const needsTasks = deadline !== null || step.changes.some(({ path }) => path.startsWith('EndpointSpec'));
+  const before = id !== null && write && needsTasks ? await deps.services.one(plan.clusterId, id) : null;
   if (write) {
-    const result = await sendService(context, target, write);
+    const result = await sendService(context, target, write, before);
     if ('id' in result) {
       target.id = result.id;
       for (const message of result.warnings) run.warn({ code: 'ENGINE_WARNING', message, target: result.id });
@@ -168,9 +173,11 @@ const executeServiceStep = async (
   } else run.skip('send', id, 'nothing differs');
   const options = {
     previousTaskIds: new Set(before?.tasks.map((task) => task.id)),
-    unchanged: does === 'KEEP',
+    unchanged: does === 'KEEP' && step.restarts === 0,
     resend:
-      write && reason === 'RESUME_UPDATE' ? () => sendService(context, target, write, ':resume') : undefined,
+      write && reason === 'RESUME_UPDATE'
+        ? () => sendService(context, target, write, null, ':resume')
+        : undefined,
   };
   await awaitTasks(context, target, options, onProgress);
 };

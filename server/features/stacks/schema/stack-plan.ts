@@ -17,7 +17,7 @@ const StackStepActionEnum = builder.enumType('StackStepAction', {
   values: {
     CREATE: {},
     UPDATE: {},
-    KEEP: { description: 'Nothing differs, and no task starts or ends.' },
+    KEEP: { description: 'Nothing differs. Only renewed credentials can replace tasks: see `restarts`.' },
     REMOVE: {},
   } as const,
 });

@@ -1,5 +1,6 @@
 // Updates the swarm's spec through the UpdateSwarm command.
 
+import { capabilities } from '../../../../protocol/capabilities.ts';
 import type { CommandBody } from '../../../../protocol/commands.ts';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { Expectation } from '../../../hosts/agents/commands.ts';
@@ -44,8 +45,7 @@ export const updateSwarmSpec = async (
 ): Promise<SpecUpdateResult | null> => {
   const { outcome, result } = await changeThroughManager(deps, run, clusterId, {
     step: 'update',
-    // Older agents would ignore `externalCas`.
-    needs: update.externalCas ? ['ReplaceService'] : [],
+    needs: update.externalCas ? [capabilities.externalCas] : [],
     body: { kind: 'UpdateSwarm', rotateUnlockKey: false, ...update },
     expectations: expectations.map((expected) => ({ ...expected, clusterId, subjectId: clusterId })),
   });

@@ -73,7 +73,7 @@ operationMutation('saveRegistryCredentials', {
     }),
     updateServices: t.boolean({
       description:
-        'Also give them to the services that use this registry. Their tasks do not restart, but rollbackService can no longer go back to the version before. Requires service:write too. Default false: they keep what they have until you update them, with the warning SERVICES_KEEP_CREDENTIALS.',
+        'Also give them to the services that use this registry. Only tasks that started with other constraints restart, such as after a graceful drain (warning CREDENTIALS_RESTART_TASKS). A service that could then leave its data behind fails with the safety check LOCAL_DATA. Requires service:write too. Default false: they keep what they have until you update them, with the warning SERVICES_KEEP_CREDENTIALS.',
     }),
   }),
 });

@@ -13,6 +13,7 @@ import {
 } from '../../versions/service-state.ts';
 import type { VersionContent } from '../../versions/version.ts';
 import type { ServicesDeps } from '../deps.ts';
+import { needsForcedUpdate } from '../moved-tasks.ts';
 import type { StoredSpec } from '../privileged.ts';
 import type { ServiceRead } from '../read.ts';
 import { toEngineSpecs } from '../record-version.ts';
@@ -127,6 +128,7 @@ export const chooseRollbackMethod = (
     previous !== null &&
     isSameSpec(previous, target) &&
     !hasCredentials &&
+    !needsForcedUpdate(current, previous) &&
     (hasPlacement(previous) || !isFromOlderAgent);
   // Only Docker's rollback restores the counter of forced updates, which restarts the tasks.
   const isUnchanged = isNative

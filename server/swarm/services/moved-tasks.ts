@@ -1,0 +1,114 @@
+// A task keeps the placement with which it was created, such as the temporary constraint of a graceful drain. If that
+// differs from its service's, SwarmKit ignores new ports but replaces the task for new registry credentials. For any
+// other task it does the opposite (swarmkit manager/orchestrator/task.go, IsTaskDirty).
+import { isDeepStrictEqual } from 'node:util';
+import type { CommandBodyOf } from '../../../protocol/commands.ts';
+import type { ServiceSpec, TaskSpec } from '../../../shared/service-spec.ts';
+import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
+import { applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
+import { withPlacement } from '../../../shared/spec-policy/placement.ts';
+import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
+import { getImageRegistry } from '../../../stack-file/registry.ts';
+import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import { getServiceImage, usesSavedCredentials } from '../registries/credentials.ts';
+import type { SavedCredentials } from '../registries/saved.ts';
+import { toServiceWithData } from './plan/local-data-warnings.ts';
+import type { ServiceRead } from './read.ts';
+import { splitEnv } from './split-env.ts';
+
+/** SwarmKit distinguishes a missing Placement from an empty one. */
+const normalizePlacement = ({ Placement }: TaskSpec): unknown =>
+  Placement && [
+    Placement.Constraints ?? [],
+    Placement.Preferences ?? [],
+    Placement.MaxReplicas ?? 0,
+    (Placement.Platforms ?? []).map(({ Architecture, OS }) => `${OS ?? ''}/${Architecture ?? ''}`),
+  ];
+
+const normalizeEndpoint = ({ EndpointSpec }: ServiceSpec): unknown => [
+  EndpointSpec?.Mode || 'vip',
+  (EndpointSpec?.Ports ?? [])
+    .map((port) =>
+      [
+        port.PublishedPort ?? 0,
+        port.TargetPort,
+        port.Protocol || 'tcp',
+        port.PublishMode || 'ingress',
+      ].join(),
+    )
+    .sort(),
+];
+
+/** The tasks of jobs have the desired state COMPLETE, and SwarmKit does not compare them. */
+const isLive = (task: Task): boolean => ['READY', 'RUNNING'].includes(task.desiredState) && hasNotEnded(task);
+
+const hasOtherPlacement = (task: Task, spec: ServiceSpec): boolean =>
+  !isDeepStrictEqual(
+    normalizePlacement(task.spec),
+    normalizePlacement(Object(withPlacement(spec).TaskTemplate)),
+  );
+
+/** Lists the tasks that new credentials would replace: now, or when a temporary constraint is removed. */
+export const listMovedTasks = (tasks: readonly Task[], spec: ServiceSpec): Task[] => {
+  const specs = [spec, stripTemporaryChanges(spec)];
+  return tasks.filter((task) => isLive(task) && specs.some((other) => hasOtherPlacement(task, other)));
+};
+
+/** Whether new credentials would replace a task that may have data on its node. */
+export const hasMovedTaskWithData = (id: string, tasks: readonly Task[], spec: ServiceSpec): boolean =>
+  listMovedTasks(tasks, spec).length > 0 && toServiceWithData(id, spec, spec) !== null;
+
+/**
+ * Lists the tasks that any change of placement may replace, because the service may have newer credentials than they do.
+ * The engine never returns credentials, so this compares times.
+ */
+export const listTasksWithOlderCredentials = (
+  { service, stored, tasks }: ServiceRead,
+  saved: readonly SavedCredentials[],
+): Task[] => {
+  const pulled = getServiceImage(stored.spec);
+  const credentials = saved.find(({ registry }) => registry === getImageRegistry(pulled.image));
+  if (!credentials || !usesSavedCredentials(pulled)) return [];
+  const renewedAtMs = Math.min(credentials.savedAt.getTime(), service.updatedAt.getTime());
+  return tasks.filter((task) => isLive(task) && Date.parse(task.createdAt) < renewedAtMs);
+};
+
+/** Whether a task would keep other ports than those of `next`, unless the update is forced. */
+export const needsForcedUpdate = ({ stored, tasks, upToDate }: ServiceRead, next: ServiceSpec): boolean =>
+  tasks.some((task) => {
+    // The API does not return the endpoint of a task. An unfinished update leaves tasks with the previous one.
+    const origin = upToDate.has(task.id) ? stored.spec : (stored.previous ?? stored.spec);
+    const isReplacedAnyway =
+      task.image !== next.TaskTemplate?.ContainerSpec?.Image ||
+      (task.spec.ForceUpdate ?? 0) !== (next.TaskTemplate?.ForceUpdate ?? 0);
+    return (
+      isLive(task) &&
+      !isReplacedAnyway &&
+      hasOtherPlacement(task, next) &&
+      !isDeepStrictEqual(normalizeEndpoint(origin), normalizeEndpoint(next))
+    );
+  });
+
+type ServiceWrite = CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'>;
+
+/** Computes the spec that the agent will write, except for the environment and the ids of references. */
+export const predictSpec = (current: ServiceSpec, body: ServiceWrite): ServiceSpec => {
+  if (body.kind === 'ReplaceService')
+    return applySpecChange(body.spec, {
+      TaskTemplate: { ForceUpdate: current.TaskTemplate?.ForceUpdate ?? 0 },
+    });
+  return body.before
+    ? applySpecDifference(current, body.before, body.change)
+    : applySpecChange(current, body.change);
+};
+
+/** Returns the write, forced if tasks would otherwise keep their ports. */
+export const forceIfPortsWouldStay = (read: ServiceRead, body: ServiceWrite): ServiceWrite => {
+  const next = predictSpec(read.stored.spec, body);
+  if (!needsForcedUpdate(read, next)) return body;
+  if (body.kind === 'UpdateService') return { ...body, forceUpdate: true };
+  // ReplaceService cannot force an update. Every agent that has it can also apply the difference of two specs.
+  const { spec: _, previousAuthImage: __, env, ...fields } = body;
+  const before = splitEnv(read.stored.spec).spec;
+  return { ...fields, kind: 'UpdateService', before, change: next, env: env ?? [], forceUpdate: true };
+};
