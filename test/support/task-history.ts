@@ -54,8 +54,14 @@ export const buildService = (options: ServiceOptions): Service => {
 const desiredStates: Record<string, string> = {
   complete: 'shutdown',
   failed: 'shutdown',
+  rejected: 'shutdown',
   shutdown: 'shutdown',
   ready: 'ready',
+};
+
+const errors: Record<string, string> = {
+  failed: 'task: non-zero exit (1)',
+  rejected: 'error while removing network: unknown network app_default id n1',
 };
 
 /**
@@ -79,7 +85,7 @@ export const parseHistory = (history: string): Task[] =>
           DesiredState: desiredState ?? desiredStates[State] ?? 'running',
           CreatedAt: toTimestamp(Number(createdAt)),
           UpdatedAt: Timestamp,
-          Status: { State, Timestamp, Err: State === 'failed' ? 'task: non-zero exit (1)' : null },
+          Status: { State, Timestamp, Err: errors[State] ?? null },
         });
       }),
     );

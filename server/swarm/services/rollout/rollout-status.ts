@@ -26,9 +26,13 @@ type ServiceTasks = Pick<ServiceRead, 'service' | 'upToDate'> & { tasks: readonl
 export const isGlobal = ({ mode }: Service): boolean => mode.startsWith('GLOBAL');
 export const isJob = ({ mode }: Service): boolean => mode.endsWith('_JOB');
 
-/** A task that was stopped for its health check is COMPLETE if it exits with code 0, but has an error. */
+/**
+ * A task that was stopped for its health check is COMPLETE if it exits with code 0, but has an error.
+ * When two tasks of a node are stopped at once, the engine can fail one because their network is already removed.
+ */
 export const hasFailed = ({ state, error }: Task): boolean =>
-  state === 'FAILED' || state === 'REJECTED' || (state === 'COMPLETE' && Boolean(error));
+  (state === 'FAILED' || state === 'REJECTED' || (state === 'COMPLETE' && Boolean(error))) &&
+  !error?.startsWith('error while removing network');
 
 /** A task is also rejected when its node no longer fits, which is no fault of the service. */
 export const hasCrashed = (task: Task): boolean =>

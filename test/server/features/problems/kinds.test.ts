@@ -42,6 +42,14 @@ it.each<[string, ServiceOptions, Timeline]>([
   ['a start period in an update', { ...slowStart, update: ['updating', 0] }, { 500: 'starting 0 1' }],
   ['an update that a short run paused', { ...hourly, update: ['paused', 0] }, { 10: waiting, 60: waiting }],
   ['a run that succeeded after a failure', hourly, { 3700: 'ready 3608 3608, complete 4 3608, failed 0 4' }],
+  [
+    'a waiting task whose network was already removed when an update replaced it',
+    { ...hourly, update: ['updating', 100] },
+    {
+      102: 'starting 100 102, rejected 4 101, complete 0 4',
+      130: 'running 100 103, rejected 4 101, complete 0 4',
+    },
+  ],
   ['a migration after a reboot', { condition: 'on-failure' }, { 90100: 'complete 0 90000' }],
   ['a scheduled task at 0 replicas', { ...never, replicas: 0, update: ['paused', 9] }, { 60: '', 90: '' }],
   ['a job that runs for long', { mode: 'ReplicatedJob' }, { 600: 'running 0 2 complete' }],
