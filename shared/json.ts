@@ -16,18 +16,6 @@ export function getAtPath(source: unknown, path: string): unknown {
     );
 }
 
-/** Returns the object at a dotted path, or an empty one. */
-export function getObjectAt(source: unknown, path: string): Json {
-  const found = getAtPath(source, path);
-  return isObject(found) ? found : {};
-}
-
-/** Returns the list at a dotted path, or an empty one. Its items are not checked. */
-export function getListAt<Item = Json>(source: unknown, path: string): readonly Item[] {
-  const found = getAtPath(source, path);
-  return Array.isArray(found) ? found : [];
-}
-
 /** Returns undefined if the text is not valid JSON. */
 export function parseJson(text: string): unknown {
   try {
