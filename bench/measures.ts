@@ -12,6 +12,7 @@ import { largeFleet } from './measures/large-fleet.ts';
 import { mutationMeasure } from './measures/mutation.ts';
 import { nodes } from './measures/nodes.ts';
 import { patching } from './measures/patching.ts';
+import { pipelineWait } from './measures/pipeline-wait.ts';
 import { serviceLogs } from './measures/service-logs.ts';
 import { services } from './measures/services.ts';
 import { stackDeploy } from './measures/stack-deploy.ts';
@@ -35,6 +36,7 @@ export const measures: readonly Measure[] = [
   serviceLogs,
   deathToProblem,
   stackDeploy,
+  pipelineWait,
   stackLimits,
   concurrentDeployments,
   consoleFilter,
