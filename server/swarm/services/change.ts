@@ -23,7 +23,7 @@ import { getPullContext } from './pin-image.ts';
 import { applyLabelEdit, diffUnmappedFields } from './raw-spec.ts';
 import type { ServiceRead } from './read.ts';
 import { authorizeRollback } from './rollback/authorize-rollback.ts';
-import { converge } from './rollout/converge.ts';
+import { converge, type RolloutGroup } from './rollout/converge.ts';
 import { isPaused } from './rollout/rollout-status.ts';
 import { getUserSetFields, type Service } from './swarm-service.ts';
 
@@ -48,6 +48,7 @@ export type ServiceChange = {
   /** Not called if an earlier server process may have written already. */
   beforeWrite?: (read: ServiceRead) => Promise<unknown>;
   onWritten?: () => void;
+  group?: RolloutGroup;
 };
 
 /** Whether credentials that the caller did not ask to renew would be the only reason to replace a task with data. */
@@ -121,10 +122,10 @@ export const changeService = async (
   // The agent restores a spec without a Placement by an update. If Docker then rolls back, that update has failed.
   const { previous, isFromOlderAgent } = before.stored;
   const isSentAsUpdate = !hasStarted && !isFromOlderAgent && previous !== null && !hasPlacement(previous);
-  const send = (attempt: number, updateStep: UpdateStep) => {
+  const send = (updateStep: UpdateStep) => {
     const options = body.kind === 'UpdateService' ? listChangedOptions(body.change) : [];
     const change = {
-      step: `${step}:${attempt}`,
+      step: `${step}:1`,
       body,
       expectations: expectObjects(clusterId, body, options),
       needs: [
@@ -136,14 +137,35 @@ export const changeService = async (
     return changeThroughManager(deps, run, clusterId, change, updateStep);
   };
   const unchanged = await run.step('update', serviceId, async (updateStep) => {
-    const result = await send(1, updateStep);
+    const result = await send(updateStep);
     if (result.outcome !== 'DONE')
       return assertWritten(deps, clusterId, target, before.service.version, result);
     const { changed, warnings } = result.result;
     for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: serviceId });
     return !changed;
   });
-  const mayResume = isPaused(before.service) && body.kind === 'UpdateService' && !body.forceUpdate;
+  // With `renewAuth`, the agent writes the spec although nothing differs.
+  const rewrite = {
+    kind: 'UpdateService',
+    service: serviceId,
+    change: {},
+    env: null,
+    forceUpdate: false,
+    mayPrivileged: false,
+    renewAuth: true,
+  } as const;
+  const resend = (attempt: number, updateStep: UpdateStep) =>
+    changeThroughManager(
+      deps,
+      run,
+      clusterId,
+      {
+        step: `${step}:resume:${attempt}`,
+        body: rewrite,
+        expectations: expectObjects(clusterId, rewrite, []),
+      },
+      updateStep,
+    );
   request.onWritten?.();
   const observed = await run.step('converge', serviceId, (updateStep) =>
     converge(
@@ -159,7 +181,10 @@ export const changeService = async (
         rollingBack: rollingBack && !isSentAsUpdate,
         unchanged,
         detach: request.detach ?? false,
-        resend: mayResume && !unchanged ? () => send(2, updateStep) : undefined,
+        // Another write replaces Docker's previous spec, so a rollback then depends on stored versions.
+        resend: !unchanged && deps.versions.isEnabled ? (attempt) => resend(attempt, updateStep) : undefined,
+        wasPaused: isPaused(before.service),
+        group: request.group,
       },
       updateStep,
       progress,

@@ -19,7 +19,8 @@ import { requireService, type ServicesDeps } from './deps.ts';
 import { replaceFileReference, usesSecretOrConfig } from './new-version.ts';
 import { toSpecChange } from './options.ts';
 import { type HostAccessGrants, pickHostAccessGrants } from './privileged.ts';
-import { changeServiceWithVersion } from './record-version.ts';
+import { changeServiceWithVersion, confirmChangedServices } from './record-version.ts';
+import type { RolloutGroup } from './rollout/converge.ts';
 import { createProgressAggregator } from './rollout/progress-aggregator.ts';
 
 /**
@@ -76,6 +77,7 @@ export const executeRotation = async (
   const { targets } = run.operation;
   const newVersion = targets[0] as Target;
   const progress = createProgressAggregator((done, total) => run.progress({ done, total, unit: 'tasks' }));
+  const group: RolloutGroup = new Map();
 
   const switchService = async (target: Target): Promise<void> => {
     const serviceId = target.id ?? '';
@@ -100,6 +102,7 @@ export const executeRotation = async (
       {
         clusterId,
         deadlineSeconds,
+        group,
         cause: 'UPDATE',
         step: `rotate:${serviceId}`,
         body: {
@@ -155,12 +158,15 @@ export const executeRotation = async (
   // Nothing else has started yet, so this failure applies to all targets.
   if (newVersion.state === 'FAILED')
     for (const target of targets) Object.assign(target, { state: 'FAILED', failure: newVersion.failure });
+  const lastService = targets.findLast((target) => target.kind === 'SERVICE');
   for (const target of targets.slice(1)) {
     const hasFailed = targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
     if (hasFailed || (run.cancel.aborted && target.state === 'PENDING')) break;
     await run.runTarget(target, (current) =>
       current.kind === 'SERVICE' ? withUsageOnFailure(switchService(current)) : removeOld(),
     );
+    if (target === lastService)
+      await confirmChangedServices(deps, run, { clusterId, deadlineSeconds, group });
   }
   skipPendingTargets(run, ({ kind: targetKind, id }) => {
     if (targetKind === 'SERVICE') return `it still uses ${old.name}`;

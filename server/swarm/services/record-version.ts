@@ -2,6 +2,7 @@
 
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import {
   type EngineSpecs,
@@ -21,6 +22,8 @@ import { changeService, type ServiceChange } from './change.ts';
 import type { ServicesDeps } from './deps.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
 import type { ServiceRead } from './read.ts';
+import { confirmServices } from './rollout/confirm-services.ts';
+import type { RolloutGroup } from './rollout/converge.ts';
 import { getRolloutStatus } from './rollout/rollout-status.ts';
 
 type VersionOptions = {
@@ -112,6 +115,26 @@ export const changeServiceWithVersion = (
     };
     return changeService(deps, run, target, { ...request, beforeWrite, onWritten }, progress);
   });
+};
+
+/** Like `confirmServices`, for services whose versions were each finished when they converged. */
+export const confirmChangedServices = async (
+  { services, versions }: ServicesDeps,
+  run: Run,
+  { clusterId, deadlineSeconds, group }: { clusterId: string; deadlineSeconds: number; group: RolloutGroup },
+): Promise<void> => {
+  const { id, startedAt } = run.operation;
+  const targets = run.operation.targets.filter(({ kind }) => kind === 'SERVICE');
+  const deadline = computeDeadline(run.clock, startedAt, deadlineSeconds);
+  await confirmServices(services, run, { clusterId, deadline, targets, group });
+  for (const { name } of targets.filter(({ state }) => state === 'FAILED')) {
+    const subject = toServiceSubject(clusterId, name);
+    const written = (await versions.list(subject)).filter(
+      ({ operationId, cause, outcome }) =>
+        operationId === id && cause !== 'OBSERVED' && outcome === 'SUCCEEDED',
+    );
+    await versions.markFailed(subject, written);
+  }
 };
 
 /** For a service that exists by now. */

@@ -13,7 +13,8 @@ import { toSpecChange } from './options.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
 import { getSubnetWarnings, type ScaledService } from './plan/subnet-warnings.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
-import { changeServiceWithVersion } from './record-version.ts';
+import { changeServiceWithVersion, confirmChangedServices } from './record-version.ts';
+import type { RolloutGroup } from './rollout/converge.ts';
 import { createProgressAggregator } from './rollout/progress-aggregator.ts';
 import { isStuck } from './rollout/stuck.ts';
 import type { SwarmState } from './state.ts';
@@ -92,12 +93,13 @@ export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =
         ],
       };
     },
-    execute: (run, { clusterId, replicas, deadlineSeconds, detach }) => {
+    execute: async (run, { clusterId, replicas, deadlineSeconds, detach }) => {
       const reportProgress = createProgressAggregator((done, total) =>
         run.progress({ done, total, unit: 'tasks' }),
       );
       for (const [id, desiredReplicas] of Object.entries(replicas)) reportProgress(id, 0, desiredReplicas);
-      return run.forEachTarget(
+      const group: RolloutGroup = new Map();
+      await run.forEachTarget(
         async (target) => {
           const serviceId = target.id ?? '';
           await changeServiceWithVersion(
@@ -108,6 +110,7 @@ export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =
               clusterId,
               deadlineSeconds,
               detach,
+              group,
               cause: 'SCALE',
               step: `scale:${serviceId}`,
               body: {
@@ -124,5 +127,6 @@ export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =
         },
         { parallel: true },
       );
+      if (!detach) await confirmChangedServices(deps, run, { clusterId, deadlineSeconds, group });
     },
   });

@@ -4,8 +4,8 @@ import type { Run } from '../../../operations/action.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
 import type { ManagerDeps } from '../../../swarm/clusters/managers/query-manager.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
-import { hasConverged } from '../../../swarm/services/rollout/converge.ts';
 import { hasFailed, isPaused } from '../../../swarm/services/rollout/rollout-status.ts';
+import { hasConverged } from '../../../swarm/services/rollout/verdict.ts';
 import {
   emptyContent,
   isGoodVersion,

@@ -7,6 +7,8 @@ import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { interrupted } from '../../../platform/failure.ts';
+import { confirmServices } from '../../../swarm/services/rollout/confirm-services.ts';
+import type { RolloutGroup } from '../../../swarm/services/rollout/converge.ts';
 import type { AppliedChange, DeployPlan } from '../deployment.ts';
 import { readStackHistory } from '../history.ts';
 import type { StacksDeps } from '../plan/checks.ts';
@@ -64,6 +66,9 @@ export const resumeAfterRestart = async (
   });
   const onProgress = createTaskProgress(run);
   const deadline = getDeployDeadline(run, plan);
+  const group: RolloutGroup = new Map();
+  const isAwaited = (target: Target): boolean =>
+    target.kind === 'SERVICE' && findLastCommand(sent, target)?.kind !== 'RemoveService';
   await run.forEachTarget(
     async (target) => {
       const lastCommand = findLastCommand(sent, target);
@@ -72,16 +77,23 @@ export const resumeAfterRestart = async (
       if (lastCommand ? lastCommand.failure?.code === 'EXPIRED' : !unchanged)
         throw interrupted(`the server restarted before it sent ${target.name}`);
       if (lastCommand && lastCommand.outcome !== 'DONE') throw toCommandFailure(lastCommand);
-      if (target.kind !== 'SERVICE' || lastCommand?.kind === 'RemoveService') return;
+      if (!isAwaited(target)) return;
       await awaitTasks(
         { deps, run, plan, deadline },
         target,
-        { previousTaskIds: new Set(), unchanged },
+        { previousTaskIds: new Set(), unchanged, group },
         onProgress,
       );
     },
     { parallel: true },
   );
+  if (deadline && !plan.restored)
+    await confirmServices(deps.services, run, {
+      clusterId: plan.clusterId,
+      deadline,
+      targets: targets.filter(isAwaited),
+      group,
+    });
 
   const history = await readStackHistory(deps.versions, plan.clusterId, plan.stack);
   const version = history.versions.find(

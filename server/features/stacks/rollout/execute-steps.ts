@@ -9,7 +9,13 @@ import { startInSlices } from '../../../platform/time-slices.ts';
 import { forceIfPortsWouldStay } from '../../../swarm/services/moved-tasks.ts';
 import { pickHostAccessGrants } from '../../../swarm/services/privileged.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
-import { type ConvergeOptions, converge } from '../../../swarm/services/rollout/converge.ts';
+import { saveBeforeWrite } from '../../../swarm/services/record-version.ts';
+import { confirmServices } from '../../../swarm/services/rollout/confirm-services.ts';
+import {
+  type ConvergeOptions,
+  converge,
+  type RolloutGroup,
+} from '../../../swarm/services/rollout/converge.ts';
 import { createProgressAggregator } from '../../../swarm/services/rollout/progress-aggregator.ts';
 import { splitEnv } from '../../../swarm/services/split-env.ts';
 import type { VersionOutcome } from '../../../swarm/versions/version.ts';
@@ -46,7 +52,7 @@ export const toVersionOutcome = (targets: readonly Target[], isDetached: boolean
 export const awaitTasks = async (
   { deps, run, plan, deadline, restoreAttempt }: Omit<ExecutionOptions, 'targets' | 'done'>,
   target: Target,
-  options: Pick<ConvergeOptions, 'previousTaskIds' | 'unchanged' | 'resend'>,
+  options: Pick<ConvergeOptions, 'previousTaskIds' | 'unchanged' | 'resend' | 'wasPaused' | 'group'>,
   onProgress: TaskProgressListener,
 ): Promise<void> => {
   const serviceId = target.id ?? '';
@@ -156,7 +162,11 @@ const executeServiceStep = async (
   context: ExecutionContext,
   step: StackStep,
   target: Target,
-  { versions, onProgress }: { versions: ReadonlyMap<string, number>; onProgress: TaskProgressListener },
+  {
+    versions,
+    group,
+    onProgress,
+  }: { versions: ReadonlyMap<string, number>; group: RolloutGroup; onProgress: TaskProgressListener },
 ): Promise<void> => {
   const { deps, run, plan, deadline } = context;
   const { id, write, does, reason } = step;
@@ -171,13 +181,21 @@ const executeServiceStep = async (
     context.written.set(target.id ?? '', 'id' in result || result.version === versions.get(id ?? ''));
     recordChange(context, step, target.id ?? '');
   } else run.skip('send', id, 'nothing differs');
+  const wasPaused = reason === 'RESUME_UPDATE';
+  // Another write replaces Docker's previous spec, so a rollback then depends on stored versions.
+  const resend: ConvergeOptions['resend'] =
+    write && (wasPaused || deps.versions.isEnabled)
+      ? async (attempt, read) => {
+          if (!wasPaused) await saveBeforeWrite(deps, run, plan.clusterId, read);
+          await sendService(context, target, write, null, `:resume:${attempt}`);
+        }
+      : undefined;
   const options = {
     previousTaskIds: new Set(before?.tasks.map((task) => task.id)),
     unchanged: does === 'KEEP' && step.restarts === 0,
-    resend:
-      write && reason === 'RESUME_UPDATE'
-        ? () => sendService(context, target, write, null, ':resume')
-        : undefined,
+    resend,
+    wasPaused,
+    group,
   };
   await awaitTasks(context, target, options, onProgress);
 };
@@ -202,7 +220,7 @@ export const executeSteps = async (
   inspect?: (context: ExecutionContext) => Promise<void>,
 ): Promise<void> => {
   const context = { ...options, steps, stack, current, recreatedNetworks: new Map(), written: new Map() };
-  const { run, targets } = context;
+  const { deps, run, plan, targets, deadline } = context;
   const targetsByKey = new Map(targets.map((target) => [`${target.kind} ${target.name}`, target]));
   const runStep = async (step: StackStep, work: (target: Target) => Promise<void>): Promise<void> => {
     const target = targetsByKey.get(`${step.kind} ${step.name}`);
@@ -230,12 +248,20 @@ export const executeSteps = async (
   );
   const shared = {
     versions: new Map(current.services.map(({ id, version }) => [id, version])),
+    group: new Map(),
     onProgress: createTaskProgress(run),
   };
-  await startInSlices(
-    services.filter(({ desired }) => desired !== null),
-    (step) => runStep(step, (target) => executeServiceStep(context, step, target, shared)),
+  const deployed = services.filter(({ desired }) => desired !== null);
+  await startInSlices(deployed, (step) =>
+    runStep(step, (target) => executeServiceStep(context, step, target, shared)),
   );
+  if (deadline)
+    await confirmServices(deps.services, run, {
+      clusterId: plan.clusterId,
+      deadline,
+      targets: deployed.flatMap(({ name }) => targetsByKey.get(`SERVICE ${name}`) ?? []),
+      group: shared.group,
+    });
   await inspect?.(context);
   if (targets.every(({ state }) => state === 'SUCCEEDED')) await cleanUp(context);
 };

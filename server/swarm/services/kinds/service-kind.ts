@@ -48,6 +48,9 @@ const readLabel = ({ labels }: KindFields, name: string): string | undefined =>
     ?.value.trim()
     .toLowerCase();
 
+export const getDeclaredKind = (service: KindFields): ServiceKind | undefined =>
+  serviceKinds.find((kind) => kind === readLabel(service, kindLabel));
+
 const classifyRestarting = (service: KindFields, tasks: readonly Task[]): Classification => {
   const delayMs = getRestartDelayMs(service);
   if (delayMs < minPeriodMs) return certain('server', 'it is restarted whenever it ends');
@@ -112,7 +115,7 @@ const inferKind = (service: KindFields, tasks: readonly Task[]): Classification 
 const classify = (service: KindFields, tasks: readonly Task[]): Classification => {
   if (service.mode.endsWith('_JOB')) return certain('once', 'it is a job');
   const label = readLabel(service, kindLabel);
-  const declared = serviceKinds.find((kind) => kind === label);
+  const declared = getDeclaredKind(service);
   if (declared) return certain(declared, `it has the label ${kindLabel}=${declared}`);
   const inferred = inferKind(service, tasks);
   return label === undefined

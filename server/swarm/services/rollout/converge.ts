@@ -1,92 +1,53 @@
-// The definition of success for every change of a service: the tasks of its current spec have stayed up for
-// the monitor time, or its job has completed.
+// Polls a changed service until verdict.ts accepts or rejects it, and reports its progress.
 
-import type { Clock } from '../../../../shared/clock.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { skipTarget } from '../../../operations/skip-targets.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
-import { allocationGraceMs } from '../../nodes/task-cause.ts';
-import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
+import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
-import type { Service } from '../swarm-service.ts';
-import { findCrashLoopLifetimesMs } from './crash-loop.ts';
-import {
-  createJobFailure,
-  createNotConvergedFailure,
-  createUpdateFailure,
-  type RolloutEvidence,
-} from './rollout-failure.ts';
+import { createNotConvergedFailure, type RolloutEvidence } from './rollout-failure.ts';
 import {
   getRolloutStatus,
   getUpdateState,
+  groupTasksBySlot,
   hasOutdatedTasks,
   hasUnschedulableTask,
-  isGlobal,
   isJob,
   isPaused,
-  isPausedByFailure,
   keepsFailing,
-  lacksImage,
 } from './rollout-status.ts';
-import { createTaskAges, type TaskAges } from './task-ages.ts';
-import { findFailedTask, summarizeTaskErrors } from './task-errors.ts';
+import { haveRunsSucceeded, listRunWarnings, type ObservedRuns } from './runs.ts';
+import { summarizeTaskErrors } from './task-errors.ts';
+import {
+  createConditionTimer,
+  createRolloutEvaluator,
+  orchestratorGraceMs,
+  type Verdict,
+  type VerdictOptions,
+  withEarlierFailures,
+} from './verdict.ts';
 
 const pollIntervalMs = 250;
-/** Docker's default for the `Monitor` period of an update (swarmkit api/defaults/service.go). */
-const defaultMonitorMs = 5_000;
-/** How long the orchestrator may take to react to a change or to an ended task. */
-const orchestratorGraceMs = 2_000;
 
 /** The service to wait for, and its state before the change. */
-export type ConvergeOptions = {
+export type ConvergeOptions = VerdictOptions & {
   clusterId: string;
   serviceId: string;
-  deadline: Date;
-  /** The ids of all tasks that existed before the change. */
-  previousTaskIds: ReadonlySet<string>;
-  /** The change is a rollback by Docker. */
-  rollingBack?: boolean;
-  /** Nothing was written, so the update status belongs to an earlier change. */
-  unchanged?: boolean;
   /** Returns after the first successful read, without waiting for tasks. */
   detach?: boolean;
-  /**
-   * Repeats a write that was meant to resume a paused update. Swarm ignores an identical spec while the paused
-   * updater is still in its `delay` (swarmkit orchestrator/update, `Supervisor.Update`).
-   */
-  resend?: (() => Promise<unknown>) | undefined;
+  /** Writes the same spec again, which resumes a paused update. Attempts count from 1. */
+  resend?: ((attempt: number, read: ServiceRead) => Promise<unknown>) | undefined;
+  /** The change was meant to resume a paused update. */
+  wasPaused?: boolean;
+  group?: RolloutGroup | undefined;
 };
 
-const getMonitorMs = (service: Service, rollingBack: boolean): number =>
-  ((rollingBack ? service.rollbackConfig : service.updateConfig)?.monitorSeconds ?? 0) * 1_000 ||
-  defaultMonitorMs;
-
-const areTasksStable = (read: ServiceRead, ages: TaskAges, rollingBack: boolean): boolean => {
-  const monitorMs = getMonitorMs(read.service, rollingBack);
-  const lifetimesMs = findCrashLoopLifetimesMs(read);
-  return getRolloutStatus(read).running.every(
-    (id) => ages.getAgeMs(id) >= monitorMs + (lifetimesMs.get(id) ?? 0),
-  );
-};
-
-/** Whether `converge` would accept an unchanged service on this read alone. */
-export const hasConverged = (clock: Clock, read: ServiceRead): boolean => {
-  const ages = createTaskAges(clock, () => true);
-  ages.record(read);
-  return getRolloutStatus(read).isReached && (isJob(read.service) || areTasksStable(read, ages, false));
-};
-
-/** Returns a function that measures for how many milliseconds a condition has held without interruption. */
-const createConditionTimer = ({ clock }: Run): ((holds: boolean) => number) => {
-  let sinceMs: number | null = null;
-  return (holds) => {
-    const nowMs = clock.monotonicMs();
-    sinceMs = holds ? (sinceMs ?? nowMs) : null;
-    return nowMs - (sinceMs ?? nowMs);
-  };
-};
+/** `atMs` is the monotonic time at which the service converged. */
+export type Convergence = ObservedRuns & { options: ConvergeOptions; atMs: number };
+/** Collects the services of one change by id, for `confirmServices`. */
+export type RolloutGroup = Map<string, Convergence>;
 
 /** Returns a function that reports the progress, and since when the service has been stuck. */
 const createProgressReporter = (
@@ -103,8 +64,10 @@ const createProgressReporter = (
     progress(done, desired);
     if (done > peak.done) peak = { done, at: clock.now() };
     unschedulableSince = hasUnschedulableTask(service, tasks) ? (unschedulableSince ?? clock.now()) : null;
+    const isRunOpen = done > 0 && !isJob(service) && getServiceKind(read).kind !== 'server';
+    const runReason = isRunOpen ? `waits for the run of ${service.name} to end` : undefined;
     const waitReason = isReached
-      ? undefined
+      ? runReason
       : summarizeTaskErrors(service, tasks, isOverdue, describeFullSubnet).join('; ') || undefined;
     const verb = isJob(service) ? 'have completed' : 'run';
     updateStep(
@@ -117,6 +80,32 @@ const createProgressReporter = (
       },
     );
   };
+};
+
+/**
+ * Swarm pauses an update at each run that exits with code 0 within the monitor time, which leaves the other slots
+ * on the old spec. It also ignores an identical spec while the paused updater is still in its `delay` (swarmkit
+ * orchestrator/update, `Supervisor.Update`). Another write continues the update in both cases.
+ */
+const createUpdateResumer = (run: Run, { resend, wasPaused = false }: ConvergeOptions) => {
+  const timeStopped = createConditionTimer(run);
+  let attempts = 0;
+  // Each slot can cause one pause and one ignored write.
+  const canResume = ({ service, tasks }: ServiceRead): boolean =>
+    resend !== undefined && attempts < 2 * groupTasksBySlot(service, tasks).size;
+  const resumeIfStopped = async (observed: ObservedRuns): Promise<void> => {
+    const { read } = observed;
+    const { service } = read;
+    const isExpected = (wasPaused && attempts === 0) || haveRunsSucceeded(observed);
+    const isIdle = getUpdateState(service) === null || isPaused(service);
+    const isStopped = isExpected && isIdle && !isJob(service) && hasOutdatedTasks(read) && canResume(read);
+    const delayMs = (service.updateConfig?.delaySeconds ?? 0) * 1_000;
+    if (timeStopped(isStopped) < delayMs + orchestratorGraceMs) return;
+    attempts += 1;
+    await resend?.(attempts, read);
+    timeStopped(false);
+  };
+  return { canResume, resumeIfStopped };
 };
 
 /**
@@ -135,74 +124,13 @@ export const converge = async (
   updateStep: UpdateStep,
   progress: (done: number, total: number) => void,
 ): Promise<ServiceRead | null> => {
-  const { clusterId, serviceId, deadline, previousTaskIds, rollingBack = false, unchanged = false } = options;
-  const ages = createTaskAges(run.clock, ({ id }) => unchanged || run.resumed || previousTaskIds.has(id));
-  const isOverdue = ({ id }: Task): boolean => ages.getAgeMs(id) >= allocationGraceMs;
-  const describeFullSubnet = (): string | null => services.describeFullSubnet(clusterId, serviceId);
+  const { clusterId, serviceId, deadline, unchanged, group } = options;
+  const evaluate = createRolloutEvaluator(run, options, () =>
+    services.describeFullSubnet(clusterId, serviceId),
+  );
   const reportProgress = createProgressReporter(run, updateStep, progress);
-  const timeEnded = createConditionTimer(run);
-  const timeEmpty = createConditionTimer(run);
-  const timeIgnored = createConditionTimer(run);
-  let { resend } = options;
-  let last: RolloutEvidence | null = null;
-  let rollbackReason: string | null = null;
-
-  /** Tasks that ended before the change indicate nothing about it. */
-  const getRecentTasks = ({ service, tasks, upToDate }: ServiceRead): Task[] =>
-    tasks.filter((task) =>
-      isJob(service) ? upToDate.has(task.id) : !previousTaskIds.has(task.id) || hasNotEnded(task),
-    );
-
-  /** If no task has failed since the change, earlier failures of the same spec are the cause. */
-  const withEarlierFailures = (evidence: RolloutEvidence): RolloutEvidence => {
-    const { service, tasks, upToDate } = evidence.read;
-    const recent = new Set(evidence.tasks);
-    return findFailedTask(service, evidence.tasks)
-      ? evidence
-      : { ...evidence, tasks: tasks.filter((task) => recent.has(task) || upToDate.has(task.id)) };
-  };
-
-  const findFailure = (evidence: RolloutEvidence): Failure | null => {
-    const { read, tasks } = evidence;
-    const { service } = read;
-    const isRolledBack = ['rollback_completed', 'rollback_paused'].includes(getUpdateState(service) ?? '');
-    const hasUpdateFailed = unchanged
-      ? isPaused(service) && hasOutdatedTasks(read)
-      : isPausedByFailure(read) || (isRolledBack && !rollingBack);
-    if (hasUpdateFailed)
-      return createUpdateFailure(
-        unchanged ? withEarlierFailures(evidence) : evidence,
-        rollbackReason ?? service.updateStatus?.message ?? '',
-      );
-    if (timeEnded(getRolloutStatus(read).isOver) >= orchestratorGraceMs)
-      return isJob(service)
-        ? createJobFailure(evidence)
-        : createNotConvergedFailure(
-            withEarlierFailures(evidence),
-            'its tasks have ended and are not restarted',
-          );
-    return lacksImage({ ...read, tasks })
-      ? createNotConvergedFailure(evidence, 'its image could not be pulled')
-      : null;
-  };
-
-  const hasSucceeded = (read: ServiceRead): boolean => {
-    const { service } = read;
-    const { desired, isReached } = getRolloutStatus(read);
-    // A global service has no tasks if no node fits, but also until the orchestrator has created them.
-    const isEmpty = !unchanged && isGlobal(service) && desired === 0;
-    if (timeEmpty(isEmpty) < orchestratorGraceMs && isEmpty) return false;
-    if (isJob(service)) return isReached;
-    return isReached && areTasksStable(read, ages, rollingBack);
-  };
-
-  const resumeIfIgnored = async (read: ServiceRead): Promise<void> => {
-    const isIgnored = getUpdateState(read.service) === null && !isJob(read.service) && hasOutdatedTasks(read);
-    const delayMs = (read.service.updateConfig?.delaySeconds ?? 0) * 1_000;
-    if (!resend || timeIgnored(isIgnored) < delayMs + orchestratorGraceMs) return;
-    await resend();
-    resend = undefined;
-  };
+  const { canResume, resumeIfStopped } = createUpdateResumer(run, options);
+  let last = null as Verdict | null;
 
   const poll = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
     if (run.cancel.aborted) return 'cancelled';
@@ -211,20 +139,17 @@ export const converge = async (
     if (read === null) return 'gone';
     run.setUnknown(false);
     if (options.detach) return read;
-    ages.record(read);
-    last = { read, tasks: getRecentTasks(read), isOverdue, describeFullSubnet };
-    const updateState = unchanged ? null : getUpdateState(read.service);
-    if (updateState === 'rollback_started' && !rollingBack)
-      rollbackReason = read.service.updateStatus?.message ?? null;
-    reportProgress(last, updateState);
-    const failure = findFailure(last);
-    if (failure) throw failure;
-    if (hasSucceeded(read)) return read;
-    await resumeIfIgnored(read);
+    last = evaluate(read, canResume(read));
+    reportProgress(last, unchanged ? null : getUpdateState(read.service));
+    if (last.failure) throw last.failure;
+    if (last.state === 'CONVERGED') return read;
+    await resumeIfStopped(last);
     return null;
   };
 
-  const found = await waitFor(run, poll, { deadline, intervalMs: pollIntervalMs });
+  const found =
+    (await waitFor(run, poll, { deadline, intervalMs: pollIntervalMs })) ??
+    (last?.state === 'RUN_UNFINISHED' ? last.read : null);
   if (found === 'cancelled') {
     skipTarget(target, `${run.cancel.reason}; Docker continues with ${target.name}`);
     return null;
@@ -237,6 +162,8 @@ export const converge = async (
     );
   if (found) {
     run.observed(found.startedAt);
+    if (last && group) group.set(serviceId, { ...last, options, atMs: run.clock.monotonicMs() });
+    else if (last) for (const warning of listRunWarnings([last])) run.warn(warning);
     return found;
   }
   if (!last)

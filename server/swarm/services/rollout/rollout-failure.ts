@@ -1,6 +1,7 @@
 // The failures of an operation that waits for a service's tasks.
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
 import type { Task } from '../../nodes/tasks.ts';
+import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import { getRolloutStatus, getUpdateState, isFinishedRun, isJob } from './rollout-status.ts';
 import { type DescribeFullSubnet, findFailedTask, summarizeTaskErrors } from './task-errors.ts';
@@ -66,13 +67,24 @@ export const createNotConvergedFailure = (evidence: RolloutEvidence, reason: str
   const { done, desired, isReached } = getRolloutStatus(evidence.read);
   const state = getUpdateState(service);
   const verb = isJob(service) ? 'have completed' : 'run';
-  const unstable = isReached ? ' before they stayed up for the monitor time' : '';
+  const goal = getServiceKind(evidence.read).kind === 'once' ? 'ended' : 'stayed up for the monitor time';
+  const unstable = isReached ? ` before they ${goal}` : '';
   return createFailure(
     evidence,
     'NOT_CONVERGED',
     `${done} of ${desired} tasks of ${service.name} ${verb}, but ${reason}${unstable}${state ? ` (${state})` : ''}`,
   );
 };
+
+export const createRepeatedCrashFailure = (evidence: RolloutEvidence): Failure =>
+  createFailure(evidence, 'NOT_CONVERGED', `${evidence.read.service.name} started, but keeps crashing`);
+
+export const createRunFailure = (evidence: RolloutEvidence): Failure =>
+  createFailure(
+    evidence,
+    'NOT_CONVERGED',
+    `the last run of ${evidence.read.service.name} failed, and the next one is after the deadline`,
+  );
 
 export const createJobFailure = (evidence: RolloutEvidence): Failure => {
   const { name } = evidence.read.service;

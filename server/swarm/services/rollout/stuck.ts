@@ -13,17 +13,18 @@ const taskWaitingActions: ReadonlySet<string> = new Set([
 /** Tasks may fail at first and then run. */
 const stallTimeoutMs = 10_000;
 
+/** Returns since when everything that the operation waits for has stalled, or null if it may still progress. */
+export const getStalledSinceMs = ({ action, targets, steps }: Operation): number | null => {
+  const stalls = steps.filter(({ state }) => state === 'RUNNING').map(({ stalledSince }) => stalledSince);
+  const isWaiting = taskWaitingActions.has(action) && targets.every(({ state }) => state !== 'PENDING');
+  return isWaiting && stalls.length > 0 && stalls.every((since) => since !== undefined)
+    ? Math.max(...stalls.map(Date.parse))
+    : null;
+};
+
 export const isStuck =
   ({ clock }: { clock: Clock }) =>
-  ({ action, targets, steps }: Operation): boolean => {
-    const running = steps.filter(({ state }) => state === 'RUNNING');
-    return (
-      taskWaitingActions.has(action) &&
-      targets.every(({ state }) => state !== 'PENDING') &&
-      running.length > 0 &&
-      running.every(
-        ({ stalledSince }) =>
-          stalledSince !== undefined && clock.now().getTime() - Date.parse(stalledSince) > stallTimeoutMs,
-      )
-    );
+  (operation: Operation): boolean => {
+    const sinceMs = getStalledSinceMs(operation);
+    return sinceMs !== null && clock.now().getTime() - sinceMs > stallTimeoutMs;
   };

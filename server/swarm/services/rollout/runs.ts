@@ -1,0 +1,112 @@
+// Judges the runs of periodic and one-time services during a change. Jobs have their own status. All functions are pure.
+import type { Warning } from '../../../operations/operation.ts';
+import { hasCompleted, isDelayed, type Task } from '../../nodes/tasks.ts';
+import { getServiceKind, kindLabel } from '../kinds/service-kind.ts';
+import type { ServiceRead } from '../read.ts';
+import { getRolloutStatus, groupTasksBySlot, hasCrashed, isJob, isUpdating } from './rollout-status.ts';
+
+/** A read, and the ids of the tasks that the change started. */
+export type ObservedRuns = { read: ServiceRead; startedIds: ReadonlySet<string> };
+
+/** A backup may take hours, and the new spec may have made the service a server, so these waits are limited. */
+const runWaitMs = { server: 0, periodic: 60_000, once: 300_000 };
+const maxListedNames = 10;
+
+/** How long a change waits for a run that it started, unless the service has the label `once`. */
+export const getRunWaitMs = (read: ServiceRead): number => {
+  const { kind, isCertain } = getServiceKind(read);
+  return isCertain ? runWaitMs[kind] : 0;
+};
+
+const listCurrentSlots = ({ service, tasks, upToDate }: ServiceRead): Task[][] => [
+  ...groupTasksBySlot(
+    service,
+    tasks.filter(({ id }) => upToDate.has(id)),
+  ).values(),
+];
+
+/** Lists the running tasks that the change started. Only the first successful run of a slot is awaited. */
+export const listUnfinishedRuns = ({ read, startedIds }: ObservedRuns): Task[] =>
+  listCurrentSlots(read)
+    .map((tasks) => tasks.filter(({ id }) => startedIds.has(id)))
+    .filter((tasks) => !tasks.some(hasCompleted))
+    .flat()
+    .filter(({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING');
+
+/**
+ * Lists the failed runs of a periodic service whose successors wait out the restart delay. `isUnrelated` marks
+ * a run that the change did not start, of a spec that has worked before.
+ */
+export const listFailedRuns = ({
+  read,
+  startedIds,
+}: ObservedRuns): { next: Task; isUnrelated: boolean }[] => {
+  if (getServiceKind(read).kind !== 'periodic') return [];
+  const { service, tasks, upToDate } = read;
+  const hasWorked = listCurrentSlots(read).flat().some(hasCompleted);
+  return [...groupTasksBySlot(service, tasks).values()].flatMap(([next, last]) =>
+    next && last && isDelayed(next) && hasCrashed(last) && upToDate.has(last.id)
+      ? [{ next, isUnrelated: hasWorked && !startedIds.has(last.id) }]
+      : [],
+  );
+};
+
+/** Whether the change has started runs, of which at least one has completed and none has failed. */
+export const haveRunsSucceeded = ({ read, startedIds }: ObservedRuns): boolean => {
+  const runs = read.tasks.filter(({ id }) => startedIds.has(id) && read.upToDate.has(id));
+  return runs.some(hasCompleted) && !runs.some(hasCrashed) && getServiceKind(read).kind !== 'server';
+};
+
+/**
+ * Whether every slot runs the current spec or has finished its run. A periodic service may also wait for a run that
+ * the change did not cause: its history may be gone, or a run may have failed for other reasons.
+ */
+export const isSettled = (observed: ObservedRuns): boolean => {
+  const { read, startedIds } = observed;
+  const { service, tasks, upToDate } = read;
+  const { isReached, desired } = getRolloutStatus(read);
+  if (isReached || isUpdating(service) || getServiceKind(read).kind !== 'periodic') return isReached;
+  const active = tasks.filter((task) => isDelayed(task) || task.desiredState === 'RUNNING');
+  const isInPlace = (task: Task): boolean =>
+    upToDate.has(task.id) &&
+    (task.state === 'RUNNING' || (task.state === 'READY' && isDelayed(task) && !startedIds.has(task.id)));
+  return (
+    active.length === desired &&
+    active.every(isInPlace) &&
+    listFailedRuns(observed).every(({ isUnrelated }) => isUnrelated)
+  );
+};
+
+const messages = {
+  KIND_UNCERTAIN: (names: string) =>
+    `Skep waited only for the monitor time of ${names}, whose restart policy does not show whether the program is meant to end; add the service label ${kindLabel}=once to wait for its end, or ${kindLabel}=server or ${kindLabel}=periodic`,
+  RUN_NOT_FINISHED: (names: string) =>
+    `the current run of ${names} has not ended, so its result is unknown; to wait for a one-time service until the deadline, add the service label ${kindLabel}=once`,
+  LAST_RUN_FAILED: (names: string) =>
+    `the last run of ${names} failed, but this change did not start it; see: skep problems`,
+};
+
+const findWarningCode = (observed: ObservedRuns): keyof typeof messages | null => {
+  const { read, startedIds } = observed;
+  if (isJob(read.service)) return null;
+  if (listFailedRuns(observed).length > 0) return 'LAST_RUN_FAILED';
+  if (listUnfinishedRuns(observed).length === 0) return null;
+  const { kind, isCertain } = getServiceKind(read);
+  if (isCertain) return kind === 'server' ? null : 'RUN_NOT_FINISHED';
+  // Further replicas of a spec that already runs do not repeat the warning.
+  return getRolloutStatus(read).running.every((id) => startedIds.has(id)) ? 'KIND_UNCERTAIN' : null;
+};
+
+/** Says what the success of these services does not prove, with one warning for each cause. */
+export const listRunWarnings = (converged: readonly ObservedRuns[]): Warning[] => {
+  const codes = converged.map(findWarningCode);
+  return Object.entries(messages).flatMap(([code, format]) => {
+    const services = converged.filter((_, index) => codes[index] === code).map(({ read }) => read.service);
+    const [first] = services;
+    if (!first) return [];
+    const names = services.map(({ name }) => name).sort();
+    const more = names.length > maxListedNames ? ` and ${names.length - maxListedNames} more` : '';
+    const message = format(`${names.slice(0, maxListedNames).join(', ')}${more}`);
+    return [{ code, message, target: services.length === 1 ? first.id : null }];
+  });
+};
