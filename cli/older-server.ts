@@ -42,6 +42,12 @@ export const withoutNewerFields = (document: string): string =>
 export const lacksOperationByKey = (error: unknown): boolean =>
   error instanceof Error && error.message.startsWith('Cannot query field "operationByKey" ');
 
+/** Whether a server rejected the input `queue` of a deployment, before it executed anything. */
+export const lacksDeployQueue = (error: unknown): boolean =>
+  error instanceof Error &&
+  /field "queue"/i.test(error.message) &&
+  error.message.includes('DeployStackInput');
+
 /** A fallback for `OperationStep.waitReason`. The detail has the form `0 of 2 tasks run: REASON`. */
 export const parseOlderServerWaitReason = (detail: string): string | null =>
   /^[^:]*: (.+)$/s.exec(detail)?.[1] ?? null;

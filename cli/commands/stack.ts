@@ -16,6 +16,7 @@ import {
   StackTasksDocument,
 } from '../generated/documents.ts';
 import { addTaskFlags, type ListOptions } from '../list-filters.ts';
+import { lacksDeployQueue } from '../older-server.ts';
 import { type Column, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import { performAction, reportResult, runForEach } from '../run-action.ts';
@@ -69,7 +70,13 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
       addImageOptions(addFileOption(command))
         .option('--prune', 'remove services that the files no longer have')
         .option('--rerun-jobs', 'also run the jobs that are unchanged and have completed')
-        .addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration))
+        .addOption(
+          parsedOption(
+            '--deadline <duration>',
+            'time limit for the queue, and again for the rollout; default 10m',
+            parseDuration,
+          ),
+        )
         .option('--rollback-on-failure', 'if a service does not start, restore the stack as it was')
         .option('-d, --detach', 'end when Docker has taken the services; do not wait for their tasks'),
     async (session, [name = ''], options) => {
@@ -110,11 +117,13 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
       }
       const { detach, rollbackOnFailure, deadline: deadlineSeconds } = options;
       const deployInput = { ...input, detach, rollbackOnFailure, deadlineSeconds };
-      return reportStackResult(
-        session,
-        name,
-        await performAction(session, DeployStackDocument, deployInput, options),
-      );
+      const deploy = (queue?: true) =>
+        performAction(session, DeployStackDocument, { ...deployInput, queue }, options);
+      const result = await deploy(true).catch((error: unknown) => {
+        if (!lacksDeployQueue(error)) throw error;
+        return deploy();
+      });
+      return reportStackResult(session, name, result);
     },
   );
 };

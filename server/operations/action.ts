@@ -3,6 +3,7 @@ import type { z } from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import type { Actor, Requester } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
+import type { Failure } from '../platform/failure.ts';
 import type { Guard, Impact, Operation, Progress, Target, Warning } from './operation.ts';
 
 /** The cluster and targets of an action, resolved to ids when the intent is recorded. */
@@ -169,6 +170,13 @@ export type Action<Input, Plan, Secret = void> = {
    * waits for all of them.
    */
   interrupts?(other: Operation): boolean;
+  /** Returns how long the operation may wait for its locks. By default, that is as long as its request waits. */
+  getQueueTimeoutMs?(plan: Plan): number | undefined;
+  /**
+   * Set this if validation needs input that is not stored. After a restart, a queued operation is then refused
+   * with this failure at once.
+   */
+  createLostInputFailure?(): Failure;
 };
 
 /** Defines an action, inferring its types from the input schema and the result of `resolve`. */

@@ -8,7 +8,7 @@ type Lock = { owner: string; waiting: Waiter[] };
 
 export type Locks = {
   /**
-   * Acquires all locks, in alphabetical order to prevent deadlocks.
+   * Acquires all locks, in a fixed order to prevent deadlocks.
    * @returns a function that releases them.
    * @throws Failure BUSY after `waitMs`, naming the blocking operation, or the signal's reason if it is
    * aborted.
@@ -17,6 +17,13 @@ export type Locks = {
   /** Releases those of the named locks that the owner holds, and ignores the others. */
   release(names: readonly string[], owner: string): void;
 };
+
+/**
+ * The lock of a stack comes before those of its members. Otherwise operations with different members would overtake
+ * each other, and one that waits could hold a member that the running one needs later.
+ */
+const sortLockNames = (names: readonly string[]): string[] =>
+  [...new Set(names)].sort().sort((a, b) => Number(b.startsWith('stack:')) - Number(a.startsWith('stack:')));
 
 /** @param describeOwner describes the operation that holds a lock, for the waiter's error message. */
 export const createLocks = (
@@ -36,13 +43,8 @@ export const createLocks = (
     next.grant();
   };
 
-  const acquireOne = (name: string, owner: string, waitMs: number, signal: AbortSignal): Promise<void> => {
-    const lock = locks.get(name);
-    if (!lock) {
-      locks.set(name, { owner, waiting: [] });
-      return Promise.resolve();
-    }
-    return new Promise((resolve, reject) => {
+  const waitForTurn = (lock: Lock, owner: string, waitMs: number, signal: AbortSignal): Promise<void> =>
+    new Promise((resolve, reject) => {
       const cleanUp = (): void => {
         cancelTimer();
         signal.removeEventListener('abort', onAbort);
@@ -72,7 +74,6 @@ export const createLocks = (
       signal.addEventListener('abort', onAbort, { once: true });
       lock.waiting.push(waiter);
     });
-  };
 
   /** Checks the owner, because a lock that was already released may belong to another operation by now. */
   const releaseOwned: Locks['release'] = (names, owner) =>
@@ -86,9 +87,12 @@ export const createLocks = (
       // The lock's owner does real work, so the whole wait is real time, also on a fast test clock.
       const deadline = clock.monotonicMs() + clock.workTimeoutMs(waitMs, waitMs);
       try {
-        for (const name of [...new Set(names)].sort()) {
+        for (const name of sortLockNames(names)) {
           signal.throwIfAborted();
-          await acquireOne(name, owner, Math.max(0, deadline - clock.monotonicMs()), signal);
+          const lock = locks.get(name);
+          // Free locks are taken without yielding, so that recovered operations get theirs back in order.
+          if (lock) await waitForTurn(lock, owner, Math.max(0, deadline - clock.monotonicMs()), signal);
+          else locks.set(name, { owner, waiting: [] });
           held.push(name);
         }
       } catch (error) {

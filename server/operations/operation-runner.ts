@@ -221,8 +221,16 @@ export const createOperationRunner = ({
     try {
       const { secret, outcome } = await (async () => {
         if (!action.onlyCommands) await active.recorded;
+        if (options.recovered && !options.resumed && action.createLostInputFailure)
+          throw action.createLostInputFailure();
+        const queueTimeoutMs = options.resumed ? undefined : action.getQueueTimeoutMs?.(operation.plan);
         const stop = startInterrupting(action, active, options);
-        const acquired = locks.acquire(operation.locks, operation.id, options.waitMs, queueAbort.signal);
+        const acquired = locks.acquire(
+          operation.locks,
+          operation.id,
+          queueTimeoutMs ?? options.waitMs,
+          queueAbort.signal,
+        );
         release = await acquired.finally(stop);
         await failpoint('operation.lockTaken');
         return validateAndExecute(action, active, options);
@@ -335,8 +343,8 @@ export const createOperationRunner = ({
         clearTimeout(timer);
       };
       await waitForEnd(waitMs);
-      // The lock timeout equals the caller's wait, so the refusal is about to be recorded. Wait for it, so
-      // that the caller receives it.
+      // The lock timeout usually equals the caller's wait, so the refusal is about to be recorded. Wait for it,
+      // so that the caller receives it.
       if (waitMs > 0 && active.lastSaved.state === 'QUEUED') await waitForEnd(outcomeGraceMs);
       return active.lastSaved;
     },

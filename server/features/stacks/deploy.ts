@@ -7,6 +7,7 @@ import type { Action, ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
+import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
@@ -24,6 +25,7 @@ import { getCallerRights, type StacksDeps, toStackFileWarnings } from './plan/ch
 import { type DeploymentPlan, planDeployment, toDeploymentContent } from './plan/plan-deployment.ts';
 import { changesService, isServiceStep, isWriting } from './plan/step.ts';
 import { findPlanRefusal, listPlanWarnings } from './plan/validate-plan.ts';
+import { assertQueueHasRoom, listStackQueue, type QueueDeps } from './queue.ts';
 import { createReport } from './report.ts';
 import { rollBackFailedDeployment } from './rollback/rollback-on-failure.ts';
 import { resumeAfterRestart } from './rollout/after-restart.ts';
@@ -47,6 +49,7 @@ const inputSchema = z.object({
   ...stackSourceFields,
   ...deployOptionFields,
   detach: flagSchema,
+  queue: flagSchema,
   rollbackOnFailure: flagSchema,
   deadlineSeconds: deadlineSchema,
 });
@@ -79,13 +82,31 @@ const listIntendedTargets = (stack: Stack, observedServices: readonly Service[],
 /** What a deployment holds only in memory, for the lifetime of its operation. */
 type DeployInput = Pick<Input, 'credentials' | 'rerunJobs' | 'baseVersion'> & {
   source: LoadedSource;
+  /** Set if the source depends on a state that the operations before it may change. */
+  reloadSource: (() => Promise<LoadedSource>) | null;
   validated?: { planned: DeploymentPlan; content: VersionContent };
 };
 
+const createLostInputFailure = (): Failure =>
+  interrupted('the server restarted before this began, and no longer has its files');
+
 export const deployStackAction = (
-  deps: { db: Database; parseStack: ParseStack } & LocalDataDeps & StacksDeps,
+  deps: { db: Database; parseStack: ParseStack } & LocalDataDeps & QueueDeps & StacksDeps,
 ): Action<Input, DeployPlan> => {
   const inputsByPlan = new WeakMap<DeployPlan, DeployInput>();
+  const runInOrder = createKeyedMutex();
+  const load = async (clusterId: string, input: Input) => {
+    const loadSource = () => loadStack(deps, clusterId, input.stack, input);
+    const earlier = listStackQueue(deps, clusterId, input.stack);
+    if (input.queue) assertQueueHasRoom(earlier, input.stack);
+    const source = await loadSource();
+    const observedServices = deps.services.isCurrent(clusterId)
+      ? deps.state.services(clusterId)
+      : await deps.services.all(clusterId);
+    const isBehindOthers = earlier.length > 0 || listStackQueue(deps, clusterId, input.stack).length > 0;
+    const dependsOnState = input.reuseAttachments || input.resolveImage === 'CHANGED';
+    return { source, observedServices, reloadSource: isBehindOthers && dependsOnState ? loadSource : null };
+  };
   return {
     name: 'deployStack',
     permission: 'service:write',
@@ -110,7 +131,10 @@ export const deployStackAction = (
           'leave one of them out',
         );
       const { id: clusterId } = findWritableCluster(deps, input.cluster, requester);
-      const source = await loadStack(deps, clusterId, stack, input);
+      // A slow registry must not let a newer deployment get into the queue first.
+      const { observedServices, ...loaded } = await (input.queue
+        ? runInOrder(stackLockKey(clusterId, stack), () => load(clusterId, input))
+        : load(clusterId, input));
       const plan = {
         clusterId,
         stack,
@@ -119,14 +143,12 @@ export const deployStackAction = (
         rollbackOnFailure,
         deadlineSeconds,
         ...getHostAccessGrants(deps, requester, clusterId),
+        queue: input.queue,
         kept: [],
         done: [],
       };
-      inputsByPlan.set(plan, { source, credentials, rerunJobs, baseVersion });
-      const observedServices = deps.services.isCurrent(clusterId)
-        ? deps.state.services(clusterId)
-        : await deps.services.all(clusterId);
-      const targets = listIntendedTargets(source.stack, observedServices, prune);
+      inputsByPlan.set(plan, { ...loaded, credentials, rerunJobs, baseVersion });
+      const targets = listIntendedTargets(loaded.source.stack, observedServices, prune);
       return {
         clusterId,
         plan,
@@ -135,10 +157,14 @@ export const deployStackAction = (
       };
     },
     interrupts: isStuck(deps),
+    getQueueTimeoutMs: ({ queue, deadlineSeconds }) => (queue ? deadlineSeconds * 1_000 : undefined),
+    createLostInputFailure,
     isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
     validate: async (plan, operation) => {
       const input = inputsByPlan.get(plan);
-      if (!input) throw interrupted('the server restarted before this began, and no longer has its files');
+      if (!input) throw createLostInputFailure();
+      if (input.reloadSource) input.source = await input.reloadSource();
+      if (plan.queue) plan.turnAt = deps.clock.now().toISOString();
       const cluster = getWritableCluster(deps, plan.clusterId);
       const rights = getCallerRights(deps, operation, plan.clusterId);
       const planned = await planDeployment(deps, plan.clusterId, input.source, {

@@ -30,6 +30,10 @@ export type DeployPlan = StackOperationPlan & {
   prune: boolean;
   detach: boolean;
   rollbackOnFailure: boolean;
+  /** Absent in plans of earlier releases. */
+  queue?: boolean;
+  /** When a deployment with `queue` got its turn. The deadline of its rollout counts from then. */
+  turnAt?: string;
   /**
    * The objects that already match the files, so that nothing is sent. After a restart, this distinguishes
    * them from those that were not sent yet.

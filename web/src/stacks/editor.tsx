@@ -106,7 +106,7 @@ export const StackEditor = ({
     const action = createAction(
       request,
       DeployStackDocument,
-      { ...input, rollbackOnFailure, baseVersion: isExisting ? baseVersion : null },
+      { ...input, queue: true, rollbackOnFailure, baseVersion: isExisting ? baseVersion : null },
       {
         title: 'Deploy',
         subject: input.stack,

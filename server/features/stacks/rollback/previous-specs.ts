@@ -5,7 +5,6 @@ import { isOpen } from '../../../../shared/operation-states.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { readPastEvents } from '../../../platform/events/past-events.ts';
-import { Failure } from '../../../platform/failure.ts';
 import { isUserChange } from '../../../swarm/objects/compare.ts';
 import { indexByName } from '../by-name.ts';
 import type { AppliedChange } from '../deployment.ts';
@@ -16,7 +15,7 @@ import { createNetworkNameResolver, type StackState } from '../stack-state.ts';
 import { toCurrentContent } from '../version-content.ts';
 import type { RollbackTarget } from './plan-rollback.ts';
 
-export type LastDeployment = { id: string; endedAt: Date; done: AppliedChange[] };
+export type LastDeployment = { id: string; endedAt: Date | null; done: AppliedChange[] };
 /** The fields that the stored plans of `deployStack` and `rollbackStack` share. */
 type StoredPlan = { stack: string; done?: AppliedChange[]; restored?: boolean };
 
@@ -62,18 +61,6 @@ const readStackOperations = async (db: Database, clusterId: string, stack: strin
     .filter(({ plan }) => plan.stack === stack);
 };
 
-/** @throws Failure BUSY, because the caller cannot know yet which deployment a rollback would revert. */
-export const assertNotDeploying = async (db: Database, clusterId: string, stack: string): Promise<void> => {
-  const operations = await readStackOperations(db, clusterId, stack);
-  const open = operations.find(({ action, state }) => action === 'deployStack' && isOpen(state));
-  if (open)
-    throw new Failure(
-      'BUSY',
-      `${stack} is still being deployed`,
-      `wait for it: skep op wait ${open.id}; or stop it: skep op cancel ${open.id}`,
-    );
-};
-
 /**
  * Returns the last deployment that changed a service, or null if Skep has no record of one. `done` leaves out
  * what a rollback has restored since, because its previous spec is now the deployment's own.
@@ -92,11 +79,12 @@ export const findLastDeployment = async (
     wasRolledBack: rolledBack.size > 0,
   });
   for (const { id, action, state, plan, endedAt } of await readStackOperations(db, clusterId, stack)) {
-    if (isOpen(state)) continue;
+    // An open deployment is one that the rollback replaces.
+    if (isOpen(state) && action !== 'deployStack') continue;
     if (action === 'rollbackStack' || plan.restored)
       for (const item of await readRolledBackIds(db, id)) rolledBack.add(item);
     if (action === 'deployStack' && plan.done?.some(isServiceStep))
-      return toResult({ id, endedAt: endedAt ?? new Date(0), done: plan.done }, plan.done);
+      return toResult({ id, endedAt, done: plan.done }, plan.done);
   }
   const updated = current.services.filter(({ previous }) => previous !== null);
   return toResult(
@@ -147,6 +135,7 @@ export const findServicesChangedSince = async (
       const events = await readPastEvents(sql, { topic: 'SERVICE', subjectId: id, first: maxEvents });
       const isChangedSince = events.some(
         ({ at, operationId, changes }) =>
+          endedAt !== null &&
           at > endedAt &&
           operationId !== deploymentId &&
           changes.some((change) => isUserChange('SERVICE', change)),

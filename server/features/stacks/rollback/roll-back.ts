@@ -29,6 +29,7 @@ import { describeOverwrites, markOverwrites } from '../plan/overwrites.ts';
 import { readClusterState, type StackPlan } from '../plan/plan-stack.ts';
 import { isServiceStep, isWriting } from '../plan/step.ts';
 import { findPlanRefusal, listPlanWarnings } from '../plan/validate-plan.ts';
+import { assertNotDeploying, listStackQueue, type QueueDeps } from '../queue.ts';
 import { createReport, updateReport } from '../report.ts';
 import { executeSteps, toTargets } from '../rollout/execute-steps.ts';
 import { getServiceLockKeys, serviceLockTimeoutMs, stackLockKey } from '../stack-lock.ts';
@@ -37,7 +38,7 @@ import { type Baseline, hasFailingDrift, planBaseline, saveBaseline } from './ba
 import { chooseTarget, planTarget, type RollbackDeps } from './choose-rollback.ts';
 import { executeRollback } from './execute-rollback.ts';
 import { describeTarget, type RollbackTarget } from './plan-rollback.ts';
-import { assertNotDeploying, warnOfSkippedReleases } from './previous-specs.ts';
+import { warnOfSkippedReleases } from './previous-specs.ts';
 import { resumeRollback } from './resume-rollback.ts';
 import { createRefusal } from './rollback-target.ts';
 
@@ -86,7 +87,7 @@ const assertRepeatable = (
 };
 
 export const rollbackStackAction = (
-  unlimitedDeps: RollbackDeps & LocalDataDeps,
+  unlimitedDeps: RollbackDeps & QueueDeps & LocalDataDeps,
 ): Action<Input, RollbackPlan> => {
   /** Credentials and specs are held only in memory, for the lifetime of the operation. */
   const credentialsByPlan = new WeakMap<RollbackPlan, string | null>();
@@ -100,7 +101,7 @@ export const rollbackStackAction = (
     resolve: async ({ cluster: ref, stack, to, credentials, deadlineSeconds }, requester) => {
       const deps = unlimitedDeps;
       const { id: clusterId } = findWritableCluster(deps, ref, requester);
-      await assertNotDeploying(deps.db, clusterId, stack);
+      assertNotDeploying(listStackQueue(deps, clusterId, stack), stack);
       const targets = (await deps.services.all(clusterId))
         .filter((service) => getStackName(service) === stack)
         .map(({ id, name }) => ({ kind: 'SERVICE', id, name }));

@@ -16,8 +16,8 @@ import { toResolvedContent } from '../version-content.ts';
 import { detectConcurrentChanges } from './concurrent-changes.ts';
 import { executeSteps, toVersionOutcome } from './execute-steps.ts';
 
-export const getDeployDeadline = (run: Run, { detach, deadlineSeconds }: DeployPlan): Date | null =>
-  detach ? null : computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);
+export const getDeployDeadline = (run: Run, { detach, deadlineSeconds, turnAt }: DeployPlan): Date | null =>
+  detach ? null : computeDeadline(run.clock, new Date(turnAt ?? run.operation.startedAt), deadlineSeconds);
 
 /** The same files again are the same version, unless that version failed. */
 const findRepeatedVersion = async (

@@ -13,6 +13,10 @@ operationMutation('deployStack', {
       description:
         'End as soon as the managers have taken the services. Default false: wait for their tasks.',
     }),
+    queue: t.boolean({
+      description:
+        'Wait for earlier changes of the stack, in order of arrival, for up to `deadlineSeconds` instead of `waitSeconds`. The deployment is planned at its turn, and its deadline starts again then. Default false.',
+    }),
     rollbackOnFailure: t.boolean({
       description:
         'If a service does not start, restore the state before this deployment, or the last good version if that state had failed too. Jobs are left alone. Restored targets are SKIPPED with ROLLED_BACK. Warning NOT_RESTORED: what stays, and why. Not with `detach`. Default false.',
