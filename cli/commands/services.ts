@@ -1,5 +1,6 @@
 // `skep service`: manages services, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
+import { formatServiceKind } from '../../shared/service-kind.ts';
 import { type CliError, notFoundError, showFound, usageError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
@@ -49,12 +50,24 @@ const formatReplicas = (service: ServiceRowFragment): string => {
   return maxReplicasPerNode ? `${ratio} (max ${maxReplicasPerNode} per node)` : ratio;
 };
 
+/** Each is one word, so that the table keeps its number of columns for scripts. */
+const runStateWords = {
+  WAITING: 'periodic',
+  COMPLETED: 'completed',
+  FAILED: 'failed',
+  IDLE: 'idle',
+  RUNNING: null,
+};
+
 /** The columns of `docker service ls` and `docker stack services`. */
 export const serviceColumns: Column<ServiceRowFragment>[] = [
   ['ID', ({ id }) => id.slice(0, 12)],
   ['NAME', ({ name }) => name],
   ['MODE', ({ mode }) => mode.toLowerCase().replaceAll('_', ' ')],
-  ['REPLICAS', formatReplicas],
+  [
+    'REPLICAS',
+    (service) => (service.runStatus && runStateWords[service.runStatus.state]) ?? formatReplicas(service),
+  ],
   // Like the Docker CLI, omits the digest if the image has a tag.
   [
     'IMAGE',
@@ -78,7 +91,13 @@ export const printServices = (
     label: (text) => hasLabel(labels, text),
     mode: matchesEnum(mode, modes),
   }));
-  printList(session, filtered, serviceColumns, ({ id }) => id);
+  printList(
+    session,
+    filtered,
+    serviceColumns,
+    ({ id }) => id,
+    (service) => ({ Replicas: formatReplicas(service) }),
+  );
 };
 
 const serviceNotFoundError = (name: string): CliError =>
@@ -170,8 +189,11 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
           found,
           options,
           ({ docker }) => withDockerDefaults(Object(docker)),
-          ({ docker }) =>
-            formatPrettyService(replaceIdsWithNames(withDockerDefaults(Object(docker)), networks)),
+          ({ docker, classification }) =>
+            formatPrettyService(
+              replaceIdsWithNames(withDockerDefaults(Object(docker)), networks),
+              classification && formatServiceKind(classification),
+            ),
           // Docker's fields, plus the fields that Skep printed before it added those.
           ({ docker, stale: _, ...skepFields }) => ({ ...withDockerDefaults(Object(docker)), ...skepFields }),
         ),

@@ -74,7 +74,7 @@ const formatFiles = (
   );
 
 /** @param service the object from Docker's API, with network ids replaced by names */
-export const formatPrettyService = (service: InspectedService): string => {
+export const formatPrettyService = (service: InspectedService, kind: string | undefined): string => {
   const task = service.Spec?.TaskTemplate;
   const container = task?.ContainerSpec;
   const joinWords = (words: string[]): string => words.join(' ');
@@ -85,6 +85,7 @@ export const formatPrettyService = (service: InspectedService): string => {
     row('Name', service.Spec?.Name),
     ...section('Labels', formatPairs(service.Spec?.Labels, '=')),
     ...formatMode(service.Spec?.Mode),
+    row('Kind', kind),
     ...section('UpdateStatus', [
       row(' State', status?.State),
       row(' Started', status?.StartedAt, formatTimeAgo),

@@ -5,6 +5,7 @@ import { browserSkipReason } from '../support/browser.ts';
 import { confirmAction, waitForOutcome } from '../support/console-actions.ts';
 import { type ConsoleFixture, startConsoleFixture } from '../support/console-fixture.ts';
 import { callDocker } from '../support/docker.ts';
+import { createService } from '../support/services.ts';
 
 describe.skipIf(browserSkipReason)(`editing a service (SIMULATED engines)${browserSkipReason ?? ''}`, () => {
   let signed: ConsoleFixture;
@@ -41,6 +42,18 @@ describe.skipIf(browserSkipReason)(`editing a service (SIMULATED engines)${brows
       [null, 80],
       [8443, 443],
     ]);
+  });
+
+  it('shows a periodic service as such, and not as a missing task', async () => {
+    const { page, goto, cluster, system } = signed;
+    const template = { RestartPolicy: { Condition: 'any', Delay: 86_400e9 } };
+    await createService(at(system.members, 0).host, { name: 'cleanup', command: ['echo', 'done'], template });
+    await goto(`/services/${cluster}/cleanup?tab=configuration`);
+    await page.getByText(/^Periodic, next run /).waitFor();
+    await page.getByText(/periodic \(it /i).waitFor();
+    await goto('/services');
+    await page.getByRole('row', { name: /cleanup periodic Waiting for its next run/ }).waitFor();
+    await page.getByText('2 services, 1 task is running.').waitFor();
   });
 
   it('preserves a concurrent change made while the dialog is open', async () => {

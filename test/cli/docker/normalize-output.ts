@@ -31,5 +31,7 @@ export const normalizeOutput = (
       .map((line) => sortJsonKeys(line.replace(/\s+/g, ' ').trim()))
       // Drops blank lines and headings without a value.
       .filter((line) => line !== '' && !/^\w[\w ]*:$/.test(line))
+      // Docker has no kinds of service.
+      .filter((line) => !line.startsWith('Kind: '))
   );
 };

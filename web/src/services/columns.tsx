@@ -6,6 +6,7 @@ import {
   formatTaskCounts,
   getImageVersion,
   getServiceState,
+  isBetweenRuns,
   type ListedService,
 } from '../stacks/state.ts';
 import { formatBytes } from '../ui/format.ts';
@@ -64,6 +65,7 @@ export const serviceColumns: readonly Column<ListedService>[] = [
     cell: (service) => {
       const completed = formatJobProgress(service);
       if (completed !== null) return completed;
+      if (isBetweenRuns(service)) return service.runStatus?.nextRunAt ? 'periodic' : 'once';
       const text = formatTaskCounts([service]);
       return (
         <>

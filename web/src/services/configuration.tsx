@@ -1,6 +1,8 @@
 // Shows a service's configuration, grouped as in the edit form.
 import type { ReactNode } from 'react';
+import { formatServiceKind } from '../../../shared/service-kind.ts';
 import { ServiceOptionsDocument } from '../../generated/documents.ts';
+import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { formatEnum } from '../ui/format.ts';
 import { ErrorList, Loading } from '../ui/notice.tsx';
@@ -43,6 +45,14 @@ export const ServiceConfiguration = ({ cluster, id }: { cluster: string; id: str
   return (
     <>
       <ErrorList errors={errors} onRetry={reload} />
+      <Section title="Kind of service">
+        <DescriptionList
+          facts={{
+            Kind: capitalize(formatServiceKind(service.classification)),
+            'To change it': 'Set the service label skep.kind to server, periodic or once.',
+          }}
+        />
+      </Section>
       {optionGroups
         .map(({ title, options }) => ({ title, options: options.filter(({ path }) => texts[path]) }))
         .filter(({ options }) => options.length > 0)

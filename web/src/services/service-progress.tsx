@@ -51,7 +51,9 @@ export const ServiceProgress = ({
   hasProblems: boolean;
 }) => {
   const openDialog = useDialog();
-  const state = service.updateStatus?.state ?? '';
+  const updateState = service.updateStatus?.state ?? '';
+  // Swarm pauses an update whenever a run ends quickly. A problem reports it if that matters.
+  const state = service.runStatus && updateState.endsWith('PAUSED') ? '' : updateState;
   const title = updateTitles[state];
   const isStopped = state.endsWith('PAUSED');
   const { progress, message } = useUpdateProgress(service, title === undefined);

@@ -9,7 +9,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
 import { usePermission } from '../session/viewer.tsx';
-import { describeRunningTasks, formatJobProgress, getShortImage } from '../stacks/state.ts';
+import { describeRunningTasks, describeRuns, formatJobProgress, getShortImage } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatList } from '../ui/format.ts';
@@ -34,10 +34,10 @@ const describeService = (service: ServiceSummary): string => {
   const ports = service.ports.flatMap(({ published }) => published ?? []).map(String);
   const portsText = ports.length > 0 ? `, on port ${formatList(ports)}` : '';
   const modeText = service.mode === 'GLOBAL' ? ' One for each node.' : '';
-  const tasksText = formatJobProgress(service) ?? describeRunningTasks([service]);
+  const tasksText = formatJobProgress(service) ?? describeRuns(service) ?? describeRunningTasks([service]);
   const image = getShortImage(service.image ?? '–');
   // Until an update has completed, tasks may still run another image than that of the spec.
-  const isUpdating = !/COMPLETED$/.test(service.updateStatus?.state ?? 'COMPLETED');
+  const isUpdating = !service.runStatus && !/COMPLETED$/.test(service.updateStatus?.state ?? 'COMPLETED');
   return isUpdating
     ? `${tasksText}${portsText}. The change to ${image} has not completed.${modeText}`
     : `${tasksText}, image ${image}${portsText}.${modeText}`;

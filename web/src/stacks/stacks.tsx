@@ -36,12 +36,12 @@ const sum = (values: readonly (number | null | undefined)[]): number | null =>
     : values.reduce<number>((total, value) => total + (value ?? 0), 0);
 
 /**
- * The services are sorted worst first. Completed jobs are skipped, because they indicate nothing about the
+ * The services are sorted worst first. Those between runs are skipped, because they indicate nothing about the
  * other services.
  */
 const getStackState = (services: readonly ListedService[]): readonly [StateName, string] => {
   const states = services.map(getServiceState);
-  return states.find(([, text]) => text !== 'Completed') ?? states[0] ?? ['ok', ''];
+  return states.find(([is, text]) => is !== 'ok' || text === 'Running') ?? states[0] ?? ['ok', ''];
 };
 
 const toStackRow = (name: string, services: readonly ListedService[]): StackRow => ({

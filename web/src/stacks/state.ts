@@ -1,11 +1,33 @@
 // Derives the display state and task counts of services and stacks.
 import type { ServiceListQuery } from '../../generated/documents.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
+import { formatDateTime } from '../ui/format.ts';
 import type { StateName } from '../ui/state.tsx';
 
 type Service = NonNullable<ServiceListQuery['services']>['edges'][number]['node'];
 export type ListedService = Service & { problem: ProblemSummary | undefined };
-type Counts = Pick<Service, 'runningTasks' | 'desiredTasks'>;
+type Counts = Pick<Service, 'runningTasks' | 'desiredTasks' | 'runStatus'>;
+
+const runStates: Record<NonNullable<Service['runStatus']>['state'], [StateName, string]> = {
+  RUNNING: ['busy', 'Starting'],
+  WAITING: ['ok', 'Waiting for its next run'],
+  COMPLETED: ['ok', 'Completed'],
+  FAILED: ['bad', 'Its last run failed'],
+  IDLE: ['ok', 'Not started'],
+};
+
+/** Whether a periodic or one-time service is between runs, so that no task of it is missing. */
+export const isBetweenRuns = ({ runStatus }: Pick<Service, 'runStatus'>): boolean =>
+  runStatus !== null && runStatus.state !== 'RUNNING';
+
+/** Returns a text such as `Runs once, completed`, or null unless the service is between runs. */
+export const describeRuns = ({ runStatus }: Pick<Service, 'runStatus'>): string | null => {
+  if (runStatus === null || runStatus.state === 'RUNNING') return null;
+  const { state, nextRunAt } = runStatus;
+  return nextRunAt
+    ? `Periodic, next run ${formatDateTime(nextRunAt)}`
+    : `Runs once, ${runStates[state][1].toLowerCase()}`;
+};
 
 /** Attaches to each service its most severe problem. */
 export const withProblems = <Service extends { id: string }>(
@@ -28,6 +50,7 @@ export const getServiceState = ({
   runningTasks,
   desiredTasks,
   completedTasks,
+  runStatus,
 }: Pick<ListedService, 'problem' | 'updateStatus' | 'completedTasks' | keyof Counts>): [
   StateName,
   string,
@@ -36,7 +59,8 @@ export const getServiceState = ({
   if (updateStatus?.state === 'UPDATING') return ['busy', 'Updating'];
   if (updateStatus?.state === 'ROLLBACK_STARTED') return ['busy', 'Rolling back'];
   if (runningTasks === null) return ['off', 'Not known'];
-  if ((desiredTasks ?? 0) > runningTasks) return ['busy', 'Starting'];
+  if (runStatus && runningTasks === 0) return runStates[runStatus.state];
+  if (!runStatus && (desiredTasks ?? 0) > runningTasks) return ['busy', 'Starting'];
   if (desiredTasks === 0 && completedTasks) return ['ok', 'Completed'];
   return desiredTasks === 0 ? ['off', 'Scaled to 0'] : ['ok', 'Running'];
 };
@@ -48,7 +72,7 @@ export const getServiceState = ({
  */
 export const formatTaskCounts = (services: readonly Counts[]): string => {
   let [running, desired] = [0, 0];
-  for (const { runningTasks, desiredTasks } of services) {
+  for (const { runningTasks, desiredTasks } of services.filter((service) => !isBetweenRuns(service))) {
     running += Math.min(runningTasks ?? 0, desiredTasks ?? 0);
     desired += desiredTasks ?? 0;
   }

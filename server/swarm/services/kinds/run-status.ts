@@ -2,7 +2,7 @@
 import { hasCompleted, hasNotEnded, isDelayed, type Task } from '../../nodes/tasks.ts';
 import { groupTasksBySlot, hasCrashed, isGlobal, isJob } from '../rollout/rollout-status.ts';
 import type { Service } from '../swarm-service.ts';
-import { getRestartDelayMs, getServiceKind } from './service-kind.ts';
+import { getRestartDelayMs, getServiceKind, restartsAfterSuccess } from './service-kind.ts';
 
 export type RunState = 'RUNNING' | 'WAITING' | 'COMPLETED' | 'FAILED' | 'IDLE';
 export type RunStatus = { state: RunState; nextRunAt: Date | null };
@@ -27,17 +27,21 @@ export const isOnActiveNode = ({ nodeId }: Task, nodes: NodeStates | undefined):
 
 const hasExited = (task: Task): boolean => hasCompleted(task) || hasCrashed(task);
 
-const toSlotRuns = (tasks: readonly Task[]): SlotRuns => {
+const toSlotRuns = (service: Service, tasks: readonly Task[]): SlotRuns => {
   const [newest] = tasks;
   const isActive =
     newest && (isDelayed(newest) || (hasNotEnded(newest) && newest.desiredState === 'RUNNING'));
-  return { tasks, active: isActive ? newest : undefined, lastRun: isActive ? tasks.find(hasExited) : newest };
+  const lastRun =
+    isActive || (!isGlobal(service) && restartsAfterSuccess(service)) ? tasks.find(hasExited) : newest;
+  return { tasks, active: isActive ? newest : undefined, lastRun };
 };
 
 /** Omits the history that Docker retains of slots and nodes where the service no longer belongs. */
 export const listSlotRuns = (service: Service, tasks: readonly Task[], nodes?: NodeStates): SlotRuns[] => {
   const retained = tasks.filter(({ desiredState }) => desiredState !== 'REMOVE');
-  const slots = [...groupTasksBySlot(service, retained).values()].map(toSlotRuns);
+  const slots = [...groupTasksBySlot(service, retained).values()].map((slotTasks) =>
+    toSlotRuns(service, slotTasks),
+  );
   if (isGlobal(service))
     return slots.filter(
       ({ active, lastRun }) => active || (lastRun && hasExited(lastRun) && isOnActiveNode(lastRun, nodes)),

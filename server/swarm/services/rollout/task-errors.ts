@@ -15,16 +15,17 @@ const maxReportedErrors = 3;
 export type DescribeFullSubnet = () => string | null;
 
 /** Whether the program exited with code 0 although it is meant to keep running. */
-const hasExitedEarly = (service: Service, task: Task): boolean =>
-  hasCompleted(task) && !isFinishedRun({ service, tasks: [task] }, task);
+const hasExitedEarly = (service: Service, tasks: readonly Task[], task: Task): boolean =>
+  hasCompleted(task) && !isFinishedRun({ service, tasks }, task);
 
 /** Returns the engine's error for a failed task, with the cause where the engine's text hides it. */
 const describeTaskError = (
   service: Service,
+  tasks: readonly Task[],
   task: Task,
   describeFullSubnet: DescribeFullSubnet,
 ): string | null => {
-  if (hasExitedEarly(service, task))
+  if (hasExitedEarly(service, tasks, task))
     return 'its program ended with exit code 0, although it should keep running';
   if (!task.error) return null;
   if (wasRejectedForAddress(task)) return describeFullSubnet() ?? task.error;
@@ -69,10 +70,10 @@ export const summarizeTaskErrors = (
   const counts = new Map<string, number>();
   for (const slotTasks of groupTasksBySlot(service, tasks).values()) {
     const [newest] = slotTasks;
-    if (!newest || (newest.state === 'COMPLETE' && !newest.error && !hasExitedEarly(service, newest)))
+    if (!newest || (newest.state === 'COMPLETE' && !newest.error && !hasExitedEarly(service, tasks, newest)))
       continue;
     const reason =
-      slotTasks.map((task) => describeTaskError(service, task, describeOnce)).find((text) => text) ??
+      slotTasks.map((task) => describeTaskError(service, tasks, task, describeOnce)).find((text) => text) ??
       (isOverdue(newest) ? describeWait(service, newest, describeOnce) : null);
     if (reason) counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }
@@ -84,7 +85,7 @@ export const summarizeTaskErrors = (
 /** Returns the task that failed last. Its log is the most likely to still exist. */
 export const findFailedTask = (service: Service, tasks: readonly Task[]): FailedTask | undefined => {
   const [task] = tasks
-    .filter((candidate) => hasFailed(candidate) || hasExitedEarly(service, candidate))
+    .filter((candidate) => hasFailed(candidate) || hasExitedEarly(service, tasks, candidate))
     .sort((a, b) => Date.parse(b.stateAt) - Date.parse(a.stateAt));
   return (
     task && {
