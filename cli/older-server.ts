@@ -10,33 +10,46 @@ const newerFields = [
   'alternativeStep',
   'containerLogs',
   'recoveryPlan',
-  'isOwner',
-  'refusalHint',
 ];
+
+/** The fields of that sort that 0.2.0 lacks too. */
+const newestFields = ['isOwner', 'refusalHint', 'classification', 'runStatus'];
+
+/** 0: the server has all fields. 1: it is 0.2.0. 2: it is older. */
+export type ServerAge = 0 | 1 | 2;
 
 /** `Impact.services`, whose name other types use too. */
 const impactServices = /^ *services \{\n *serviceId\n *name\n *fate\n[^}]*\}\n/gm;
 
-const newerSelections = /^( *)(?:alternativeStep|containerLogs|recoveryPlan) \{\n.*?^\1\}\n/gms;
-
 /** `Query.stacks` got `allowStale` together with `Stack.stale`. */
 const staleStacks = /(?<=stacks\(cluster: \$cluster), allowStale: true|^ *isStale: stale\n/gm;
 
-/** Whether a server rejected a document for one of these fields. It validates first, so nothing was executed. */
-export const isNewerFieldError = (error: unknown): boolean =>
-  error instanceof Error &&
-  (error.message.startsWith('Cannot query field "services" on type "Impact"') ||
-    error.message.startsWith('Unknown argument "allowStale" on field "Query.stacks"') ||
-    newerFields.some((field) => error.message.startsWith(`Cannot query field "${field}" `)));
+/** Returns the least age of a server that sends this error. It validates first, so nothing was executed. */
+export const inferServerAge = (error: unknown): ServerAge => {
+  const message = error instanceof Error ? error.message : '';
+  const isRejected = (field: string): boolean => message.startsWith(`Cannot query field "${field}" `);
+  if (newestFields.some(isRejected)) return 1;
+  return message.startsWith('Cannot query field "services" on type "Impact"') ||
+    message.startsWith('Unknown argument "allowStale" on field "Query.stacks"') ||
+    newerFields.some(isRejected)
+    ? 2
+    : 0;
+};
+
+export const withoutNewerFields = (document: string, age: 1 | 2): string =>
+  age === 1
+    ? withoutFields(document, newestFields)
+    : withoutFields(document.replace(impactServices, '').replace(staleStacks, ''), [
+        ...newestFields,
+        ...newerFields,
+      ]);
 
 /** The code generator prints each field on its own line. */
-export const withoutNewerFields = (document: string): string =>
+const withoutFields = (document: string, fields: readonly string[]): string =>
   document
-    .replace(impactServices, '')
-    .replace(newerSelections, '')
-    .replace(staleStacks, '')
+    .replace(new RegExp(`^( *)(?:${fields.join('|')}) \\{\n.*?^\\1\\}\n`, 'gms'), '')
     .split('\n')
-    .filter((line) => !newerFields.includes(line.trim()))
+    .filter((line) => !fields.includes(line.trim()))
     .join('\n');
 
 export const lacksOperationByKey = (error: unknown): boolean =>

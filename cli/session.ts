@@ -1,6 +1,6 @@
 // The session that a command runs in: its server connection and its output streams.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
-import { isNewerFieldError, withoutNewerFields } from './older-server.ts';
+import { inferServerAge, type ServerAge, withoutNewerFields } from './older-server.ts';
 import { toPrintable } from './printable.ts';
 import { scrubSecrets } from './scrub.ts';
 import { getPlaintextWarning, type Settings } from './settings.ts';
@@ -64,15 +64,17 @@ export const openSession = (
   };
   const err = (text: string): void => void process.stderr.write(`${scrubSecrets(text)}\n`);
   const transport = createTransport(settings, err);
-  let isOlderServer = false;
+  let serverAge: ServerAge = 0;
   const adaptDocument = <Data, Variables>(
     document: TypedDocument<Data, Variables>,
+    age: ServerAge,
   ): TypedDocument<Data, Variables> & { toString(): string } =>
-    isOlderServer ? { toString: () => withoutNewerFields(String(document)) } : document;
+    age === 0 ? document : { toString: () => withoutNewerFields(String(document), age) };
   /** Rethrows the error unless the request should be repeated for an older server. */
-  const detectOlderServer = (error: unknown): void => {
-    if (!isNewerFieldError(error)) throw error;
-    isOlderServer = true;
+  const detectOlderServer = (error: unknown, assumedAge: ServerAge): void => {
+    const age = inferServerAge(error);
+    if (age <= assumedAge) throw error;
+    if (age > serverAge) serverAge = age;
   };
   return {
     settings,
@@ -90,27 +92,33 @@ export const openSession = (
     request: async (document, variables) => {
       // A mutation may take effect once it is sent, so it is not aborted here. Its caller handles Ctrl-C.
       const isMutation = String(document).trimStart().startsWith('mutation');
-      const send = async () =>
-        (await getClient()).request(adaptDocument(document), variables, isMutation ? {} : { signal });
-      return send()
-        .catch((error: unknown) => {
-          detectOlderServer(error);
-          return send();
-        })
-        .catch((error: unknown) => {
-          throw withLargestFiles(error, variables);
-        });
+      for (;;) {
+        const age = serverAge;
+        try {
+          return await (await getClient()).request(
+            adaptDocument(document, age),
+            variables,
+            isMutation ? {} : { signal },
+          );
+        } catch (error) {
+          detectOlderServer(withLargestFiles(error, variables), age);
+        }
+      }
     },
     async *subscribe(document, variables, options) {
       const { webSocketBlocked } = transport;
       const stopSignal = AbortSignal.any([options?.signal ?? signal, webSocketBlocked]);
-      const subscribe = async () =>
-        (await getClient()).subscribe(adaptDocument(document), variables, { ...options, signal: stopSignal });
-      try {
-        yield* await subscribe();
-      } catch (error) {
-        detectOlderServer(error);
-        yield* await subscribe();
+      for (;;) {
+        const age = serverAge;
+        try {
+          yield* (await getClient()).subscribe(adaptDocument(document, age), variables, {
+            ...options,
+            signal: stopSignal,
+          });
+          break;
+        } catch (error) {
+          detectOlderServer(error, age);
+        }
       }
       webSocketBlocked.throwIfAborted();
     },

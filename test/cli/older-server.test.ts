@@ -3,11 +3,17 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import { buildSchema, graphql } from 'graphql';
+import { buildSchema, graphql, parse, validate } from 'graphql';
 import { useServer } from 'graphql-ws/use/ws';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { OperationByIdDocument, OperationChangedDocument } from '../../cli/generated/documents.ts';
+import {
+  OperationByIdDocument,
+  OperationChangedDocument,
+  ServiceDetailsDocument,
+  StacksDocument,
+} from '../../cli/generated/documents.ts';
+import { inferServerAge, withoutNewerFields } from '../../cli/older-server.ts';
 import { createProgressReporter } from '../../cli/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
 
@@ -38,7 +44,7 @@ const server = createServer(async (request, response) => {
         schema,
         source: query,
         variableValues: variables,
-        rootValue: { operation, eventCursor: '0' },
+        rootValue: { operation, stacks: [], eventCursor: '0' },
       }),
     ),
   );
@@ -74,6 +80,22 @@ it('reads an operation and shows why it waits', async () => {
   const progress = createProgressReporter({ ...session, isTerminal: false, err: (line) => lines.push(line) });
   if (received) progress.show(received);
   expect(lines).toEqual(['skep service create: 0 of 2 tasks, RUNNING: no suitable node']);
+});
+
+it('lists stacks, whose query has fields of two later releases', async () => {
+  expect(await connect().request(StacksDocument, { cluster: 'c' })).toEqual({ stacks: [] });
+});
+
+it('omits only what 0.2.0 lacks from a query to that release', () => {
+  const released = buildSchema(
+    readFileSync(new URL('../fixtures/releases/0.2.0/schema.graphql', import.meta.url), 'utf8'),
+  );
+  for (const document of [StacksDocument, ServiceDetailsDocument].map(String)) {
+    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
+    const adapted = withoutNewerFields(document, 1);
+    expect(validate(released, parse(adapted))).toEqual([]);
+    expect(adapted).toContain('allowStale: true');
+  }
 });
 
 it('subscribes to operations', async () => {

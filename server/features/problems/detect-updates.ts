@@ -14,7 +14,7 @@ const stuckMs = 300_000;
 /** The shorter limit for an update whose new task waits for a node while the old one keeps running. */
 const stuckPendingMs = 30_000;
 /** Tasks are read after their service, so the task that paused an update may not be known to have ended yet. */
-const pauseGraceMs = 2_000;
+const pauseGraceMs = 5_000;
 
 const suggestRollback = ({ name }: Service, { clusterId }: DetectionContext): NextStep =>
   nextStep('Roll back', sh`skep service rollback ${name}`, {
@@ -30,7 +30,7 @@ const detectPausedUpdate = async (
   context: DetectionContext,
 ): Promise<Finding | null> => {
   const { name, updateStatus: status } = service;
-  const { kind, isCertain } = getServiceKind({ service, tasks });
+  const { kind } = getServiceKind({ service, tasks });
   const isFromThisUpdate = ({ createdAt }: Task): boolean => Date.parse(createdAt) >= getStartedAtMs(service);
   // Swarm pauses nearly every update of a service with short runs. That matters only if slots were left out.
   if (
@@ -48,7 +48,7 @@ const detectPausedUpdate = async (
     severity: 'WARNING',
     what: `the ${change} of ${name} is paused`,
     summary: `the ${change} is paused`,
-    ...(kind === 'server' && isCertain
+    ...(failed && !hasNotEnded(failed) && status?.message?.includes(failed.id)
       ? { since: status?.completedAt ?? status?.startedAt ?? null, graceMs: 0 }
       : { since: null, graceMs: pauseGraceMs }),
   } as const;
