@@ -184,6 +184,22 @@ describe.skipIf(browserSkipReason)(`editing a stack in the console${browserSkipR
     await until(async () => (await readSpec()).Mode.Replicated.Replicas === 2, 'the service is rolled back');
   });
 
+  it('keeps the files in the editor after an outside release was saved', async () => {
+    const { page, perform, cluster, system } = fixture;
+    await perform('updateService', { cluster, service: 'shop_web', hostname: 'outside' });
+    await until(async () => {
+      const query = `{ stackVersions(cluster: "${cluster}", stack: "shop") { cause } }`;
+      return (await system.graphql(query)).stackVersions[0].cause === 'OBSERVED';
+    }, 'the outside release is saved');
+    await openEditor();
+    await page.getByText(/The files of version 6/).waitFor();
+    await page
+      .locator('[data-overwrites="shop_web"]')
+      .getByText(/Hostname/)
+      .first()
+      .waitFor();
+  });
+
   it.skipIf(hasFewRepetitions)(
     'says when the newest version is not what runs, and waits for a deployment in progress',
     async () => {

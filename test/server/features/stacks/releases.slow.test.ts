@@ -28,8 +28,13 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.system.stop());
 
+/** On a real engine, a crash loop shows only after about 45 seconds. */
 const waitForVersion = (stack: string, version: string) =>
-  until(async () => (await lab.listVersions(stack)).includes(version), `${stack} has version ${version}`);
+  until(
+    async () => (await lab.listVersions(stack)).includes(version),
+    `${stack} has version ${version}`,
+    90_000,
+  );
 const waitForTask = (name: string, state: string) =>
   until(
     async () => (await lab.listTasks(name)).some(({ Status }) => Status.State === state),
