@@ -182,10 +182,18 @@ export function createCommands({
       if (known !== undefined) results.set(id, known);
       if (results.has(id)) return void sendResult(id);
       if (pending.has(id)) return;
-      if (!isCommand(body.kind) || !allow.has(body.kind))
+      if (!isCommand(body.kind))
         return void settle(
           id,
           toRefusal('NOT_ALLOWED', `this agent does not support ${body.kind}; update it`),
+        );
+      if (!allow.has(body.kind))
+        return void settle(
+          id,
+          toRefusal(
+            'NOT_ALLOWED',
+            `this agent does not allow ${body.kind}; add it to SKEP_AGENT_ALLOW on its host`,
+          ),
         );
       const command = parseCommand(body);
       if (command === null)

@@ -81,7 +81,7 @@ export const addVolume = (runtime: CliRuntime, program: Command): void => {
       for (const hostname of unfiltered)
         session.err(
           toSingleLine(
-            `Warning: The agent of ${hostname} reports no drivers and stacks, so its volumes are left out; update it.`,
+            `Warning: The agent of ${hostname} reports no drivers and stacks, so its volumes are left out; update it, or allow ReadVolumes.`,
           ),
         );
       const isComplete = omitted === 0 && unfiltered.length === 0 && gaps.every(({ isListed }) => isListed);

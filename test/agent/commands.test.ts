@@ -205,7 +205,7 @@ test('refuses a command that is not allowed before calling the engine', async ()
   server.send('c1', remove);
   await expect(completionOf('c1')).resolves.toMatchObject({
     outcome: 'REFUSED',
-    failure: { code: 'NOT_ALLOWED' },
+    failure: { code: 'NOT_ALLOWED', message: expect.stringContaining('SKEP_AGENT_ALLOW') },
   });
   expect(server.findReceived('report')[0]?.input).toMatchObject({
     input: { allow: ['ReadCluster', 'ReadContainers', 'ReadTasks', 'ReadWorkload'] },

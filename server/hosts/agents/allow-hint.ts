@@ -1,5 +1,6 @@
 // Describes what agents lack, and how to allow it without removing anything that they allow now.
 import {
+  allowedNames,
   allowGroups,
   engineControlGrant,
   groupsOffByDefault,
@@ -71,19 +72,23 @@ const listMissingValues = (hosts: readonly Host[], needs: readonly string[]): st
 
 const formatNames = (hosts: readonly Host[]): string => hosts.map(({ name }) => name).join(', ');
 
+/** Agents before 0.2.0 lack some commands, and their reports do not distinguish those from forbidden ones. */
+const mayBeTooOld = (report: Host['report'], needs: readonly string[]): boolean => {
+  const knowsAllCommands = report?.capabilities !== undefined || report?.agentVersion === '0.2.0';
+  const known = [...(knowsAllCommands ? allowedNames : (report?.allow ?? [])), ...serviceLevels];
+  return listUnmetNeeds({ ...report, allow: known }, needs).length > 0;
+};
+
 /** @param needs allow list entries and capabilities, of which each host lacks at least one. */
 export const describeUnmetNeeds = (hosts: readonly Host[], needs: readonly string[]): string => {
   const values = listMissingValues(hosts, needs);
   const [subject, doNot, are] =
     hosts.length === 1 ? ['agent', 'does not', 'is'] : ['agents', 'do not', 'are'];
-  // An older agent does not say whether it forbids a command or does not know it.
-  const mayBeTooOld = hosts.some(
-    ({ report }) =>
-      !report?.capabilities && listUnmetNeeds(report, needs).some((need) => !serviceLevels.includes(need)),
-  );
   const obstacles = [
     ...(values.length > 0 ? [`${doNot} allow ${values.join(', ')}`] : []),
-    ...(values.length === 0 || mayBeTooOld ? [`${are} too old for this`] : []),
+    ...(values.length === 0 || hosts.some(({ report }) => mayBeTooOld(report, needs))
+      ? [`${are} too old for this`]
+      : []),
   ];
   return `the ${subject} of ${formatNames(hosts)} ${obstacles.join(', or ')}`;
 };
@@ -102,7 +107,7 @@ const isInstallOption = (value: string): boolean =>
 
 /** The setting replaces the old one, so each host gets its own complete value. */
 const buildSettingHint = ({ name, report }: Host, needs: readonly string[]): string =>
-  `set SKEP_AGENT_ALLOW=${buildAllowValue(report?.allow ?? [], listUnmetNeeds(report, needs))} in /etc/skep/agent.env on ${name}, and restart its agent${report?.capabilities ? '' : '; update it first if it is too old for this'}`;
+  `set SKEP_AGENT_ALLOW=${buildAllowValue(report?.allow ?? [], listUnmetNeeds(report, needs))} in /etc/skep/agent.env on ${name}, and restart its agent${mayBeTooOld(report, needs) ? '; update it first if it is too old for this' : ''}`;
 
 /**
  * Returns one line for each step after which all hosts meet the needs. It is empty if they already do.

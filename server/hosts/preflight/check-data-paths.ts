@@ -36,8 +36,10 @@ export type CheckedDataPath = DataPathLink & { result: DataPathResult };
 const timeoutMs = 120_000;
 const maxConcurrentReceivers = 32;
 
+export const dataPathCommands = ['CountDatagrams', 'SendDatagrams'];
+
 export const canTestDataPath = ({ report }: Host): boolean =>
-  ['CountDatagrams', 'SendDatagrams'].every((name) => report?.allow.includes(name));
+  dataPathCommands.every((name) => report?.allow.includes(name));
 
 const readDataPathAddresses = async (
   { commands }: DataPathDeps,

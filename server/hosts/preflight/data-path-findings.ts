@@ -1,8 +1,14 @@
 // Turns the results of data path tests into the links and findings of a preflight.
 
 import { groupBy } from '../../platform/group-by.ts';
+import { buildAllowHint, describeUnmetNeeds } from '../agents/allow-hint.ts';
 import { formatDirections, formatNames } from '../format-names.ts';
-import { type CheckedDataPath, canTestDataPath, getTestedBytes } from './check-data-paths.ts';
+import {
+  type CheckedDataPath,
+  canTestDataPath,
+  dataPathCommands,
+  getTestedBytes,
+} from './check-data-paths.ts';
 import { mtuOption } from './overlay-mtu.ts';
 import type { ProbedLink } from './probe-ports.ts';
 import { blockingFinding, type Finding, warningFinding } from './readiness.ts';
@@ -71,15 +77,16 @@ export const listDataPathFindings = (checked: readonly CheckedDataPath[]): Findi
         ),
       ];
     if (first?.result.state === 'UNSUPPORTED') {
-      const unable = group
-        .flatMap(({ from, to }) => [from.host, to.host])
-        .filter((host) => !canTestDataPath(host));
+      const ends = new Map(
+        group.flatMap(({ from, to }) => [from.host, to.host]).map((host) => [host.id, host]),
+      );
+      const unable = [...ends.values()].filter((host) => !canTestDataPath(host));
       return [
         warningFinding(
           null,
           'DATA_PATH_NOT_TESTED',
-          `${first.port}/udp was not tested from and to ${formatNames(unable.map(({ name }) => name))}: the agent is too old for this test, or SKEP_AGENT_ALLOW lacks probes`,
-          `update the agent, or ${describeManualTest(first)}`,
+          `${first.port}/udp was not tested from and to ${formatNames(unable.map(({ name }) => name))}: ${describeUnmetNeeds(unable, dataPathCommands)}`,
+          `${buildAllowHint(unable, dataPathCommands).replaceAll('\n', '; ')}; or ${describeManualTest(first)}`,
         ),
       ];
     }

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import type { InterfaceMtu, ListeningPoint, ProbeOutcome } from '../../../protocol/results/probes.ts';
 import { Failure } from '../../platform/failure.ts';
+import { agentNotAllowed } from '../agents/allow-hint.ts';
 import type { Commands } from '../agents/commands.ts';
 import type { Hosts } from '../registry.ts';
 
@@ -156,11 +157,11 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
       if (end.hostId === null) return null;
       const host = hosts.find(end.hostId);
       if (host?.report && !host.report.allow.includes('AnswerProbes'))
-        return new Failure(
-          'NOT_ALLOWED',
-          `the agent of host ${end.name} is too old to test ports`,
-          'update the agent',
-        );
+        // Every released agent knows this command.
+        return agentNotAllowed(host, ['AnswerProbes', 'SendProbes'], {
+          purpose: 'port tests',
+          isOlder: false,
+        });
       const points = new Map(
         links
           .filter(({ to }) => to === index && !end.isMember)

@@ -3,7 +3,11 @@ import { expect, test } from 'vitest';
 import { readConfig } from '../../../agent/config.ts';
 import { allowedNames } from '../../../protocol/allow.ts';
 import { capabilities, capabilityNames } from '../../../protocol/capabilities.ts';
-import { buildAllowHint, buildAllowValue } from '../../../server/hosts/agents/allow-hint.ts';
+import {
+  buildAllowHint,
+  buildAllowValue,
+  describeUnmetNeeds,
+} from '../../../server/hosts/agents/allow-hint.ts';
 import { allowPresets } from '../../../shared/allow-presets.ts';
 
 const allowedBy = (value: string): string[] => {
@@ -78,4 +82,15 @@ test('the preset full allows every command, and read-only neither changes nor to
   expect(allowedBy(allowPresets.full.join())).toEqual([...allowedNames, 'services:privileged'].sort());
   const readOnly = allowedBy(allowPresets['read-only'].join());
   expect(readOnly.filter((name) => !name.startsWith('Read') || /Token|Key|Data/.test(name))).toEqual([]);
+});
+
+test.each([
+  ['0.2.0', ['CreateNetwork', capabilities.networkSpec, 'UpdateService'], false],
+  ['0.2.0', ['UpdateService', capabilities.hostAccessExemptions], true],
+  ['0.1.0', ['ReadVolumes'], true],
+])('a read-only agent %s that lacks %s may be too old: %s', (agentVersion, needs, mayBeTooOld) => {
+  const hosts = [{ name: 'a', report: { agentVersion, allow: allowedBy('reads') } }] as never;
+  expect(`${describeUnmetNeeds(hosts, needs)} ${buildAllowHint(hosts, needs)}`.includes('too old')).toBe(
+    mayBeTooOld,
+  );
 });

@@ -33,10 +33,10 @@ beforeAll(async () => {
 });
 afterAll(() => system?.stop());
 
-it('a data path that an older agent cannot test is named, with the manual test, and does not fail the check', async () => {
+it('a data path that an agent may not test is named, with the manual test, and does not fail the check', async () => {
   const { out } = await skep('preflight');
   expect(out).toMatch(
-    /^WARNS DATA_PATH_NOT_TESTED: 4789\/udp was not tested from and to \S+: the agent is too old.*\n.*ping -c 3 -s 1422 ADDRESS/m,
+    /^WARNS DATA_PATH_NOT_TESTED: 4789\/udp was not tested from and to \S+: the agent of \S+ does not allow probes.*\n.*SKEP_AGENT_ALLOW=\S*probes.*ping -c 3 -s 1422 ADDRESS/m,
   );
   expect(out).toMatch(/^No blocking problems found, but the data path was not tested/m);
   const quiet = await skep('preflight -q');

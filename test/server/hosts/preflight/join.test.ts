@@ -89,6 +89,7 @@ describe(`ports before a join (${enginesLabel})`, () => {
       guards: [],
       warnings: [{ code: 'NOT_PROBED', target: old.hostId }],
     });
+    expect(done.warnings[0].message).toContain('does not allow port tests');
     expect(await stateOf(old)).toBe('active');
   });
 
@@ -96,7 +97,12 @@ describe(`ports before a join (${enginesLabel})`, () => {
     const { payload } = await perform('preflight', { cluster, hosts: [{ host: joining.hostId }] });
     const { links, findings } = payload.readiness;
     expect(findings).toContainEqual(
-      expect.objectContaining({ code: 'NOT_PROBED', severity: 'WARNS', hostId: old.hostId }),
+      expect.objectContaining({
+        code: 'NOT_PROBED',
+        severity: 'WARNS',
+        hostId: old.hostId,
+        remedy: expect.stringMatching(/SKEP_AGENT_ALLOW=\S*probes/),
+      }),
     );
     const results = (from: Member, to: Member) =>
       Object.fromEntries(
