@@ -21,6 +21,7 @@ import { detectContainerProblems } from './detect-containers.ts';
 import { detectDataProblems } from './detect-data.ts';
 import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
+import { createFlappingDetector } from './detect-flapping.ts';
 import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
 import { createNetworkDetector } from './detect-network.ts';
@@ -50,10 +51,14 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
 /** Agents need this long to reconnect after a start. Until then, earlier problems are assumed to persist. */
 const settleMs = 30_000;
 
-/** @param wake is called when the findings may have changed. */
+/**
+ * @param wake is called when the findings may have changed.
+ * @param published the problems of the previous process.
+ */
 export const createFindingCollector = (
   sources: FindingSources & Pick<Platform, 'events' | 'clock' | 'log'>,
   wake: () => void,
+  published: readonly Problem[],
 ) => {
   const { clusters, hosts, state, explainTask, usage, declarations, rejectedAgents, dataTracker } = sources;
   const { events, clock, log, connectionGraceMs, agentUrls } = sources;
@@ -61,6 +66,7 @@ export const createFindingCollector = (
   const risks = createRiskDetector({ state, clock, log, wake });
   const network = createNetworkDetector(sources);
   const detectDrainedNodes = createDrainedNodeDetector(sources.nodeChanges);
+  const detectFlapping = createFlappingDetector(connectionGraceMs, published, clock.now());
   const disks = createDiskDetector({ diagnoseDisk: sources.diagnoseDisk, usage, state, wake, clock, log });
   const detectServerCertificate = createServerCertificateDetector(sources.getServerCertificate);
 
@@ -128,7 +134,7 @@ export const createFindingCollector = (
         ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
       );
     });
-    return network.addFindings(findings, now);
+    return detectFlapping(network.addFindings(findings, now), clusters.list(), operations, now);
   };
 
   /**

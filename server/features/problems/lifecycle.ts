@@ -45,13 +45,16 @@ export const createProblemTracker = () => {
       observedIds.add(id);
       if (coveredBy) covers.push({ id, by: coveredBy, graceMs });
       const before = open.get(id);
-      const firstObserved = firstObservedAt.get(id) ?? now;
+      // One long outage of a flapping node has its own start.
+      const startsAnew = before && (before.kind === 'NODE_FLAPPING') !== (finding.kind === 'NODE_FLAPPING');
+      const firstObserved = startsAnew ? now : (firstObservedAt.get(id) ?? now);
       firstObservedAt.set(id, firstObserved);
       // `since` comes from a manager's clock, which may be ahead of the server's.
       const sinceAt = since && since < firstObserved ? since : firstObserved;
       const dueMs = Math.max(sinceAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
       if (before && before.kind !== finding.kind && isUnknown(before)) found.set(id, before);
-      else if (before || dueMs <= 0) found.set(id, { id, ...finding, since: before?.since ?? sinceAt });
+      else if (before || dueMs <= 0)
+        found.set(id, { id, ...finding, since: startsAnew ? sinceAt : (before?.since ?? sinceAt) });
       else {
         pending.push({ id, ...finding, since: sinceAt });
         nextMs = Math.min(nextMs, dueMs);

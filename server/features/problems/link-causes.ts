@@ -36,7 +36,7 @@ const waitingKinds: ReadonlySet<ProblemKind> = new Set(['TASKS_MISSING', 'UPDATE
  * Returns the operation that works on each node. A node that is merely drained does not count: managers are
  * often drained for good, and a failed maintenance leaves its node drained.
  */
-const mapNodesInMaintenance = (operations: readonly Operation[]): Map<string, Operation> =>
+export const mapNodesInMaintenance = (operations: readonly Operation[]): Map<string, Operation> =>
   new Map(
     operations
       .filter(({ action }) => action === 'rollMaintenance' || action === 'decommissionNodes')

@@ -34,6 +34,7 @@ export const problemKinds = {
   LOW_SPARE_CAPACITY: 'The reservations of tasks would not fit after the loss of one node.',
   NODE_DRAINED: 'A node is up, but has been drained for a while.',
   NODE_DOWN: 'A node is Down.',
+  NODE_FLAPPING: 'A node goes Down and comes back again and again.',
   NODE_DISCONNECTED: 'The managers do not know the state of a node.',
   NODE_STALE: 'A host joined again as another node, and its old node is still listed.',
   MANAGER_ADDRESS_CHANGED: 'The only manager has a new address, so the other nodes do not reach it.',
@@ -91,6 +92,8 @@ export type Problem = {
   /** The id of the problem under which this one is listed. Only that one is sent as a notification. */
   causedBy?: string;
   symptomCount?: number;
+  /** How often a flapping node was Down. A restarted server continues from it. */
+  outageCount?: number;
   /** A running maintenance explains it. */
   isPlanned?: boolean;
   /** ISO 8601. */

@@ -32,7 +32,7 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
   let transientIds: ReadonlySet<string> = new Set();
   const listeners: (() => void)[] = [];
   let listOpenOperations = (): readonly Operation[] => [];
-  const collector = createFindingCollector(deps, wake);
+  const collector = createFindingCollector(deps, wake, sorted);
   const trackProblems = createProblemTracker();
   silences.onChange(wake);
 

@@ -1,0 +1,125 @@
+// Detects a node that keeps dropping out. The warning has the id of the node's other problems, so all its short
+// outages are one problem and one notification.
+import { sh } from '../../../shared/shell-quote.ts';
+import { nextStep } from '../../operations/next-step.ts';
+import type { Operation } from '../../operations/operation.ts';
+import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
+import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
+import { mapNodesInMaintenance } from './link-causes.ts';
+import { type Finding, getProblemId, type Problem } from './problem.ts';
+
+const minOutages = 3;
+/** A node's outages are forgotten when this long has passed without a new one. */
+const resetMinutes = 30;
+const suggestedHeartbeatSeconds = 20;
+
+type Outages = { count: number; firstAt: Date; lastAt: Date };
+type NodeHistory = {
+  /** Whether the node was Ready since it was last Down. */
+  hasRecovered: boolean;
+  absentSince: Date | null;
+  outages: Outages | null;
+};
+
+const recordState = (
+  before: NodeHistory | undefined,
+  { status: { state } }: ObservedNode,
+  isPlanned: boolean,
+  now: Date,
+): NodeHistory => {
+  const { hasRecovered = false, absentSince = null, outages = null } = before ?? {};
+  const recent = outages && now.getTime() - outages.lastAt.getTime() < resetMinutes * 60_000 ? outages : null;
+  return {
+    hasRecovered: state === 'READY' || (hasRecovered && state !== 'DOWN'),
+    absentSince: state === 'READY' ? null : (absentSince ?? now),
+    outages:
+      state === 'DOWN' && hasRecovered && !isPlanned
+        ? { count: (recent?.count ?? 0) + 1, firstAt: recent?.firstAt ?? now, lastAt: now }
+        : recent,
+  };
+};
+
+const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Outages): Finding => {
+  const heartbeatSeconds = parseSwarmSettings(cluster.swarm?.spec ?? {}).heartbeatPeriodSeconds;
+  return {
+    topic: 'node',
+    kind: 'NODE_FLAPPING',
+    severity: 'WARNING',
+    clusterId: cluster.id,
+    subject: { kind: 'NODE', id, name: hostname },
+    what: `${hostname} keeps dropping out`,
+    since: outages.firstAt,
+    outageCount: outages.count,
+    cause: `it missed its heartbeats and was Down ${outages.count} times, and Docker replaces its tasks each time. This warning ends ${resetMinutes} minutes after the last time`,
+    next:
+      heartbeatSeconds < suggestedHeartbeatSeconds
+        ? nextStep(
+            'Check its load and network. To tolerate short stalls, but notice real failures later',
+            sh`skep swarm update --cluster ${cluster.name} --dispatcher-heartbeat ${`${suggestedHeartbeatSeconds}s`}`,
+          )
+        : nextStep(
+            `Check its load and network, and read the engine’s log on ${hostname}`,
+            'journalctl --unit docker',
+          ),
+    graceMs: 0,
+  };
+};
+
+/**
+ * @param connectionGraceMs an outage that lasts longer is reported as usual, also for such a node.
+ * @param published the problems of the previous process, whose counts continue.
+ */
+export const createFlappingDetector = (
+  connectionGraceMs: number,
+  published: Iterable<Problem>,
+  startedAt: Date,
+) => {
+  let histories = new Map<string, NodeHistory>();
+  for (const { subject, outageCount: count, since: firstAt } of published)
+    if (count !== undefined)
+      histories.set(subject.id, {
+        hasRecovered: false,
+        absentSince: null,
+        outages: { count, firstAt, lastAt: startedAt },
+      });
+
+  /** Returns the findings with these warnings in place of the short outages that they stand for. */
+  return (
+    findings: Finding[],
+    clusters: readonly Cluster[],
+    operations: readonly Operation[],
+    now: Date,
+  ): Finding[] => {
+    const inMaintenance = mapNodesInMaintenance(operations);
+    const previous = histories;
+    histories = new Map();
+    const warnings = new Map<string, Finding>();
+    const absentIds = new Set<string>();
+    for (const cluster of clusters.filter(({ dissolvedAt }) => !dissolvedAt))
+      for (const node of cluster.nodes.values()) {
+        // A drained worker is being maintained by hand, whereas managers are often drained for good.
+        const isPlanned =
+          inMaintenance.has(node.id) || (node.availability === 'DRAIN' && !node.managerStatus);
+        const history = recordState(previous.get(node.id), node, isPlanned, now);
+        histories.set(node.id, history);
+        const { outages, absentSince } = history;
+        if (!outages || outages.count < minOutages) continue;
+        if (absentSince && now.getTime() - absentSince.getTime() >= connectionGraceMs) continue;
+        const warning = toFinding(cluster, node, outages);
+        warnings.set(getProblemId(warning), warning);
+        if (absentSince) absentIds.add(node.id);
+      }
+    if (warnings.size === 0) return findings;
+    const others = findings.flatMap((finding): Finding[] => {
+      if (warnings.has(getProblemId(finding))) return [];
+      const { unavailableNodeIds = [], coveredBy } = finding;
+      // Errors are never listed under a warning, so the node's services wait until it counts as down.
+      if (unavailableNodeIds.length > 0 && unavailableNodeIds.every((id) => absentIds.has(id)))
+        return [{ ...finding, graceMs: Number.POSITIVE_INFINITY }];
+      // While the node is Ready, its warning does not explain a problem of its agent or engine.
+      const cover = warnings.get(coveredBy ?? '');
+      return [cover && !absentIds.has(cover.subject.id) ? { ...finding, coveredBy: null } : finding];
+    });
+    return [...others, ...warnings.values()];
+  };
+};

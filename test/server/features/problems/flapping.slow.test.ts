@@ -1,0 +1,69 @@
+// A node that keeps dropping out is one lasting warning and one message.
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { createPerform } from '../../../support/perform.ts';
+import { createService } from '../../../support/services.ts';
+import { type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+import { listProblems, waitForProblem } from '../../../support/wait-for-problem.ts';
+import { type Receiver, startReceiver } from '../webhooks/receiver.ts';
+
+let system: System;
+let channel: Receiver;
+
+beforeAll(async () => {
+  system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 2 });
+  await system.formSwarm();
+  channel = await startReceiver();
+  const perform = createPerform(system.server.url, system.server.adminKey);
+  await perform('createNotificationChannel', { name: 'all', type: 'JSON', url: channel.url });
+  await createService(at(system.members, 0).host, {
+    name: 'db',
+    template: { Placement: { Constraints: ['node.role==worker'] } },
+  });
+});
+afterAll(async () => {
+  await system?.stop();
+  await channel?.close();
+});
+
+const listMessages = (): string[] =>
+  channel.received.map(({ body }) => `${body.type} ${body.data.problem.kind}`);
+const waitForKinds = (kinds: string): Promise<unknown> =>
+  until(async () => {
+    const listed = (await listProblems(system)).filter(({ severity }) => severity !== 'NOTE');
+    return listed.map(({ kind }) => kind).join() === kinds;
+  }, `the problems are [${kinds}]`);
+
+it('warns from the third outage on, and escalates only when the node stays down', async () => {
+  const { host } = at(system.members, 1);
+  const recover = (kinds: string): Promise<unknown> =>
+    system.withFrozenClock(async () => {
+      await host.start();
+      await until(
+        async () =>
+          (await system.graphql('{ clusters { counts { ready } } }')).clusters[0].counts.ready === 2,
+        'the node is back',
+      );
+      await waitForKinds(kinds);
+    });
+  for (const _ of [1, 2]) {
+    await host.kill9();
+    await waitForProblem(system, 'NODE_DOWN');
+    await recover('');
+  }
+  for (const count of [3, 4]) {
+    await host.kill9();
+    await waitForProblem(system, 'NODE_FLAPPING', ({ cause }) => cause.includes(`${count} times`));
+    await recover('NODE_FLAPPING');
+  }
+  await until(() => listMessages().length > 0, 'a message is sent');
+  expect(await waitForProblem(system, 'NODE_FLAPPING')).toMatchObject({
+    severity: 'WARNING',
+    nextStep: { command: 'skep swarm update --cluster test --dispatcher-heartbeat 20s' },
+  });
+
+  await host.kill9();
+  await until(() => listMessages().length > 1, 'a second message is sent');
+  expect(listMessages()).toEqual(['problem.started NODE_FLAPPING', 'problem.escalated NODE_DOWN']);
+});

@@ -1,0 +1,48 @@
+// Which outages make a node count as flapping, and when its warning ends.
+import { expect, it } from 'vitest';
+import { createFlappingDetector } from '../../../../server/features/problems/detect-flapping.ts';
+import type { Finding, Problem } from '../../../../server/features/problems/problem.ts';
+import type { Operation } from '../../../../server/operations/operation.ts';
+import type { Cluster } from '../../../../server/swarm/clusters/cluster.ts';
+
+type Scenario = { node?: object; operations?: object[]; published?: object[]; findings?: object[] };
+
+/** Observes one state per minute, and returns the last findings. */
+const play = (states: string, { node, operations = [], published = [], findings = [] }: Scenario = {}) => {
+  const detect = createFlappingDetector(30_000, published as Problem[], new Date(0));
+  return states
+    .split(' ')
+    .map((state, minute) => {
+      const nodes = new Map([['n', { id: 'n', hostname: 'web', status: { state }, ...node }]]);
+      const cluster = { id: 'c', name: 'shop', nodes } as unknown as Cluster;
+      return detect(findings as Finding[], [cluster], operations as Operation[], new Date(minute * 60_000));
+    })
+    .at(-1);
+};
+const threeOutages = `READY${' DOWN READY'.repeat(3)}`;
+
+it('warns after three outages, until 30 minutes pass without one', () => {
+  expect(play(threeOutages + ' READY'.repeat(28))).toMatchObject([{ outageCount: 3 }]);
+  expect(play(threeOutages + ' READY'.repeat(29))).toEqual([]);
+});
+
+it('counts neither an unknown state nor one outage twice', () => {
+  expect(play('READY UNKNOWN READY DOWN DOWN UNKNOWN DOWN READY DOWN READY')).toEqual([]);
+});
+
+it('does not count maintenance, but counts a manager that is merely drained', () => {
+  const targets = [{ kind: 'NODE', id: 'n', state: 'RUNNING' }];
+  expect(play(threeOutages, { operations: [{ action: 'rollMaintenance', targets }] })).toEqual([]);
+  expect(play(threeOutages, { node: { availability: 'DRAIN' } })).toEqual([]);
+  expect(play(threeOutages, { node: { availability: 'DRAIN', managerStatus: {} } })).toHaveLength(1);
+});
+
+it('continues counting after a restart of the server', () => {
+  expect(play('READY DOWN READY', { published: play(threeOutages) })).toMatchObject([{ outageCount: 4 }]);
+});
+
+it('does not hide a silent agent while the node is Ready', () => {
+  const findings = [{ kind: 'AGENT_SILENT', subject: { id: 'h' }, coveredBy: 'node:n' }];
+  expect(play(threeOutages, { findings })?.[0]?.coveredBy).toBeNull();
+  expect(play(`${threeOutages} DOWN`, { findings })?.[0]?.coveredBy).toBe('node:n');
+});
