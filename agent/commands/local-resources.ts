@@ -4,6 +4,7 @@ import { lstat, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
+import { hashVolumeOptions } from '../../protocol/volume-options.ts';
 import { isNetworkFileSystem, isNetworkVolume } from '../../shared/network-storage.ts';
 import type { Engine } from '../engine/engine.ts';
 
@@ -119,7 +120,7 @@ export async function readLocalResources(
     const isShared =
       isNetworkVolume(Driver ?? '', Options) ||
       (boundPath !== undefined && (await inspect(boundPath)) === 'SHARED');
-    volumes.push({ name: Name, isShared });
+    volumes.push({ name: Name, isShared, driver: Driver, optionsDigest: hashVolumeOptions(Options) });
   }
   return { volumes, paths, images: await findImages(engine, body.images) };
 }

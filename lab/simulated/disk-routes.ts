@@ -39,8 +39,9 @@ export const listImages = ({ disk }: Engine): JsonObject[] =>
 export const listVolumes = ({ disk, profile }: Engine, query: URLSearchParams): JsonObject => ({
   Volumes: parseFilters(profile, query, ['dangling']).get('dangling')?.includes('false')
     ? []
-    : [...disk.volumes].map(([Name, { bytes, createdAt }]) => ({
+    : [...disk.volumes].map(([Name, { bytes, createdAt, options }]) => ({
         Name,
+        Options: options ?? null,
         Driver: 'local',
         CreatedAt: createdAt,
         UsageData: { Size: bytes, RefCount: 0 },

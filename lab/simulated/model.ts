@@ -237,7 +237,7 @@ export type Engine = {
     /** The images by id. */
     readonly images: Map<string, { tags: string[]; digests: string[]; bytes: number }>;
     /** The volumes by name. */
-    readonly volumes: Map<string, { bytes: number; createdAt?: string }>;
+    readonly volumes: Map<string, { bytes: number; createdAt?: string; options?: Record<string, string> }>;
     /** The ids of exited containers that were removed. */
     readonly deleted: Set<string>;
     cacheBytes: number;

@@ -87,8 +87,17 @@ export const freeDiskResult = z.object({
 
 /** Volumes and images that the host lacks are omitted, and so are paths that the agent cannot see. */
 export const readLocalResourcesResult = z.object({
-  /** `isShared`: it is network storage. */
-  volumes: z.array(z.object({ name: z.string(), isShared: z.boolean() })),
+  volumes: z.array(
+    z.object({
+      name: z.string(),
+      /** Whether it is network storage. */
+      isShared: z.boolean(),
+      /** Agents up to 0.2.0 omit this and `optionsDigest`. */
+      driver: z.nullish(z.string()),
+      /** See `hashVolumeOptions`. */
+      optionsDigest: z.nullish(z.string()),
+    }),
+  ),
   /** SHARED: on a network file system. SPECIAL: a socket, device or pipe. */
   paths: z.array(z.object({ path: z.string(), state: z.enum(['MISSING', 'LOCAL', 'SHARED', 'SPECIAL']) })),
   /** `isFromRegistry`: it was pulled or pushed. Null if the engine does not report it. */

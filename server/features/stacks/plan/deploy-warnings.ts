@@ -1,6 +1,6 @@
-// Warns about what Docker does silently when parts of a stack already exist: networks and volumes keep their
+// Warns about what Docker does silently when parts of a stack already exist: networks keep their
 // original settings, relative bind mounts move, and a service without a replica count is scaled to 1. See
-// https://github.com/moby/moby/issues/37523 and docker/cli issues 1279 and 2235.
+// https://github.com/moby/moby/issues/37523 and docker/cli issue 2235.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../../protocol/results/networks.ts';
@@ -25,18 +25,6 @@ const findChangedNetworkFields = (spec: NetworkSpec, found: Network): string[] =
   ];
   return fields.filter(([, isSame]) => !isSame).map(([name]) => name);
 };
-
-/** Returns the driver settings with which each volume would be created, by volume name. */
-const getVolumeDrivers = (spec: ServiceSpec): Map<string, unknown> =>
-  new Map(
-    (spec.TaskTemplate?.ContainerSpec?.Mounts ?? []).flatMap((mount): [string, unknown][] => {
-      const { Type, Source } = mount;
-      const { Name, Options } = mount.VolumeOptions?.DriverConfig ?? {};
-      return Type === 'volume' && typeof Source === 'string'
-        ? [[Source, { Name: Name || 'local', Options: Options ?? {} }]]
-        : [];
-    }),
-  );
 
 /** Returns the source of each bind mount, by target. */
 const getBindSources = (spec: ServiceSpec): Map<string, string> =>
@@ -63,16 +51,6 @@ export const collectDeployWarnings = async (stack: Stack, current: StackState): 
     const message = `is not set, so docker scales ${name} from ${replicas} to 1; to keep them, write replicas: ${replicas}`;
     return isUnset && replicas !== 1 ? [{ ...place, path, message }] : [];
   });
-  const volumeWarnings = await mapInSlices(stack.services, ({ key, name, spec, volumesPlace }) => {
-    const before = getVolumeDrivers(services.get(name)?.spec ?? {});
-    return [...getVolumeDrivers(spec)]
-      .filter(([volume, driver]) => before.has(volume) && !isDeepStrictEqual(before.get(volume), driver))
-      .map(([volume]) => ({
-        ...volumesPlace,
-        path: `services.${key}.volumes`,
-        message: `nodes that have the volume ${volume} keep it as it was made, with its earlier options; to get another one, set name:`,
-      }));
-  });
   const bindWarnings = await mapInSlices(
     stack.services,
     ({ key, name, relativeBinds = [], volumesPlace }) => {
@@ -84,5 +62,5 @@ export const collectDeployWarnings = async (stack: Stack, current: StackState): 
       });
     },
   );
-  return [...networkWarnings, ...replicaWarnings.flat(), ...volumeWarnings.flat(), ...bindWarnings.flat()];
+  return [...networkWarnings, ...replicaWarnings.flat(), ...bindWarnings.flat()];
 };

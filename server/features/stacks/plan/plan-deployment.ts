@@ -4,6 +4,7 @@
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
+import { requireCluster } from '../../../swarm/clusters/find.ts';
 import type { LocalDataDeps } from '../../../swarm/services/plan/local-data-warnings.ts';
 import { toStackContent } from '../../../swarm/versions/content.ts';
 import { emptyContent, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
@@ -30,6 +31,7 @@ import { refuseMissingImages } from './missing-images.ts';
 import { describeOverwrites, markOverwrites, warnOfRevertedRotations } from './overwrites.ts';
 import { type PlanStackOptions, planStack, readClusterState, type StackPlan } from './plan-stack.ts';
 import { changesService, isCleanupStep } from './step.ts';
+import { warnOfChangedVolumes } from './volume-warnings.ts';
 
 export type DeploymentPlan = StackPlan & { history: StackHistory; drift: Drift; baseline: Baseline };
 
@@ -126,7 +128,16 @@ export const planDeployment = async (
   const steps = plan.steps.filter(
     (step) => !isCleanupStep(step) || !retained.has(`${step.kind} ${step.name}`),
   );
-  return { ...plan, steps, warnings, history, drift, baseline };
+  const volumeWarnings = await warnOfChangedVolumes(deps, requireCluster(deps.clusters, clusterId), plan);
+  return {
+    ...plan,
+    stack: { ...plan.stack, warnings: [...plan.stack.warnings, ...volumeWarnings] },
+    steps,
+    warnings,
+    history,
+    drift,
+    baseline,
+  };
 };
 
 /** @param mayWriteConfigs without it, the files of configs were not compared and say nothing about their data. */

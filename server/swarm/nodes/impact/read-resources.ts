@@ -1,5 +1,6 @@
 // Queries the agents for the services' volumes, bind sources and images on their hosts.
 import { maxLocalResources } from '../../../../protocol/commands.ts';
+import type { ResultOf } from '../../../../protocol/results.ts';
 import type { HostDeps } from '../../../hosts/deps.ts';
 import { ignoreFailure } from '../../../platform/failure.ts';
 import { mapInSlices, startInSlices } from '../../../platform/time-slices.ts';
@@ -8,19 +9,33 @@ import { expandSource, type HostResources, type StorageMount } from './local-dat
 import { needsImageCheck } from './obstacles.ts';
 import type { ImpactService, ImpactState } from './state.ts';
 
-export type ResourceDeps = Pick<HostDeps, 'hosts' | 'agentConnections'> & Pick<ManagerDeps, 'commands'>;
+export type ResourceDeps = Pick<HostDeps, 'hosts'> & Pick<ManagerDeps, 'commands'>;
 
 /** A host that is slower counts as unchecked. */
 const resourcesTimeoutMs = 3_000;
 
 type MountQuery = { service: ImpactService; mount: StorageMount; slots: readonly (number | null)[] };
 
+/** Returns null if the node's agent is not connected, is too old or may not read the disk. */
+export const readNodeResources = async (
+  { hosts, commands }: ResourceDeps,
+  nodeId: string,
+  body: Record<'volumes' | 'paths' | 'images', string[]>,
+): Promise<ResultOf<'ReadLocalResources'> | null> => {
+  const host = hosts.findByNode(nodeId);
+  if (!host?.report?.allow.includes('ReadLocalResources') || host.status !== 'CONNECTED') return null;
+  if (Object.values(body).some(({ length }) => length > maxLocalResources)) return null;
+  return commands
+    .read(host.id, { kind: 'ReadLocalResources', ...body }, resourcesTimeoutMs)
+    .catch(ignoreFailure);
+};
+
 /**
- * A node is missing from the result if its agent is not connected, is too old or may not read the disk.
+ * A node that could not be read is missing from the result.
  * @param services the services whose tasks may move.
  */
 export const readHostResources = async (
-  { hosts, agentConnections, commands }: ResourceDeps,
+  deps: ResourceDeps,
   { nodes, tasks }: Pick<ImpactState, 'nodes' | 'tasks'>,
   services: readonly ImpactService[],
 ): Promise<Map<string, HostResources>> => {
@@ -41,16 +56,11 @@ export const readHostResources = async (
   const resources = new Map<string, HostResources>();
   if (images.length + mountQueries.length === 0) return resources;
   await startInSlices(nodes, async (node) => {
-    const host = hosts.findByNode(node.id);
-    if (!host?.report?.allow.includes('ReadLocalResources') || !agentConnections.get(host.id)) return;
     const sources = { VOLUME: new Set<string>(), BIND: new Set<string>() };
     for (const { service, mount, slots } of mountQueries)
       for (const slot of slots) sources[mount.kind].add(expandSource(mount.source, { service, node, slot }));
     const body = { volumes: [...sources.VOLUME], paths: [...sources.BIND], images };
-    if (Object.values(body).some(({ length }) => length > maxLocalResources)) return;
-    const found = await commands
-      .read(host.id, { kind: 'ReadLocalResources', ...body }, resourcesTimeoutMs)
-      .catch(ignoreFailure);
+    const found = await readNodeResources(deps, node.id, body);
     if (found)
       resources.set(node.id, {
         volumes: new Map(found.volumes.map((volume) => [volume.name, volume])),

@@ -155,6 +155,7 @@ describe('a stack', () => {
   });
 
   it('reports what docker does not change in existing networks and volumes', async () => {
+    at(system.machines.world?.engines() ?? [], 0).disk.volumes.set('shop_data', { bytes: 0 });
     const other = file()
       .replace('{labels: {team: a}}', '{attachable: true, ipam: {config: [{subnet: 10.7.0.0/24}]}}')
       .replace('data: }', 'data: {driver_opts: {type: tmpfs}}}');
@@ -163,7 +164,7 @@ describe('a stack', () => {
     );
     expect(told).toEqual([
       expect.stringMatching(/^11: the network shop_back exists, .*\(attachable, subnet\)/),
-      expect.stringMatching(/^9: nodes that have the volume shop_data keep it as it was made/),
+      expect.stringMatching(/^9: the volume shop_data exists on \S+ with another driver or other options/),
     ]);
     expect((await plan(file().replace('{replicas: 1}', '{}'), { resolveImage: 'NEVER' })).warnings).toEqual(
       [],

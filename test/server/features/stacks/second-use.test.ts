@@ -48,6 +48,28 @@ describe.concurrent(`later changes of a stack, on ${enginesLabel}`, () => {
     });
   });
 
+  it('warns for as long as a node has a volume with other options than the file', async () => {
+    const toOptions = (size: string) => ({ type: 'tmpfs', device: 'tmpfs', o: `size=${size}` });
+    const placement = { constraints: ['node.role==manager'] };
+    const db = service('1', { volumes: ['data:/data'], deploy: { placement } });
+    const deploy = async (data: object): Promise<string[]> =>
+      (await lab.deploy('opts', { db }, { top: { volumes: { data } } })).warnings.map(
+        ({ message }: { message: string }) => message,
+      );
+    const [original, changed] = [{ driver_opts: toOptions('1m') }, { driver_opts: toOptions('2m') }];
+    expect(await deploy(original)).toEqual([]);
+    // Simulated tasks create no volumes.
+    lab.system.machines.world
+      ?.engines()[0]
+      ?.disk.volumes.set('opts_data', { bytes: 0, options: toOptions('1m') });
+    await remove('opts');
+    const warning = expect.stringContaining(`the volume opts_data exists on ${lab.host.hostname} with`);
+    expect(await deploy(changed)).toEqual([warning]);
+    expect(await deploy(changed)).toEqual([warning]);
+    expect(await deploy(original)).toEqual([]);
+    expect(await deploy({ external: true, name: 'opts_data' })).toEqual([]);
+  });
+
   it('fails a rollback to the current version if that does not run', async () => {
     await lab.tryDeploy('down', { web: crashingService('1', { restart_policy: { condition: 'none' } }) });
     expect(await lab.rollBack('down', { to: 1 })).toMatchObject({ state: 'FAILED' });
