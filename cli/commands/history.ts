@@ -1,5 +1,7 @@
 // `skep stack history` and `skep service history`: list the stored versions, print one, or compare two.
+
 import type { Command } from 'commander';
+import { shortenDigest } from '../../shared/short-digest.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import {
@@ -28,10 +30,7 @@ const columns: Column<VersionRowFragment>[] = [
     ({ cause, restoredFrom }) => `${capitalize(cause)}${restoredFrom === null ? '' : ` to ${restoredFrom}`}`,
   ],
   ['OUTCOME', ({ outcome }) => capitalize(outcome)],
-  [
-    'IMAGES',
-    ({ images }) => [...new Set(images.map(({ image }) => image.replace(/(:[^/:@]+)@.*$/, '$1')))].join(', '),
-  ],
+  ['IMAGES', ({ images }) => [...new Set(images.map(({ image }) => shortenDigest(image)))].join(', ')],
   ['REASON', ({ reason }) => reason ?? ''],
 ];
 

@@ -30,6 +30,7 @@ type ServiceChangeOptions = {
   detach?: boolean;
   withRegistryAuth?: boolean;
   resolveImage?: boolean;
+  requireDigest?: boolean;
   [flag: string]: unknown;
 };
 
@@ -41,7 +42,8 @@ export const addWaitingFlags = (command: Command): Command =>
 const addImageFlags = (command: Command): Command =>
   command
     .option('--with-registry-auth', 'send your login for the registry of the image, as docker login saved it')
-    .option('--no-resolve-image', 'do not ask the registry for the digest of the image');
+    .option('--no-resolve-image', 'do not ask the registry for the digest of the image')
+    .option('--require-digest', 'fail if the registry does not resolve the tag of the image');
 
 /** Builds the inputs that the server needs in addition to the image name. */
 const toImageInput = (
@@ -51,6 +53,7 @@ const toImageInput = (
   options: ServiceChangeOptions,
 ) => ({
   resolveImage: options.resolveImage === false ? false : undefined,
+  requireDigest: options.requireDigest,
   credentials: options.withRegistryAuth
     ? readRegistryCredentials([image], runtime.env, session.err)
     : undefined,

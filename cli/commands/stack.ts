@@ -34,6 +34,7 @@ import { addFileOption, addImageOptions, type FileOptions, type ImageOptions } f
 type DeployOptions = FileOptions &
   ImageOptions & {
     prune?: boolean;
+    requireDigest?: boolean;
     rerunJobs?: boolean;
     detach?: boolean;
     rollbackOnFailure?: boolean;
@@ -69,6 +70,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
     (command) =>
       addImageOptions(addFileOption(command))
         .option('--prune', 'remove services that the files no longer have')
+        .option('--require-digest', 'fail if a registry does not resolve the tag of an image')
         .option('--rerun-jobs', 'also run the jobs that are unchanged and have completed')
         .addOption(
           parsedOption(
@@ -96,6 +98,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         prune: options.prune,
         rerunJobs: options.rerunJobs,
         resolveImage: options.resolveImage,
+        requireDigest: options.requireDigest,
         credentials: options.withRegistryAuth
           ? readRegistryCredentials(images, runtime.env, session.err)
           : undefined,

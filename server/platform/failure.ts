@@ -117,6 +117,7 @@ export const failureCodes = {
   JOB_FAILED: 'A task of the job failed and is not restarted.',
   REPLACEMENT_FAILED: 'New tasks did not start on other nodes, so Skep restored the services.',
   ROLLED_BACK: 'The update failed, and Docker rolled the service back.',
+  IMAGE_NOT_RESOLVED: 'You required a digest, and the registry did not resolve the tag of an image.',
   UPDATE_PAUSED: 'The update or rollback failed, and Docker paused it.',
   DEMOTION_PUT_OFF: 'Docker delays the demotion until a majority would remain.',
   PROMOTION_STUCK: 'The engine joined through a former manager. Promote the node at that address.',

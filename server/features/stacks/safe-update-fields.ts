@@ -13,6 +13,7 @@ const safeUpdateFields: ReadonlySet<string> = new Set([
   'image',
   'credentials',
   'resolveImage',
+  'requireDigest',
   'command',
   'args',
   'env',

@@ -11,7 +11,6 @@ import { toVersionSource } from '../../swarm/versions/content.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
 import type { VersionSource } from '../../swarm/versions/version.ts';
 import { resolveImageSchema, withDigests } from './plan/images.ts';
-import { readStackServices } from './stack-state.ts';
 import { readStoredSource, withStoredEnvFiles, withStoredFiles } from './stored-attachments.ts';
 
 const fileSchema = z.object({ name: z.string().min(1).max(4_096), content: z.string() });
@@ -56,6 +55,7 @@ export const stackSourceFields = {
   ),
   credentials: optional(credentialsListSchema),
   resolveImage: resolveImageSchema,
+  requireDigest: z.boolean().nullish(),
   folder: optional(z.string().max(4_096).regex(/^\//, 'must be an absolute path')),
 };
 /** The fields that planStack and deployStack have in addition. */
@@ -101,8 +101,5 @@ export const loadStack = async (
   const { stack, versionSource } = stored
     ? withStoredFiles(parsed, sent, stored)
     : { stack: parsed, versionSource: sent };
-  const { resolveImage: when, credentials } = source;
-  if (when === 'NEVER') return { stack, missingImages: new Set(), versionSource };
-  const current = when === 'CHANGED' ? await readStackServices(deps, clusterId, name) : [];
-  return { ...(await withDigests(deps, clusterId, stack, { when, credentials, current })), versionSource };
+  return { ...(await withDigests(deps, clusterId, stack, source)), versionSource };
 };

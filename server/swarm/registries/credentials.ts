@@ -20,6 +20,7 @@ export const credentialsListSchema = z
 export const imageInputFields = {
   credentials: optional(credentialsListSchema),
   resolveImage: optional(z.boolean(), true),
+  requireDigest: z.boolean().nullish(),
 };
 
 /** The capabilities that an agent needs to forward the caller's credentials. */

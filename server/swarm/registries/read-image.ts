@@ -2,6 +2,7 @@
 
 import type { ResultOf } from '../../../protocol/results.ts';
 import { sh } from '../../../shared/shell-quote.ts';
+import { shortenDigest } from '../../../shared/short-digest.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
@@ -59,6 +60,23 @@ export const unresolvedWarning = (image: string, reason: string): string =>
   hasDigest(image)
     ? `the platforms of ${image} are unknown, so its tasks may start on nodes that cannot run it: ${reason}`
     : `no digest of ${image}, so nodes may run different versions: ${reason}`;
+
+/** The warning for a service that stays on the digest that its unresolved tag had earlier. */
+export const oldImageWarning = (service: string, currentImage: string, reason: string): string =>
+  `${service} keeps its current image ${shortenDigest(currentImage)}, even if the tag has moved (--require-digest fails instead): ${reason}`;
+
+/**
+ * Enforces `requireDigest` for an image that was not resolved.
+ * @throws Failure IMAGE_NOT_RESOLVED
+ */
+export const assertHasDigest = (image: string, reason = 'the registry was not asked'): void => {
+  if (!hasDigest(image))
+    throw new Failure(
+      'IMAGE_NOT_RESOLVED',
+      `the current digest of ${image} is unknown: ${reason}`,
+      'let the registry resolve the tag, or name the image with its digest',
+    );
+};
 
 /** `reason` has the next step. `isMissing` means that the registry responded that it has no such image. */
 export type UnresolvedImage = { reason: string; isMissing: boolean };

@@ -186,6 +186,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
         detach,
         credentials,
         resolveImage,
+        requireDigest,
         ...optionFields
       },
       requester,
@@ -194,7 +195,13 @@ export const createServiceAction = (deps: ServicesDeps) => {
       const { image, ...otherFields } = optionFields;
       if (spec) assertSpecOnly(otherFields);
       const options = spec ? { ...specToOptions(spec), image } : optionFields;
-      const pinned = await pinImage(deps, id, { desired: options, before: null, credentials, resolveImage });
+      const pinned = await pinImage(deps, id, {
+        desired: options,
+        before: null,
+        credentials,
+        resolveImage,
+        requireDigest,
+      });
       return {
         clusterId: id,
         plan: {

@@ -5,7 +5,14 @@ import { toFamiliarImage } from '../../../stack-file/container-spec.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { resolveRegistryAuth, type ServiceImage } from '../registries/credentials.ts';
-import { hasDigest, readImage, unresolvedWarning, withDigest } from '../registries/read-image.ts';
+import {
+  assertHasDigest,
+  hasDigest,
+  oldImageWarning,
+  readImage,
+  unresolvedWarning,
+  withDigest,
+} from '../registries/read-image.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { Label } from './options.ts';
 import type { Service } from './swarm-service.ts';
@@ -38,29 +45,33 @@ export const pinImage = async (
     before,
     credentials,
     resolveImage,
+    requireDigest,
   }: {
     desired: { image: string; labels: readonly Label[] | null };
     before: Service | null;
     credentials: string | null;
     resolveImage: boolean;
+    requireDigest?: boolean | null;
   },
 ): Promise<PinnedImage> => {
   const image = toFamiliarImage(desired.image);
   // The platforms of a digest never change, so those that the service has are still right.
   const isSameDigest = hasDigest(image) && image === before?.image;
+  if (requireDigest && !resolveImage) assertHasDigest(image);
   if (!resolveImage) return { image, ...(!isSameDigest && { platforms: null }), warnings: [] };
   const [after, old] = [getPullContext(desired, before), before && getPullContext({}, before)];
   const auth = resolveRegistryAuth(deps.registries, clusterId, { after, before: old, credentials });
   const found = await readImage(deps, clusterId, image, auth);
   if (typeof found !== 'string')
     return { image: withDigest(image, found), platforms: found.platforms, warnings: [] };
+  if (requireDigest) assertHasDigest(image, found);
   if (isSameDigest) return { image, warnings: [] };
   const warn = (message: string) => [{ code: 'IMAGE_NOT_RESOLVED', message, target: before?.id ?? null }];
   // Without its digest, tasks of the same image would be replaced.
   return before?.image?.startsWith(`${image}@`)
     ? {
         image: before.image,
-        warnings: warn(`${before.name} keeps the digest that it has of ${image}: ${found}`),
+        warnings: warn(oldImageWarning(before.name, before.image, found)),
       }
     : { image, platforms: null, warnings: warn(unresolvedWarning(image, found)) };
 };

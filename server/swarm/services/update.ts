@@ -101,7 +101,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       { cluster, service, env, setEnv, removeEnv, spec, from, forceUpdate, deadlineSeconds, detach, ...rest },
       requester,
     ) => {
-      const { credentials, resolveImage, image, ...optionFields } = rest;
+      const { credentials, resolveImage, requireDigest, image, ...optionFields } = rest;
       const edit = [setEnv, removeEnv, spec, from].some((value) => value !== null)
         ? { from: from ?? {}, spec: spec ?? {}, removeEnv, setsEnv: setEnv !== null }
         : null;
@@ -144,6 +144,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
           before,
           credentials,
           resolveImage,
+          requireDigest,
         });
         plan.given = { ...options, image: plan.pinned.image };
       }

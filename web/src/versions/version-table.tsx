@@ -1,9 +1,9 @@
 // Lists the stored versions of a stack or service, newest first, with their outcomes and actions.
 import { Link } from 'wouter';
+import { shortenDigest } from '../../../shared/short-digest.ts';
 import type { VersionPartsFragment } from '../../generated/documents.ts';
 import { formatActor } from '../activity/describe-changes.ts';
 import { usePermission } from '../session/viewer.tsx';
-import { getShortImage } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatEnum, formatNames } from '../ui/format.ts';
@@ -43,7 +43,10 @@ const describeCause = ({ cause, restoredFrom, previous }: Row, { kind }: Version
 const describeNewImages = ({ images, previous }: Row): string => {
   const known = new Set(previous?.images.map(({ service, image }) => `${service} ${image}`));
   const added = images.filter(({ service, image }) => !known.has(`${service} ${image}`));
-  return formatNames([...new Set(added.map(({ image }) => getShortImage(image)))], 'image');
+  return formatNames(
+    [...new Set(added.map(({ image }) => shortenDigest(image).replace(/.*\//, '')))],
+    'image',
+  );
 };
 
 /** @param getMenuItems the actions for a version that is not a removal. */

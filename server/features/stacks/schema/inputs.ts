@@ -52,6 +52,9 @@ const contentFields = (t: InputFields) => ({
   }),
   credentials: t.field({ type: [RegistryCredentialsInput], description: 'For private registries.' }),
   resolveImage: t.field({ type: ResolveImageEnum, description: 'Default ALWAYS.' }),
+  requireDigest: t.boolean({
+    description: 'Refuse with IMAGE_NOT_RESOLVED if a registry does not resolve a tag. Default: only warn.',
+  }),
   folder: t.string({ description: 'Absolute folder where relative paths of the files begin. Default /.' }),
 });
 

@@ -25,6 +25,9 @@ export const imageFields = (t: InputFields) => ({
   resolveImage: t.boolean({
     description: 'Ask the registry for the digest of a new image. Default true.',
   }),
+  requireDigest: t.boolean({
+    description: 'Refuse with IMAGE_NOT_RESOLVED if the digest of `image` is unknown. Default: only warn.',
+  }),
 });
 
 const RegistryCredentialsRef = builder.objectRef<SavedCredentials>('RegistryCredentials').implement({

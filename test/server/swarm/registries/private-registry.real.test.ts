@@ -143,7 +143,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
       warnings: expect.arrayContaining([
         expect.objectContaining({
           code: 'IMAGE_NOT_RESOLVED',
-          message: expect.stringMatching(/web keeps the digest .* cannot reach/),
+          message: expect.stringMatching(/web keeps its current image .* cannot reach/),
         }),
       ]),
     });

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const digest = `sha256:${'cd'.repeat(32)}`;
@@ -69,5 +70,42 @@ describe('images with a digest, on simulated engines', () => {
       expect(await perform('deployStack', { ...input, ...more })).toMatchObject({ state: 'SUCCEEDED' });
       expect(await readImage('shop_app')).toEqual({ image, platforms });
     }
+  });
+
+  const tag = 'private.test/known:1';
+  const deployTag = (stack: string, release: number, input: object) => {
+    const content = `services: {app: {image: "${tag}", environment: [V=${release}], deploy: {replicas: 0}}}`;
+    return perform('deployStack', { cluster, stack, files: [{ name: 'stack.yml', content }], ...input });
+  };
+
+  it('warns that the old image stays if the registry does not resolve its tag, and lists its digest', async () => {
+    await deployTag('old', 1, { credentials });
+    const before = await readImage('old_app');
+    const shortDigest = before.image.split('@sha256:')[1].slice(0, 12);
+    const { warnings } = await deployTag('old', 2, {});
+    expect(await readImage('old_app')).toEqual(before);
+    expect
+      .soft(warnings)
+      .toMatchObject([
+        { message: expect.stringContaining(`old_app keeps its current image ${tag}@${shortDigest}`) },
+      ]);
+    expect((await createAdminCli(system)('stack history old')).out).toContain(`${tag}@${shortDigest}`);
+  });
+
+  it('with requireDigest, changes nothing unless the registry resolves the tag', async () => {
+    const requireDigest = true;
+    expect(await deployTag('strict', 1, { credentials, requireDigest })).toMatchObject({ failure: null });
+    const before = await inspect('strict_app');
+    expect(await deployTag('strict', 2, { requireDigest })).toMatchObject({
+      failure: { code: 'IMAGE_NOT_RESOLVED' },
+    });
+    const skep = createAdminCli(system);
+    for (const command of [
+      `service update --require-digest --image ${tag} --env-add V=2 strict_app`,
+      `service create --require-digest --name strict ${tag}`,
+      `service create --require-digest --no-resolve-image --name strict ${tag}`,
+    ])
+      expect((await skep(command)).err).toContain('REFUSED IMAGE_NOT_RESOLVED');
+    expect((await inspect('strict_app')).Spec).toEqual(before.Spec);
   });
 });
