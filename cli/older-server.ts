@@ -77,3 +77,8 @@ export const rewriteOlderServerHint = (text: string): string =>
     .replace('give unlockKey, from where it is kept', 'give it with --unlock-key-file, from where it is kept')
     .replace('until it is Down, or use force', 'until it is Down, or use --force')
     .replace('name the cluster, or give', 'Choose one with --cluster NAME, or give');
+
+/** Whether a server rejected a whole query, because it lacks the root field or the type of a fragment. */
+export const isUnknownQueryError = (error: unknown): boolean =>
+  error instanceof Error &&
+  /^(?:Cannot query field "\w+" on type "Query"|Unknown type ")/.test(error.message);

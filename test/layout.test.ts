@@ -30,6 +30,7 @@ const slices = [
   'features/logs',
   'features/shell',
   'features/stacks',
+  'features/adoption',
   'features/versions',
   'features/fleet',
   'features/rebalance',

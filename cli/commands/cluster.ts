@@ -4,7 +4,6 @@ import { notFoundError } from '../cli-error.ts';
 import { toCliWording } from '../cli-wording.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import {
-  AdoptClusterDocument,
   ClusterDetailsDocument,
   type ClusterDetailsQuery,
   type ClusterFieldsFragment,
@@ -16,6 +15,7 @@ import {
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
 import { noClusterHint, resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
+import { addClusterAdopt } from './cluster-adopt.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
 import { addRebalance } from './rebalance.ts';
 import { addWhatIf } from './what-if.ts';
@@ -95,31 +95,7 @@ export const addCluster = (runtime: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand<{ name?: string; caDigest?: string }>(
-    runtime,
-    cluster,
-    'adopt [cluster]',
-    {
-      summary: 'Allow Skep to manage an existing cluster; default: the only cluster',
-      isAction: true,
-      examples: ['cluster adopt --name shop', 'cluster adopt ou2j1kz7yt0lw7i9x5f3hnq8v --name shop'],
-    },
-    (command) =>
-      command
-        .option('--name <name>', 'new name')
-        .option('--ca-digest <digest>', 'expected SHA-256 digest (hex) of the root certificate'),
-    async (session, [ref], options) => {
-      const { id, name } = await resolveCluster(session, ref);
-      const { caDigest } = options;
-      return runAction(
-        session,
-        AdoptClusterDocument,
-        { cluster: id, name: options.name, caDigest },
-        options,
-        () => [options.name ?? name],
-      );
-    },
-  );
+  addClusterAdopt(runtime, cluster);
 
   addSubcommand(
     runtime,

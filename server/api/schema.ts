@@ -19,6 +19,7 @@ import '../features/logs/schema.ts';
 import '../features/fleet/schema.ts';
 import '../features/maintenance/schema.ts';
 import '../features/rebalance/schema.ts';
+import '../features/adoption/schema.ts';
 import '../features/what-if/schema.ts';
 import '../features/recovery/schema.ts';
 import '../features/problems/schema.ts';

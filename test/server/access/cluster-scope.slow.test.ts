@@ -98,6 +98,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     volumes: `cluster: "${theirs}"`,
     configContent: `cluster: "${theirs}", config: "theirs"`,
     whatIf: `cluster: "${theirs}", nodes: ["${theirNode}"]`,
+    adoptionReport: `cluster: "${theirs}"`,
     singleFailures: `cluster: "${theirs}"`,
     stackVersions: `cluster: "${theirs}", stack: "shop"`,
     serviceVersions: `cluster: "${theirs}", service: "their-web"`,

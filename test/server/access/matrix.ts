@@ -55,6 +55,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'cluster:read',
       selection: `whatIf(cluster: "${unknownId}", nodes: ["x"]) { unchecked }`,
     },
+    adoptionReport: {
+      permission: 'cluster:read',
+      selection: `adoptionReport(cluster: "${unknownId}") { serviceCount }`,
+    },
     singleFailures: {
       permission: 'cluster:read',
       selection: `singleFailures(cluster: "${unknownId}") { totalCount }`,

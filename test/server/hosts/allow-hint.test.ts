@@ -85,7 +85,7 @@ test('the preset full allows every command, and read-only neither changes nor to
 });
 
 test.each([
-  ['0.2.0', ['CreateNetwork', capabilities.networkSpec, 'UpdateService'], false],
+  ['0.2.0', ['CreateNetwork', capabilities.objectSpecs, 'UpdateService'], false],
   ['0.2.0', ['UpdateService', capabilities.hostAccessExemptions], true],
   ['0.1.0', ['ReadVolumes'], true],
 ])('a read-only agent %s that lacks %s may be too old: %s', (agentVersion, needs, mayBeTooOld) => {

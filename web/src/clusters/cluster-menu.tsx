@@ -1,11 +1,7 @@
 // The menu of actions on a cluster, with their dialogs.
 
 import { useState } from 'react';
-import {
-  AdoptClusterDocument,
-  RenameClusterDocument,
-  RotateJoinTokenDocument,
-} from '../../generated/documents.ts';
+import { RenameClusterDocument, RotateJoinTokenDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import type { ClusterSummary } from '../frame/situation.tsx';
@@ -18,22 +14,6 @@ import { JoinCommandDialog } from './join-command-dialog.tsx';
 import { type Role, roleChoices } from './roles.ts';
 
 type ClusterDialogProps = { cluster: ClusterSummary; onClose: () => void };
-
-export const AdoptDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
-  const action = createAction(
-    useRequest(),
-    AdoptClusterDocument,
-    { cluster: id },
-    {
-      title: 'Adopt',
-      subject: name,
-      meaning:
-        'Skep can then change this cluster. It saves the root certificate and refuses a different one later.',
-      permission: 'cluster:update',
-    },
-  );
-  return <ActionDialog action={action} onClose={onClose} />;
-};
 
 const RenameDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
   const [newName, setNewName] = useState(name);

@@ -3,6 +3,7 @@
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
+import { AdoptButton } from '../clusters/adopt-dialog.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { nodesBreadcrumbs } from '../nodes/machine.ts';
 import { FirstStackBanner } from '../overview/first-start.tsx';
@@ -121,18 +122,31 @@ export default () => {
           {command !== null && missingCount > 0 && <WaitingNotice command={command} count={missingCount} />}
           {freeHosts.length > 0 && <HostChecks hosts={freeHosts} cluster={cluster?.id ?? null} />}
         </Step>
-        <Step
-          number={3}
-          title={cluster ? `Add it to ${cluster.name}` : 'Create a swarm'}
-          isLater={freeHosts.length === 0}
-        >
-          {freeHosts.length > 0 ? (
-            <JoinButton hosts={freeHosts} />
-          ) : (
-            <p>{hasJoined ? 'Done.' : 'When it is here.'}</p>
-          )}
-          {cluster && hasJoined && freeHosts.length === 0 && <FirstStackBanner cluster={cluster} />}
-        </Step>
+        {cluster?.state === 'DISCOVERED' ? (
+          <Step number={3} title="Adopt your swarm">
+            <p>Skep found {cluster.name}, and only watches it until you adopt it.</p>
+            <AdoptButton cluster={cluster} />
+          </Step>
+        ) : (
+          <Step
+            number={3}
+            title={
+              cluster
+                ? `Add it to ${cluster.name}`
+                : freeHosts.length > 0
+                  ? 'Create a swarm'
+                  : 'Adopt your swarm, or create one'
+            }
+            isLater={freeHosts.length === 0}
+          >
+            {freeHosts.length > 0 ? (
+              <JoinButton hosts={freeHosts} />
+            ) : (
+              <p>{hasJoined ? 'Done.' : 'When it is here.'}</p>
+            )}
+            {cluster && hasJoined && freeHosts.length === 0 && <FirstStackBanner cluster={cluster} />}
+          </Step>
+        )}
       </ol>
     </Page>
   );

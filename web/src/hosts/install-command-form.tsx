@@ -82,6 +82,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
           ))}
         </div>
       </fieldset>
+      <p className="small quiet">On a host that Skep already knows, the line replaces its current access.</p>
       <details className="past">
         <summary>More options</summary>
         <div className="group">

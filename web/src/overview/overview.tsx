@@ -2,14 +2,12 @@
 import { useSearchParams } from 'wouter';
 import { OverviewQuorumDocument } from '../../generated/documents.ts';
 import { RecentChanges } from '../activity/recent.tsx';
-import { AdoptDialog, ClusterMenu } from '../clusters/cluster-menu.tsx';
+import { AdoptButton } from '../clusters/adopt-dialog.tsx';
+import { ClusterMenu } from '../clusters/cluster-menu.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { type ClusterSummary, useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { MaintenanceBanner } from '../maintenance/banner.tsx';
-import { usePermission } from '../session/viewer.tsx';
-import { Button } from '../ui/button.tsx';
-import { useDialog } from '../ui/dialog.tsx';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
@@ -22,7 +20,6 @@ import { ProblemList, ProblemsSection } from './problems.tsx';
 const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
   const { problems: allProblems } = useSituation();
   const { id, name, watcher, state } = cluster;
-  const openDialog = useDialog();
   // Problems without a cluster belong to the server and apply to every cluster.
   const problems = allProblems.filter(
     ({ clusterId, causedById }) => causedById === null && (clusterId === id || clusterId === null),
@@ -33,7 +30,6 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
   const { data } = useLiveQuery(OverviewQuorumDocument, { cluster: id }, { topics: ['cluster', 'node'] });
   const quorum = data?.cluster?.quorum;
   const outage = describeOutage(cluster, quorum && quorum.managers - quorum.reachable);
-  const adoptError = usePermission()('cluster:update');
   return (
     <Page
       documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
@@ -42,18 +38,7 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
       actions={<ClusterMenu cluster={cluster} />}
     >
       {state === 'DISCOVERED' && (
-        <Banner
-          title="Skep only watches this cluster"
-          actions={
-            <Button
-              variant="main"
-              disabledReason={adoptError}
-              onClick={() => openDialog((close) => <AdoptDialog cluster={cluster} onClose={close} />)}
-            >
-              Adopt it
-            </Button>
-          }
-        >
+        <Banner title="Skep only watches this cluster" actions={<AdoptButton cluster={cluster} />}>
           Adopt it to make changes through Skep.
         </Banner>
       )}

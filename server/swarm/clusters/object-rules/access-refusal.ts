@@ -22,19 +22,23 @@ export type AccessDeps = RefusalDeps & ManagerSelectionDeps & { authorize: Autho
 
 const maxLines = 20;
 
+export const mergeMissingAccess = (denials: readonly AccessDenial[]): MissingAccess => {
+  const merge = (field: keyof MissingAccess): string[] => [
+    ...new Set(denials.flatMap(({ missingAccess }) => missingAccess[field])),
+  ];
+  const permissions = merge('permissions').filter(
+    (permission, _, all) => permission !== 'service:privileged' || !all.includes('service:engine'),
+  );
+  return { permissions, hostIds: merge('hostIds'), needs: merge('needs') };
+};
+
 /** The message has a line for each denial, and the hint a line for each command. */
 export const toAccessRefusal = (
   { hosts, principals }: RefusalDeps,
   actor: Actor,
   denials: readonly AccessDenial[],
 ): Failure => {
-  const merge = (field: keyof MissingAccess): string[] => [
-    ...new Set(denials.flatMap(({ missingAccess }) => missingAccess[field])),
-  ];
-  const [hostIds, needs] = [merge('hostIds'), merge('needs')];
-  const permissions = merge('permissions').filter(
-    (permission, _, all) => permission !== 'service:privileged' || !all.includes('service:engine'),
-  );
+  const { permissions, hostIds, needs } = mergeMissingAccess(denials);
   const lines = denials.slice(0, maxLines).map(({ message }) => message);
   if (denials.length > maxLines) lines.push(`and ${denials.length - maxLines} more`);
   const hints = [

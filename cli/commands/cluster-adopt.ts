@@ -1,0 +1,89 @@
+// `skep cluster adopt`: lets Skep change an existing swarm, and prints what it found there.
+import type { Command } from 'commander';
+import { addSubcommand, type CliRuntime } from '../command.ts';
+import {
+  AdoptClusterDocument,
+  AdoptionReportDocument,
+  type AdoptionReportFieldsFragment,
+} from '../generated/documents.ts';
+import { isUnknownQueryError } from '../older-server.ts';
+import { toSingleLine } from '../printable.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { performAction, reportResult } from '../run-action.ts';
+import type { Session } from '../session.ts';
+
+type Report = AdoptionReportFieldsFragment;
+
+const formatServiceCount = (count: number): string => `${count} ${count === 1 ? 'service' : 'services'}`;
+
+const formatServices = ({ serviceCount, readError, stacks, blockedServices }: Report): string[] => {
+  if (serviceCount === null) return [`The services were not checked: ${readError}`];
+  if (serviceCount === 0) return ['Found no services.'];
+  const stackList = stacks.map((stack) => `${stack.name} (${formatServiceCount(stack.serviceCount)})`);
+  return [
+    `Found ${formatServiceCount(serviceCount)}. Stacks: ${stackList.join(', ') || 'none'}`,
+    blockedServices.length === 0
+      ? 'Skep can change every service.'
+      : `Skep cannot change ${formatServiceCount(blockedServices.length)} yet:`,
+    ...blockedServices.map(({ message }) => `  ${message}`),
+  ];
+};
+
+const formatReport = (report: Report): string => {
+  const { hostStep, permissionHint } = report;
+  const nodes = report.nodesWithoutAgent.map(
+    ({ hostname, isDown }) => `${hostname}${isDown ? ' (down)' : ''}`,
+  );
+  return [
+    ...formatServices(report),
+    ...(nodes.length > 0 ? [`Nodes without an agent (no logs, shells or usage): ${nodes.join(', ')}`] : []),
+    ...(hostStep ? [`${hostStep.text}:`, `  ${hostStep.command}`] : []),
+    ...(permissionHint ? [`You lack a permission: ${permissionHint}`] : []),
+  ]
+    .map(toSingleLine)
+    .join('\n');
+};
+
+/** Returns null for servers up to 0.2.0. */
+const fetchReport = async (session: Session, cluster: string): Promise<Report | null> => {
+  try {
+    return (await session.request(AdoptionReportDocument, { cluster })).adoptionReport;
+  } catch (error) {
+    if (!isUnknownQueryError(error)) throw error;
+    return null;
+  }
+};
+
+export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => {
+  addSubcommand<{ name?: string; caDigest?: string }>(
+    runtime,
+    cluster,
+    'adopt [cluster]',
+    {
+      summary: 'Allow Skep to manage an existing cluster; default: the only cluster',
+      isAction: true,
+      examples: [
+        'cluster adopt --dry-run',
+        'cluster adopt --name shop',
+        'cluster adopt ou2j1kz7yt0lw7i9x5f3hnq8v --name shop',
+      ],
+    },
+    (command) =>
+      command
+        .option('--name <name>', 'new name')
+        .option('--ca-digest <digest>', 'expected SHA-256 digest (hex) of the root certificate'),
+    async (session, [ref], options) => {
+      const { id, name } = await resolveCluster(session, ref);
+      const adoptionReport = await fetchReport(session, id);
+      const input = { cluster: id, name: options.name, caDigest: options.caDigest };
+      const { operation, payload } = await performAction(session, AdoptClusterDocument, input, options);
+      const result = { operation, payload: { ...payload, adoptionReport } };
+      const status = await reportResult(session, result, () => [options.name ?? name]);
+      // Scripts read the name of the adopted cluster from standard output.
+      const print = options.dryRun ? session.out : session.err;
+      if (adoptionReport && status === 'succeeded' && session.format !== 'json' && !session.quiet)
+        print(formatReport(adoptionReport));
+      return status;
+    },
+  );
+};

@@ -1,0 +1,2 @@
+// The GraphQL schema for the adoption report.
+import './schema/queries.ts';

@@ -1,0 +1,44 @@
+// The console offers the access presets, and shows what it found before a swarm is adopted.
+import { expect, it, onTestFinished } from 'vitest';
+import {
+  browserSkipReason,
+  findViolations,
+  getConsoleUrl,
+  openBrowser,
+  openBrowserSession,
+  signIn,
+} from '../support/browser.ts';
+import { startSystem } from '../support/system.ts';
+import { createUnadoptedSwarm } from '../support/unadopted-swarm.ts';
+
+it.skipIf(browserSkipReason)('leads from the install line to an adopted swarm', async () => {
+  const system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 1 });
+  onTestFinished(() => system.stop());
+  const worker = await createUnadoptedSwarm(system);
+  const browser = await openBrowser();
+  onTestFinished(() => browser.close());
+  const { page, faults } = await openBrowserSession(browser);
+  await signIn(page, getConsoleUrl(system), system.server.adminKey);
+  await page.goto(new URL('/nodes/add', getConsoleUrl(system)).href);
+
+  expect(await page.getByRole('radio', { name: /^Full.*root on these hosts/ }).isChecked()).toBe(true);
+  await page.getByRole('radio', { name: /^Read-only/ }).check();
+  await page.getByRole('button', { name: 'Create the line' }).click();
+  expect(await page.getByLabel('line to run').inputValue()).toContain('SKEP_ALLOW=reads,');
+
+  await page.getByRole('button', { name: 'Adopt it' }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText('Stacks: proxy (1 service), shop (2 services)').waitFor();
+  expect(await dialog.innerText()).toMatch(/proxy_nginx .*docker\.sock.*1 node without an agent/s);
+  expect(await dialog.getByLabel('command for these hosts').inputValue()).toBe(
+    'skep host add --allow full --hosts 2',
+  );
+  expect(await findViolations(page)).toEqual([]);
+  await system.enrol(worker);
+  await dialog.getByText('without an agent').waitFor({ state: 'detached' });
+
+  await dialog.getByRole('textbox', { name: /^Name/ }).fill('production');
+  await dialog.getByRole('button', { name: /^Adopt/ }).click();
+  await page.getByRole('heading', { name: 'Add it to production' }).waitFor();
+  expect(faults).toEqual([]);
+});
