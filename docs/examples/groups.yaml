@@ -2,7 +2,7 @@
 - group: platform-admins
   role: ADMIN
   clusters: ["*"] # all clusters, and what belongs to none: hosts without a swarm, API keys
-  permissions: [secret:reveal] # beyond the role; those that no role gives are given here, by name
+  permissions: [secret:reveal] # in addition to those of the role
 - group: ops
   role: OPERATOR
   clusters: ["*"]

@@ -68,7 +68,7 @@ export const openBrowserSession = async (
 export const signIn = async (page: Page, url: string, key: string): Promise<void> => {
   await page.goto(url);
   await page.getByLabel('API key').fill(key);
-  await page.getByRole('button', { name: 'Sign in' }).click();
+  await page.getByLabel('API key').press('Enter');
   await page.getByRole('navigation', { name: 'Pages' }).waitFor();
 };
 

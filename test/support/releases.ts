@@ -4,9 +4,10 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { brotliDecompressSync } from 'node:zlib';
+import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { listReleases, releaseFolder } from '../../scripts/releases.ts';
 import type { ReleaseInfo } from '../fixtures/make-release.ts';
+import type { RecordedResponse } from '../fixtures/query-all.ts';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -19,6 +20,15 @@ export const getReleaseFile = (name: string, file: string): string =>
 
 export const readReleaseInfo = (name: string): ReleaseInfo =>
   JSON.parse(readFileSync(getReleaseFile(name, 'about.json'), 'utf8'));
+
+export const readRecordedResponses = (name: string): RecordedResponse[] =>
+  JSON.parse(gunzipSync(readFileSync(getReleaseFile(name, 'answers.json.gz'))).toString());
+
+/** Returns the release's response for a field of Query, or undefined if it had no such field. */
+export const readRecordedField = (name: string, field: string): any =>
+  readRecordedResponses(name)
+    .map(({ data }) => Object(data)[field])
+    .find((value) => value !== undefined);
 
 /** Restores the data directory as the release's server left it. */
 export const unpackRelease = (name: string, dataDir: string): void => {

@@ -5,10 +5,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type AgentProcess, startAgent } from '../../../lab/processes.ts';
+import { version } from '../../../server/version.ts';
 import { at } from '../../support/at.ts';
 import { listNodes } from '../../support/docker.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import { extractReleaseProgram, getReleaseFile, readReleaseInfo, releases } from '../../support/releases.ts';
+import {
+  extractReleaseProgram,
+  getReleaseFile,
+  newestRelease,
+  readRecordedField,
+  readReleaseInfo,
+  releases,
+} from '../../support/releases.ts';
 import { createService } from '../../support/services.ts';
 import { type CliRunner, createAdminCli, createCliRunner } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -60,6 +68,14 @@ describe.each(releases)('agents and skep of %s with the current server', (name) 
       await until(async () => / 1\/1 /.test(await type('service ls')), 'web runs');
       for (const line of ['service logs web', 'exec web.1 ps', `host df ${worker}`, `host prune ${worker}`])
         expect((await today(line)).err, line).toMatch(/too old for [\s\S]*skep host add /);
+    });
+
+  if (readRecordedField(name, 'hosts').edges[0].node.agentVersion !== version)
+    it('lists these agents as outdated, without failing skep problems', async () => {
+      const today = createAdminCli(system);
+      const note = new RegExp(`the agents of .*${worker} are outdated[^]*skep host add`, 'i');
+      await until(async () => note.test((await today('problems')).out), 'the note is listed');
+      expect((await today('problems')).code).toBe(0);
     });
 
   it('changes a label, and a dry run changes nothing', async () => {
@@ -172,5 +188,12 @@ describe.each(releases)('agents and skep of %s with the current server', (name) 
     await isNow('CONNECTED');
     await type(`node update --label-add agent=new ${worker}`);
     expect(await labelsOfWorker()).toEqual({ zone: 'a', agent: 'new' });
+  });
+
+  it('allows no more with the current agent than the last release did with the same setting', async () => {
+    const { host } = await system.graphql('query($id: ID!) { host(id: $id) { allow } }', {
+      id: at(system.members, 0).hostId,
+    });
+    expect(host.allow).toEqual(readRecordedField(newestRelease, 'hosts').edges[0].node.allow);
   });
 });

@@ -1,24 +1,29 @@
 // The tests that the current server must pass on the stored data of a release, on either database.
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import { Webhook } from 'standardwebhooks';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester, postGraphQL } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { version } from '../../../server/version.ts';
-import { type RecordedResponse, waitForFleetComparison } from '../../fixtures/query-all.ts';
+import { waitForFleetComparison } from '../../fixtures/query-all.ts';
 import { send } from '../../server/api/raw.ts';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
 import { readAudit } from '../../support/audit-log.ts';
 import { getOrigin, signIn } from '../../support/console-session.ts';
 import { readOperation, startOperation, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
-import { getReleaseClockEnv, getReleaseFile, readReleaseInfo } from '../../support/releases.ts';
+import {
+  getReleaseClockEnv,
+  getReleaseFile,
+  readRecordedResponses,
+  readReleaseInfo,
+} from '../../support/releases.ts';
 import { runServerCommand } from '../../support/server-command.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
+import { testReleaseAccess } from './release-access.ts';
 
 /** Checks that the audit log verifies and still contains the last signed record of the release. */
 export const expectAuditLogIntact = async (graphql: GraphQLRequester, name: string): Promise<void> => {
@@ -70,9 +75,7 @@ export const testReleaseData = (
   install: (data: string) => Promise<NodeJS.ProcessEnv>,
 ): (() => { data: string; server: ServerProcess }) => {
   const release = readReleaseInfo(name);
-  const responses: RecordedResponse[] = JSON.parse(
-    gunzipSync(readFileSync(getReleaseFile(name, 'answers.json.gz'))).toString(),
-  );
+  const responses = readRecordedResponses(name);
   const permissions = new Set<string>(
     responses.flatMap(({ data }: any) => data.permissions ?? []).map((permission) => permission.name),
   );
@@ -191,6 +194,8 @@ export const testReleaseData = (
         name: stack.account.name,
       });
     });
+
+  testReleaseAccess(name, () => server);
 
   it('resumes from a cursor', async () => {
     const events = subscribeSse(

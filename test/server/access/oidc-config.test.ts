@@ -90,7 +90,7 @@ describe('settings are refused', () => {
     ],
     [
       'with another role',
-      () => ({ SKEP_OIDC_GROUPS: file('bad.yaml', '- { group: a, role: OWNER, clusters: ["*"] }') }),
+      () => ({ SKEP_OIDC_GROUPS: file('bad.yaml', '- { group: a, role: ROOT, clusters: ["*"] }') }),
       'bad.yaml: entry 1, role: ',
     ],
   ])('%s', (_, change, says) => {

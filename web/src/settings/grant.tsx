@@ -20,7 +20,7 @@ export const toGrantInput = ({ role, permissions, clusters }: Grant) => ({
 });
 
 const roleDescriptions: readonly (readonly [Role, string])[] = [
-  ['VIEWER', 'Sees state and activity, but no logs, environment values, configs or secrets'],
+  ['VIEWER', 'Sees state and activity, but no logs, environment values or config contents'],
   ['OPERATOR', 'Also deploys services, reads logs and drains nodes'],
   ['ADMIN', 'Also manages hosts, clusters, secrets, keys and accounts'],
   ['OWNER', 'Every permission: also host access, shells, config contents and other owners'],

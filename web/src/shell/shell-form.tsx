@@ -56,7 +56,7 @@ export const ShellForm = ({
       {disabledReason && (
         <div className="warning" role="status">
           <b>{disabledReason}.</b>
-          {permissionError && <p>No role includes it. An admin can give it to an account or key by name.</p>}
+          {permissionError && <p>Owners have it, and can give it to an account or key by name.</p>}
         </div>
       )}
       <ReasonField value={options.reason} onChange={(reason) => update({ reason })} />
