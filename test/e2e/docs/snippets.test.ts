@@ -154,6 +154,7 @@ describe('names in the documents', () => {
         'test/support/booted-machine.ts',
         'test/support/postgres-setup.ts',
         'test/support/random.ts',
+        'test/support/repetitions.ts',
         'packages/install/agent.sh',
         ...filesIn('docs/examples', ''),
       ].flatMap((path) => read(path).match(/\bSKEP_\w+/g) ?? []),
