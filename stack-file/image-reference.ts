@@ -33,7 +33,8 @@ export const findImageError = (image: string): string | null => {
   const [repository, tag] = splitOnce(hasRegistry ? rest : name, ':');
   if (tag !== null && !tagPattern.test(tag))
     return 'a tag has up to 128 letters, digits, _, . and -, and does not begin with . or -';
-  if (/[A-Z]/.test(repository)) return 'the repository name must be lowercase';
+  if (/[A-Z]/.test(repository))
+    return `repository names are lower case; did you mean ${hasRegistry ? `${first}/` : ''}${repository.toLowerCase()}?`;
   if (!repository.split('/').every((component) => componentPattern.test(component)))
     return 'a repository name has letters and digits, with /, ., _ or - between them';
   const path = rest === null ? `library/${repository}` : repository;

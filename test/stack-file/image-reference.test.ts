@@ -1,7 +1,6 @@
-// Image references follow Docker's grammar in stack files, service options and fleet documents.
+// Image references follow Docker's grammar in stack files and fleet documents.
 import { expect, it } from 'vitest';
 import { parseDocument } from '../../server/features/fleet/parse.ts';
-import { imageSchema } from '../../server/swarm/services/options.ts';
 import { readStack } from '../../stack-file/stack.ts';
 import { invalidImages, validImages } from '../support/image-references.ts';
 
@@ -12,7 +11,6 @@ const parsers: ((image: string) => unknown)[] = [
       getVariable: () => null,
       readFile: () => new Uint8Array(),
     }),
-  (image) => imageSchema.parse(image),
   (image) =>
     parseDocument(
       JSON.stringify({

@@ -1,6 +1,7 @@
 // Parses a fleet document. Every key must be known and every value valid for its mutation; an error names the
 // line and what is allowed.
 import { isObject, type Json } from '../../../shared/json.ts';
+import { findImageError } from '../../../stack-file/image-reference.ts';
 import type { Failure } from '../../platform/failure.ts';
 import type { FleetDocument, NetworkEntry, NodeEntry, ServiceEntry } from './document.ts';
 import {
@@ -154,6 +155,10 @@ export const parseDocument = (text: string): FleetDocument => {
       list,
       lists[list].map(({ name }) => name),
     );
+  for (const [index, { image }] of lists.services.entries()) {
+    const error = findImageError(image);
+    if (error) throw invalidValueAt(source, ['services', index, 'image'], `is not a valid image: ${error}`);
+  }
   if (!nodes.some(({ role }) => role === 'MANAGER'))
     throw invalidValueAt(
       source,

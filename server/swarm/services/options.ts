@@ -5,7 +5,6 @@
 import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
-import { findImageError } from '../../../stack-file/image-reference.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { dedupeLabels, labelInputSchema } from '../nodes/labels.ts';
@@ -147,16 +146,13 @@ const preferenceSchema = singleLineSchema(1_000).refine(
   (text) => /^(?:node|engine)\.\S+$/i.test(text),
   'must be a label such as node.labels.zone or engine.labels.zone',
 );
-/** An image reference: registry, path, tag and digest. */
+/** An image reference: registry, path, tag and digest. Validation checks its grammar. */
 export const imageSchema = z
   .string()
   .trim()
   .min(1, 'must not be empty')
   .max(1_024)
-  .superRefine((image, context) => {
-    const error = findImageError(image);
-    if (error) context.addIssue(`is not a valid image: ${error}`);
-  });
+  .regex(/^[^\s\p{Cc}]+$/u, 'must have no white space');
 
 export const serviceOptions = {
   image: defineOption(imageSchema, `${containerSpecPath}.Image`, readString),

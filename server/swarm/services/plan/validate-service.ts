@@ -1,6 +1,7 @@
 // Detects service specs that the managers would reject, before sending them and also in dry runs. The rules
 // follow swarmkit manager/controlapi/service.go.
 
+import { findImageError } from '../../../../stack-file/image-reference.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import type { ManagerDeps } from '../../clusters/managers/query-manager.ts';
 import { isInStacks } from '../../clusters/object-rules/stack-scope.ts';
@@ -38,18 +39,6 @@ const findDuplicate = (names: readonly string[]): string | undefined => {
     seen.add(name);
   }
   return undefined;
-};
-
-/**
- * In Docker's reference grammar (distribution/reference), the path must be lower case, but the registry need
- * not be.
- */
-const findImageError = (image: string | null): string | null => {
-  const [, registry = '', rest = ''] = /^((?:[^/]*[.:][^/]*|localhost)\/)?(.*)$/.exec(image ?? '') ?? [];
-  const path = rest.replace(/@.*$/, '').replace(/:[^/:]*$/, '');
-  return path === path.toLowerCase()
-    ? null
-    : `image ${image}: repository names are lower case; did you mean ${registry}${path.toLowerCase()}?`;
 };
 
 const findPortError = (
@@ -142,8 +131,9 @@ export const findServiceValidationFailure = async (
       { conflictingService: taken.name },
     );
   const duplicateMount = findDuplicate((options.mounts ?? []).map(({ target }) => target));
+  const imageError = options.image && findImageError(options.image);
   const error =
-    findImageError(options.image) ??
+    (imageError ? `image ${options.image}: ${imageError}` : null) ??
     (duplicateMount === undefined ? null : `two mounts have the same target: ${duplicateMount}`) ??
     (options.ports || options.endpointMode ? findPortError(candidate, services) : null) ??
     (await findNetworkError(deps, candidate)) ??

@@ -232,6 +232,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
       [{ networks: ['nosuch'] }, 'no network nosuch'],
       [{ secrets: [{ ref: 'nosuch' }] }, 'no secret nosuch'],
       [{ configs: [{ ref: 'nosuch' }] }, 'no config nosuch'],
+      [{ image: 'bb:feature/x' }, 'a tag has'],
       [{ image: 'BB:1' }, 'lower case'],
       [{ image: 'registry.EXAMPLE:5000/team/App:V1' }, 'registry.EXAMPLE:5000/team/app'],
       [{ name: 'TAKEN' }, 'has a service taken'],
