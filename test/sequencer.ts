@@ -3,6 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Vitest starts files by size, but a long-running file that starts late delays the end of the whole run. */
 const longestFiles = [
+  'deployments/deployments.slow',
   'web/pages.slow',
   'backup/refusals.long',
   'maintenance/roll.slow',
@@ -16,6 +17,9 @@ const longestFiles = [
   'restart/takeover.slow',
   'audit/denials.long',
   'packages/installed.real',
+  'e2e/patching.real',
+  'reference-swarm/readme.real',
+  'reference-swarm/console.real',
   'web/scenarios.real',
   'packages/add-host.real',
   'packages/systemd.long.real',

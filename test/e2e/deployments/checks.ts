@@ -1,6 +1,15 @@
 // The checks after each step. They compare what Skep said with the engine's state, and return the violations.
 import { isDeepStrictEqual } from 'node:util';
-import { describeService, isJob, listRunningTasks, runsItsSpec, type StackState } from './engine-state.ts';
+import {
+  describeService,
+  isJob,
+  isOneShot,
+  isScheduled,
+  listNewTasks,
+  listRunningTasks,
+  runsItsSpec,
+  type StackState,
+} from './engine-state.ts';
 import type { ServiceDefinition } from './release.ts';
 
 export type PlannedStep = { kind: string; name: string; writes: boolean; restarts: number };
@@ -8,9 +17,9 @@ export type Transition = { before: StackState; after: StackState };
 
 /** A service's version grows with every write, also of the same spec. */
 export const listWrites = ({ before, after }: Transition): string[] => {
-  const getRevision = ({ services, secrets }: StackState, name: string): string | undefined =>
-    services.has(name) ? `${services.get(name)?.id} ${services.get(name)?.version}` : secrets.get(name);
-  const names = [before, after].flatMap(({ services, secrets }) => [...services.keys(), ...secrets.keys()]);
+  const getRevision = ({ services, files }: StackState, name: string): string | undefined =>
+    services.has(name) ? `${services.get(name)?.id} ${services.get(name)?.version}` : files.get(name);
+  const names = [before, after].flatMap(({ services, files }) => [...services.keys(), ...files.keys()]);
   return [...new Set(names)].filter((name) => getRevision(before, name) !== getRevision(after, name)).sort();
 };
 
@@ -53,39 +62,45 @@ export const checkPlan = (
 export const checkRelease = (
   definitions: ReadonlyMap<string, ServiceDefinition>,
   { services }: StackState,
-  { prune, hasSecretValue }: { prune: boolean; hasSecretValue(id: string): boolean },
+  { prune, config, hasSecretValue }: { prune: boolean; config: string; hasSecretValue(id: string): boolean },
 ): string[] => [
   ...[...services.keys()]
     .filter((name) => prune && !definitions.has(name))
     .map((name) => `${name} was not pruned`),
-  ...[...definitions].flatMap(([name, { image, command, environment, secrets = [], deploy }]) => {
-    const service = services.get(name);
-    if (!service) return [`${name} does not exist`];
-    const { Image, Args, Env, Secrets } = service.spec.TaskTemplate.ContainerSpec;
-    const actual = [
-      Image.split('@')[0],
-      Args,
-      Env,
-      service.spec.Mode.Replicated?.Replicas,
-      (Secrets ?? []).map(({ SecretID }: { SecretID: string }) => hasSecretValue(SecretID)),
-    ];
-    const expected = [
-      image,
-      command,
-      [`VERSION=${environment.VERSION}`],
-      deploy.replicas,
-      secrets.map(() => true),
-    ];
-    if (!isDeepStrictEqual(actual, expected))
-      return [`${name} has ${JSON.stringify(actual)} instead of ${JSON.stringify(expected)}`];
-    return runsItsSpec(service) ? [] : [`success, but it does not run: ${describeService(service)}`];
-  }),
+  ...[...definitions].flatMap(
+    ([name, { image, command, environment, secrets = [], configs, ports, deploy }]) => {
+      const service = services.get(name);
+      if (!service) return [`${name} does not exist`];
+      const { Image, Args, Env, Secrets, Configs } = service.spec.TaskTemplate.ContainerSpec;
+      const actual = [
+        Image.split('@')[0],
+        Args,
+        Env,
+        service.spec.Mode.Replicated?.Replicas,
+        (Secrets ?? []).map(({ SecretID }: { SecretID: string }) => hasSecretValue(SecretID)),
+        Configs?.[0],
+        service.spec.EndpointSpec?.Ports?.[0]?.TargetPort,
+      ];
+      const expected = [
+        image,
+        command,
+        [`VERSION=${environment.VERSION}`],
+        deploy.replicas,
+        secrets.map(() => true),
+        configs && config,
+        ports?.[0]?.target,
+      ];
+      if (!isDeepStrictEqual(actual, expected))
+        return [`${name} has ${JSON.stringify(actual)} instead of ${JSON.stringify(expected)}`];
+      return runsItsSpec(service) ? [] : [`success, but it does not run: ${describeService(service)}`];
+    },
+  ),
 ];
 
-/** Returns what a rollback must restore: the specs of all services but jobs. */
+/** Returns what a rollback must restore: the specs of all services but one-shots. */
 export const getRestorableSpecs = ({ services }: StackState): Record<string, unknown> =>
   Object.fromEntries(
-    [...services].filter(([, service]) => !isJob(service)).map(([name, { spec }]) => [name, spec]),
+    [...services].filter(([, service]) => !isOneShot(service)).map(([name, { spec }]) => [name, spec]),
   );
 
 const listDifferences = (actual: any, expected: any, path = ''): string[] => {
@@ -108,7 +123,7 @@ export const checkRestored = (targets: readonly StackState[], state: StackState)
   if (closest.length > 0)
     return [`the last good version was not restored: ${closest.slice(0, 4).join('; ')}`];
   return [...state.services.values()]
-    .filter((service) => !isJob(service) && !runsItsSpec(service))
+    .filter((service) => !isOneShot(service) && !runsItsSpec(service))
     .map((service) => `restored, but it does not run: ${describeService(service)}`);
 };
 
@@ -117,7 +132,28 @@ export const checkJobsUntouched = (transition: Transition): string[] =>
     .filter((name) =>
       [transition.before, transition.after].some(({ services }) => {
         const service = services.get(name);
-        return service && isJob(service);
+        return service && isOneShot(service) && !isScheduled(service);
       }),
     )
     .map((name) => `the rollback wrote the job ${name}`);
+
+/**
+ * Check 4: no one-shot ran unasked.
+ * @param deployment the options, if the step deployed. That runs a changed one-shot, and a job that has failed.
+ */
+export const checkNoUnaskedRun = (
+  { before, after }: Transition,
+  deployment: { rerunJobs: boolean } | null,
+): string[] =>
+  [...after.services].flatMap(([name, service]) => {
+    if (!isOneShot(service)) return [];
+    const earlier = before.services.get(name);
+    const isRequested =
+      deployment !== null &&
+      !isScheduled(service) &&
+      (!earlier ||
+        !isDeepStrictEqual(earlier.spec, service.spec) ||
+        (isJob(service) && (deployment.rerunJobs || !runsItsSpec(earlier))));
+    const runs = listNewTasks(earlier, service).length;
+    return runs > Number(isRequested) ? [`${name} ran unasked (${runs} new tasks)`] : [];
+  });

@@ -1,10 +1,13 @@
 // The swarm, server and private registry on which the model plays, and its calls to the API.
+
+import { createRequester } from '../../../lab/client.ts';
 import type { LabHost } from '../../../lab/host.ts';
 import type { EngineKind } from '../../../lab/machines.ts';
 import { reservePort } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
+import { changeNode } from '../../support/docker.ts';
 import { restartKilledServer } from '../../support/kill-at-failpoint.ts';
-import { readOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
+import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import { getPassword, getRegistrySkipReason, startRegistry } from '../../support/registry.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -21,6 +24,7 @@ export type Outcome = {
 
 export type DeploymentLab = {
   system: System;
+  /** The manager. */
   host: LabHost;
   cluster: string;
   privateImage: string;
@@ -33,7 +37,13 @@ export type DeploymentLab = {
    * Runs a mutation to its end.
    * @param killAfterSteps kills and restarts the server once the operation has begun that many steps.
    */
-  run(mutation: string, input: object, killAfterSteps?: number | null): Promise<Outcome>;
+  run(mutation: string, input: object, killAfterSteps?: number | null, key?: string): Promise<Outcome>;
+  /** Starts the deployments in order, without waiting between them, and runs them to their ends. */
+  deployConcurrently(inputs: readonly object[]): Promise<Outcome[]>;
+  /** Returns a key for this stack that may not write secrets or configs. */
+  createWeakKey(stack: string): Promise<string>;
+  /** Drains a node gracefully, and activates it again. */
+  moveTasksOff(nodeId: string): Promise<void>;
   stop(): Promise<void>;
 };
 
@@ -52,11 +62,11 @@ const startPrivateRegistry = async (engines: EngineKind, host: LabHost) => {
 };
 
 export const startDeploymentLab = async (engines: EngineKind): Promise<DeploymentLab> => {
-  const system = await startSystem({ engines, hosts: 1, processes: 'all' });
+  const system = await startSystem({ engines, hosts: 3, processes: 'all' });
   const { graphql, server } = system;
   const { host } = at(system.members, 0);
   const cluster = await system.formSwarm();
-  await host.importImage?.();
+  await Promise.all(system.members.map((member) => member.host.importImage?.()));
   const registry = await startPrivateRegistry(engines, host);
   const login = { username: 'ci', password: registry.password };
   const perform = createPerform(server.url, server.adminKey);
@@ -72,18 +82,22 @@ export const startDeploymentLab = async (engines: EngineKind): Promise<Deploymen
     await waitForAgents(graphql);
   };
 
-  const run: DeploymentLab['run'] = async (mutation, input, killAfterSteps = null) => {
+  const finish = async (id: string): Promise<Outcome> => {
+    await waitForOperation(graphql, id, 300_000);
+    return (await graphql(`query($id: ID!) { operation(id: $id) { ${outcomeFields} } }`, { id })).operation;
+  };
+
+  const run: DeploymentLab['run'] = async (mutation, input, killAfterSteps = null, key = server.adminKey) => {
     const type = `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input`;
     const fields = mutation === 'undoOperation' ? `operation { ${outcomeFields} }` : outcomeFields;
-    const data = await graphql(`mutation($input: ${type}!) { ${mutation}(input: $input) { ${fields} } }`, {
+    const request = createRequester(() => server.url, key);
+    const data = await request(`mutation($input: ${type}!) { ${mutation}(input: $input) { ${fields} } }`, {
       input: { ...input, waitSeconds: killAfterSteps === null ? 100 : 0 },
     });
     const started = data[mutation].operation ?? data[mutation];
     if (started.endedAt !== null) return started;
     if (killAfterSteps !== null) await kill(started.id, killAfterSteps);
-    await waitForOperation(graphql, started.id, 300_000);
-    return (await graphql(`query($id: ID!) { operation(id: $id) { ${outcomeFields} } }`, { id: started.id }))
-      .operation;
+    return finish(started.id);
   };
 
   return {
@@ -107,6 +121,26 @@ export const startDeploymentLab = async (engines: EngineKind): Promise<Deploymen
       isSaved = !isSaved;
     },
     run,
+    deployConcurrently: async (inputs) => {
+      const ids: string[] = [];
+      for (const input of inputs)
+        ids.push((await startOperation(graphql, 'deployStack', { ...input, queue: true })).id);
+      return Promise.all(ids.map(finish));
+    },
+    createWeakKey: async (stack) =>
+      (
+        await perform('createApiKey', {
+          name: stack,
+          role: 'VIEWER',
+          permissions: ['service:write', 'network:write'],
+          stacks: [stack],
+        })
+      ).payload.key,
+    moveTasksOff: async (nodeId) => {
+      const { state, failure } = await run('drainNodes', { cluster, nodes: [nodeId], graceful: true });
+      await changeNode(host, nodeId, () => ({ Availability: 'active' }));
+      if (state !== 'SUCCEEDED') throw new Error(`drain: ${failure?.message}`);
+    },
     stop: async () => {
       registry.stop();
       await system.stop();

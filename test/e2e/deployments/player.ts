@@ -1,23 +1,34 @@
 // Plays steps on one stack, and keeps the model: which states were good, and to which a rollback must return.
 import { isDeepStrictEqual } from 'node:util';
+import { at } from '../../support/at.ts';
 import {
   checkJobsUntouched,
+  checkNoUnaskedRun,
   checkPlan,
   checkRelease,
   checkRestored,
   listWrites,
   type Transition,
 } from './checks.ts';
-import { changeWithDocker, isJob, readStackAtRest, runsItsSpec, type StackState } from './engine-state.ts';
+import {
+  changeWithDocker,
+  getOtherReplicas,
+  isOneShot,
+  listRunningTasks,
+  readStackAtRest,
+  runsItsSpec,
+  type StackState,
+} from './engine-state.ts';
 import type { DeploymentLab, Outcome } from './lab.ts';
-import { isGoodRelease, listServiceDefinitions, toStackSource } from './release.ts';
+import { isGoodRelease, listServiceDefinitions, type Release, toStackSource } from './release.ts';
 import type { DeployStep, Step } from './steps.ts';
 
 export type StepResult = { outcome: Outcome | null; violations: string[]; transition?: Transition };
+type CallOptions = Pick<DeployStep, 'killAfterSteps' | 'usesWeakKey'>;
 
 const deadlineSeconds = 120;
 const override = { override: ['CHANGED_SINCE'], reason: 'the changes made since are not needed' };
-const emptyState: StackState = { services: new Map(), secrets: new Map() };
+const emptyState: StackState = { services: new Map(), files: new Map() };
 
 const listSpecs = ({ services }: StackState): unknown =>
   Object.fromEntries([...services].map(([name, { spec }]) => [name, spec]));
@@ -32,7 +43,8 @@ const isSameRelease = (a: StackState, b: StackState): boolean => {
   return isDeepStrictEqual(describe(a), describe(b));
 };
 const isRunning = ({ services }: StackState): boolean =>
-  services.size > 0 && [...services.values()].every((service) => isJob(service) || runsItsSpec(service));
+  services.size > 0 && [...services.values()].every((service) => isOneShot(service) || runsItsSpec(service));
+const isTick = (step: Step): boolean => step.kind === 'docker' && step.change === 'tick';
 
 /** A refusal changes nothing and says why, as its dry run did. */
 const checkRefusal = (dryRun: Outcome, outcome: Outcome, transition: Transition): string[] => [
@@ -52,8 +64,9 @@ export const createPlayer = (
   lab: DeploymentLab,
   name: string,
   port: number,
+  weakKey: string,
 ): ((step: Step) => Promise<StepResult>) => {
-  const { cluster, host, privateImage, monitorSeconds } = lab;
+  const { cluster, privateImage, monitorSeconds } = lab;
   const stackOptions = { name, port, privateImage, monitorSeconds };
   let state = emptyState;
   /** The last good state. It has alternatives only where a state runs although no operation succeeded with it. */
@@ -69,12 +82,13 @@ export const createPlayer = (
 
   const observe = async (): Promise<Transition> => {
     const before = state;
-    state = await readStackAtRest(host, name, lab.system.now, monitorSeconds);
+    state = await readStackAtRest(lab, name);
     return { before, after: state };
   };
-  const perform = async (mutation: string, input: object, killAfterSteps: number | null) => {
-    const dryRun = await lab.run(mutation, { ...input, dryRun: true });
-    const outcome = await lab.run(mutation, input, killAfterSteps);
+  const perform = async (mutation: string, input: object, { killAfterSteps, usesWeakKey }: CallOptions) => {
+    const key = usesWeakKey ? weakKey : undefined;
+    const dryRun = await lab.run(mutation, { ...input, dryRun: true }, null, key);
+    const outcome = await lab.run(mutation, input, killAfterSteps, key);
     const transition = await observe();
     const plan = dryRun.stackReport?.steps ?? [];
     return { outcome, transition, plan, violations: checkRefusal(dryRun, outcome, transition) };
@@ -86,6 +100,47 @@ export const createPlayer = (
     ...(sendsCredentials && { credentials: lab.credentials }),
   });
   const getReturnTargets = (): StackState[] => (lastGood.length > 0 ? lastGood : [state]);
+  const recordSecrets = ({ secret }: Release): void => {
+    for (const id of state.files.values()) if (!secretValues.has(id)) secretValues.set(id, secret);
+  };
+  const getFileValues = ({ services }: StackState): Partial<Release> => {
+    const containers = [...services.values()].map(({ spec }) => spec.TaskTemplate.ContainerSpec);
+    const secret = secretValues.get(containers.flatMap(({ Secrets }) => Secrets ?? [])[0]?.SecretID);
+    const [config] = containers.flatMap(({ Configs }) => Configs ?? []);
+    return { ...(secret && { secret }), ...(config && { config }) };
+  };
+  const checkDeployed = (release: Release, prune: boolean): string[] => {
+    const definitions = Object.entries(listServiceDefinitions(release, stackOptions));
+    return checkRelease(new Map(definitions.map(([key, value]) => [`${name}_${key}`, value])), state, {
+      prune,
+      config: release.config,
+      hasSecretValue: (id) => secretValues.get(id) === release.secret,
+    });
+  };
+
+  /** The two deployments differ only in the version of one service, which gives the state between them. */
+  const deployTwice = async (release: Release): Promise<StepResult> => {
+    const older = { ...release, webVersion: -release.webVersion };
+    const outcomes = await lab.deployConcurrently(
+      [older, release].map((next) => ({
+        ...getCommonInput(true),
+        ...toStackSource(next, stackOptions),
+        prune: true,
+      })),
+    );
+    await observe();
+    recordSecrets(release);
+    const between = structuredClone(state);
+    const web = between.services.get(`${name}_${release.webName}`);
+    if (web) web.spec.TaskTemplate.ContainerSpec.Env = [`VERSION=${older.webVersion}`];
+    const outcome = at(outcomes, 1);
+    [lastGood, replacedByDocker, rollbackTargets, hasEarlierRelease] = [[state], [], [between], true];
+    lastChange = { id: outcome.id, targets: [between] };
+    const failures = outcomes
+      .filter((one) => one.state !== 'SUCCEEDED')
+      .map((one) => `a queued release was ${one.state}: ${one.failure?.message}`);
+    return { outcome, violations: [...failures, ...checkDeployed(release, true)] };
+  };
 
   const deploy = async (step: DeployStep): Promise<StepResult> => {
     const { release, prune, rollbackOnFailure, rerunJobs, sendsCredentials, killAfterSteps } = step;
@@ -94,26 +149,35 @@ export const createPlayer = (
     const { outcome, transition, plan, violations } = await perform(
       'deployStack',
       { ...input, prune, rollbackOnFailure, rerunJobs },
-      killAfterSteps,
+      step,
     );
-    for (const id of state.secrets.values()) if (!secretValues.has(id)) secretValues.set(id, release.secret);
+    recordSecrets(release);
     const hasSucceeded = outcome.state === 'SUCCEEDED';
     const canPull = release.imageTag === 0 || sendsCredentials || lab.hasSavedCredentials();
-    if (!hasSucceeded && isGoodRelease(release) && canPull && prune && killAfterSteps === null)
+    const isForbidden =
+      step.usesWeakKey && outcome.failure?.code === 'FORBIDDEN' && outcome.state === 'REFUSED';
+    if (
+      !hasSucceeded &&
+      !isForbidden &&
+      isGoodRelease(release) &&
+      canPull &&
+      prune &&
+      killAfterSteps === null
+    )
       violations.push('a good release was not deployed');
     if (outcome.state === 'REFUSED') return { outcome, violations };
 
     const isRolledBack = !hasSucceeded && rollbackOnFailure;
     if (!isRolledBack) violations.push(...checkPlan(plan, transition, hasSucceeded));
-    if (hasSucceeded) {
-      const definitions = Object.entries(listServiceDefinitions(release, stackOptions));
+    // A key that may not write secrets and configs keeps their values, and must get a warning.
+    const keepsFiles =
+      step.usesWeakKey && outcome.warnings.some(({ message }) => /(secret|config):write/.test(message));
+    if (step.usesWeakKey && !isDeepStrictEqual(transition.before.files, state.files))
+      violations.push('a key without the permission wrote a secret or config');
+    if (hasSucceeded)
       violations.push(
-        ...checkRelease(new Map(definitions.map(([key, value]) => [`${name}_${key}`, value])), state, {
-          prune,
-          hasSecretValue: (id) => secretValues.get(id) === release.secret,
-        }),
+        ...checkDeployed({ ...release, ...(keepsFiles && getFileValues(transition.before)) }, prune),
       );
-    }
     const isRestored = isRolledBack && !outcome.warnings.some(({ code }) => code === 'NOT_RESTORED');
     if (isRestored) violations.push(...checkRestored(targets, state));
 
@@ -138,16 +202,16 @@ export const createPlayer = (
     mutation: string,
     input: object,
     targets: StackState[],
-    killAfterSteps: number | null,
+    options: CallOptions,
   ): Promise<StepResult> => {
     const earlier = getReturnTargets();
-    const { outcome, transition, plan, violations } = await perform(mutation, input, killAfterSteps);
+    const { outcome, transition, plan, violations } = await perform(mutation, input, options);
     if (outcome.state === 'REFUSED') return { outcome, violations };
     const hasSucceeded = outcome.state === 'SUCCEEDED';
     violations.push(...checkJobsUntouched(transition));
     if (mutation === 'rollbackStack') violations.push(...checkPlan(plan, transition, hasSucceeded));
     if (hasSucceeded) violations.push(...checkRestored(targets, state));
-    else if (killAfterSteps === null && listWrites(transition).length > 0)
+    else if (options.killAfterSteps === null && listWrites(transition).length > 0)
       violations.push('the rollback changed the stack and then failed');
     if (hasSucceeded && listWrites(transition).length === 0) return { outcome, violations };
     rollbackTargets = hasSucceeded ? [] : [...rollbackTargets, ...targets];
@@ -166,12 +230,7 @@ export const createPlayer = (
         const versions = [...goodVersions];
         const [to, target] =
           step.choice === null ? [] : (versions[Math.floor(step.choice * versions.length)] ?? []);
-        return restore(
-          'rollbackStack',
-          { ...input, to },
-          target ? [target] : rollbackTargets,
-          step.killAfterSteps,
-        );
+        return restore('rollbackStack', { ...input, to }, target ? [target] : rollbackTargets, step);
       }
       case 'undo':
         return lastChange
@@ -179,11 +238,20 @@ export const createPlayer = (
               'undoOperation',
               { id: lastChange.id, ...(step.overrides && override) },
               lastChange.targets,
-              null,
+              { killAfterSteps: null, usesWeakKey: false },
             )
           : { outcome: null, violations: [] };
+      case 'concurrent':
+        return deployTwice(step.release);
+      case 'scale':
       case 'docker': {
-        await changeWithDocker(host, state.services.get(`${name}_worker`), step);
+        const service = state.services.get(`${name}_${isTick(step) ? 'backup' : 'worker'}`);
+        if (step.kind === 'docker') await changeWithDocker(lab, service, step);
+        else if (service && runsItsSpec(service)) {
+          const services = [{ service: service.id, replicas: getOtherReplicas(service) }];
+          const { failure } = await lab.run('scaleService', { cluster, services });
+          if (failure) throw new Error(`scale: ${failure.message}`);
+        }
         const { before } = await observe();
         const wasGood = lastGood.some((good) => isDeepStrictEqual(listSpecs(good), listSpecs(before)));
         // Skep can verify a state only if its jobs have completed too.
@@ -202,7 +270,18 @@ export const createPlayer = (
     }
   };
   return async (step) => {
+    // The drains of other stacks have moved the gateway meanwhile.
+    const violations = checkNoUnaskedRun(await observe(), null);
+    const gateway = state.services.get(`${name}_gateway`);
+    if (step.kind === 'deploy' && step.drainsFirst && gateway) {
+      await lab.moveTasksOff(at(listRunningTasks(gateway), 0).NodeID);
+      violations.push(...checkNoUnaskedRun(await observe(), null));
+    }
     const before = state;
-    return { ...(await play(step)), transition: { before, after: state } };
+    const result = await play(step);
+    const transition = { before, after: state };
+    const deployment = 'release' in step ? { rerunJobs: false, ...step } : null;
+    if (!isTick(step)) violations.push(...checkNoUnaskedRun(transition, deployment));
+    return { ...result, violations: [...violations, ...result.violations], transition };
   };
 };

@@ -5,7 +5,7 @@ import { createRandom } from '../../support/random.ts';
 import { listTaskDetails } from './engine-state.ts';
 import { type DeploymentLab, startDeploymentLab } from './lab.ts';
 import { createPlayer, type StepResult } from './player.ts';
-import { describeStep, generateSteps, isExclusive, type Step } from './steps.ts';
+import { describeStep, generateSteps, isExclusive, killsServer, type Step } from './steps.ts';
 
 export type DeploymentRunOptions = {
   engines: EngineKind;
@@ -49,8 +49,7 @@ export const runDeployments = async (options: DeploymentRunOptions): Promise<Dep
 
   const record = (place: string, step: Step, { outcome, violations, transition }: StepResult): void => {
     const summary = outcome ? [outcome.state, outcome.failure?.code ?? ''].join(' ').trim() : 'done';
-    const isKilled = step.kind !== 'toggleCredentials' && isExclusive(step);
-    const key = `${isKilled ? 'killed server' : step.label}: ${summary}`;
+    const key = `${killsServer(step) ? 'killed server' : step.label}: ${summary}`;
     result.outcomes.set(key, (result.outcomes.get(key) ?? 0) + 1);
     const notes = [
       outcome?.failure,
@@ -70,7 +69,7 @@ export const runDeployments = async (options: DeploymentRunOptions): Promise<Dep
 
   const playStack = async (index: number): Promise<void> => {
     const name = `shop${index}`;
-    const play = createPlayer(lab, name, 8_000 + index);
+    const play = createPlayer(lab, name, 8_000 + index, await schedule(false, () => lab.createWeakKey(name)));
     const count = Math.min(stepsPerStack, steps - index * stepsPerStack);
     for (const [number, step] of generateSteps(
       createRandom(seed * 1_000 + index),

@@ -2,10 +2,10 @@
 import type { Random } from '../../support/random.ts';
 import { firstRelease, type Release } from './release.ts';
 
-export const dockerChanges = ['scale', 'env', 'label', 'remove'] as const;
+export const dockerChanges = ['scale', 'env', 'crash', 'label', 'remove'] as const;
 
 /** `killAfterSteps` kills the server once the operation has begun that many steps. */
-type OperationOptions = { sendsCredentials: boolean; killAfterSteps: number | null };
+type OperationOptions = { sendsCredentials: boolean; usesWeakKey: boolean; killAfterSteps: number | null };
 
 export type DeployStep = OperationOptions & {
   kind: 'deploy';
@@ -13,6 +13,7 @@ export type DeployStep = OperationOptions & {
   prune: boolean;
   rollbackOnFailure: boolean;
   rerunJobs: boolean;
+  drainsFirst: boolean;
 };
 
 export type Step = { label: string } & (
@@ -20,7 +21,9 @@ export type Step = { label: string } & (
   /** `choice` in [0, 1) selects one of the good versions; null is the default target. */
   | ({ kind: 'rollback'; choice: number | null; overrides: boolean } & OperationOptions)
   | { kind: 'undo'; overrides: boolean }
-  | { kind: 'docker'; change: (typeof dockerChanges)[number]; value: number }
+  | { kind: 'docker'; change: (typeof dockerChanges)[number] | 'tick'; value: number }
+  | { kind: 'scale' }
+  | { kind: 'concurrent'; release: Release }
   | { kind: 'toggleCredentials' }
 );
 
@@ -46,6 +49,17 @@ const releaseChanges = {
   'crashing release': breakWith('crashes'),
   'flapping release': breakWith('flaps'),
   'unhealthy release': breakWith('unhealthy'),
+  'late crash': (_, version) => ({
+    behavior: 'crashesLate',
+    webVersion: version,
+    workerVersion: version,
+    parallelism: 0,
+  }),
+  'concurrent releases': fix,
+  'new one-shots': (_, batchVersion) => ({ behavior: 'good', batchVersion }),
+  'other replicas': ({ workerReplicas }) => ({ workerReplicas: (workerReplicas % 2) + 1 }),
+  'drain, then new port': (_, version) => ({ behavior: 'good', gatewayPort: 100 + version }),
+  'changed config': (_, version) => ({ behavior: 'good', config: `c${version}` }),
   'same file': () => ({}),
   'new worker': (_, workerVersion) => ({ workerVersion }),
   job: (release, version, random) => ({ ...fix(release, version, random), job: { version, fails: false } }),
@@ -68,6 +82,8 @@ type Label =
   | 'rollback --to'
   | 'undo'
   | 'docker'
+  | 'tick'
+  | 'scale'
   | 'saved credentials';
 
 /** Steps are drawn without replacement, so that each stack gets nearly every kind. */
@@ -75,6 +91,7 @@ const deck: readonly Label[] = [
   ...(Object.keys(releaseChanges) as Label[]),
   ...(['good release', 'same file', 'same file', 'other image', 'docker', 'docker'] as const),
   ...(['rollback', 'rollback', 'rollback', 'rollback', 'rollback --to', 'undo', 'undo'] as const),
+  ...(['new one-shots', 'docker', 'tick', 'tick', 'scale', 'rollback', 'rollback'] as const),
   'saved credentials',
 ];
 
@@ -90,11 +107,14 @@ export const generateSteps = (random: Random, count: number, killRatio: number):
     const label = index === 0 ? 'good release' : draw();
     const options = {
       sendsCredentials: random.next() < 0.7,
+      usesWeakKey: index > 0 && random.next() < 0.25,
       killAfterSteps: random.next() < killRatio ? random.below(8) : null,
     };
     const overrides = random.next() < 0.7;
     if (label === 'undo') return { label, kind: 'undo', overrides };
     if (label === 'saved credentials') return { label, kind: 'toggleCredentials' };
+    if (label === 'scale') return { label, kind: 'scale' };
+    if (label === 'tick') return { label, kind: 'docker', change: 'tick', value: index };
     if (label === 'docker')
       return { label, kind: 'docker', change: random.pick(dockerChanges), value: index };
     if (label === 'rollback' || label === 'rollback --to')
@@ -105,11 +125,15 @@ export const generateSteps = (random: Random, count: number, killRatio: number):
         overrides,
         ...options,
       };
-    release = { ...release, ...(releaseChanges[label] as ChangeRelease)(release, index + 1, random) };
+    const next = { ...release, ...(releaseChanges[label] as ChangeRelease)(release, index + 1, random) };
+    // Without a new slow worker beside it, a late crash would come after the end of the deployment.
+    if (label !== 'late crash') release = next;
+    if (label === 'concurrent releases') return { label, kind: 'concurrent', release };
     return {
       label,
       kind: 'deploy',
-      release,
+      release: next,
+      drainsFirst: label === 'drain, then new port',
       prune: label === 'rename' || random.next() < 0.9,
       rollbackOnFailure: random.next() < 0.3,
       rerunJobs: random.next() < 0.15,
@@ -118,9 +142,11 @@ export const generateSteps = (random: Random, count: number, killRatio: number):
   });
 };
 
+export const killsServer = (step: Step): boolean => 'killAfterSteps' in step && step.killAfterSteps !== null;
+
 /** Whether the step affects the other stacks, which then wait. */
 export const isExclusive = (step: Step): boolean =>
-  step.kind === 'toggleCredentials' || ('killAfterSteps' in step && step.killAfterSteps !== null);
+  step.kind === 'toggleCredentials' || killsServer(step) || (step.kind === 'deploy' && step.drainsFirst);
 
 export const describeStep = (step: Step): string => {
   const { label, kind: _, ...options } = step;

@@ -25,4 +25,4 @@ it(`plans, successes and rollbacks are true in random sequences, on ${enginesLab
     /^killed server/m,
   ])
     expect(played).toMatch(outcome);
-}, 300_000);
+}, 900_000);
