@@ -45,6 +45,8 @@ const listServiceLimitations = async (
     const { changes, restartsTasks } = diffServiceSpec(found, withDeployedImage(spec, found), getNetworkName);
     const fields = changes.map(({ path }) => path);
     if (fields.length === 0) return [];
+    if (fields.join() === 'Mode.Replicated.Replicas')
+      return [{ name, fields, message: `a scheduler starts ${name}, so the file has it with 0 replicas` }];
     const message =
       fields.join() === `Labels.${imageLabel}`
         ? `${name} runs another image than it was deployed with; deploying the file updates only its label ${imageLabel}`

@@ -9,9 +9,13 @@ import {
   rotationLabel,
   type SecretOrConfig,
 } from '../../../swarm/secrets/secret-or-config.ts';
+import { hasSchedulerLabel } from '../../../swarm/services/kinds/service-kind.ts';
+import { parseSettableFields } from '../../../swarm/services/swarm-service.ts';
 import type { VersionStore } from '../../../swarm/versions/store.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
+import { indexByName } from '../by-name.ts';
 import { getReferencedIds } from '../references.ts';
+import { isScheduledSpec, withoutReplicas } from '../releases/release.ts';
 import { createNetworkNameResolver, type DeployedService, getStackLabel } from '../stack-state.ts';
 import type { ExportedConfig, ExportedNetwork } from './declarations.ts';
 import { readNewestContent } from './newest-content.ts';
@@ -126,9 +130,17 @@ export const toRunningStack = (
       spec: own ? toNetworkSpec(own, listOwnSubnets(own, pool, stored)) : null,
     };
   });
+  const storedServices = indexByName(stored.services);
+  // With the count that a scheduler has set, deploying the file could start a run.
+  const isScheduled = ({ name: service, spec }: DeployedService): boolean =>
+    hasSchedulerLabel(parseSettableFields(spec)) ||
+    (isScheduledSpec(storedServices.get(service)?.spec) && Boolean(spec.TaskTemplate?.ForceUpdate));
   const specs = {
     name,
-    services: services.map(({ name: service, spec }) => ({ name: service, spec })),
+    services: services.map((service) => ({
+      name: service.name,
+      spec: isScheduled(service) ? withoutReplicas(service.spec) : service.spec,
+    })),
     networks: exportedNetworks,
     configs,
   };

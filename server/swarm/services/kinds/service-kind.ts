@@ -104,10 +104,12 @@ const classifyNonRestarting = (service: KindFields, tasks: readonly Task[]): Cla
     : likely('server', 'it is not restarted after exit code 0, but no task has ended that way');
 };
 
+export const hasSchedulerLabel = (service: KindFields): boolean =>
+  !restartsAfterSuccess(service) && readLabel(service, schedulerLabel) === 'true';
+
 const inferKind = (service: KindFields, tasks: readonly Task[]): Classification => {
   const restarts = restartsAfterSuccess(service);
-  if (!restarts && readLabel(service, schedulerLabel) === 'true')
-    return certain('once', 'a scheduler starts it');
+  if (hasSchedulerLabel(service)) return certain('once', 'a scheduler starts it');
   if (service.ports.length > 0) return certain('server', 'it publishes ports');
   return restarts ? classifyRestarting(service, tasks) : classifyNonRestarting(service, tasks);
 };

@@ -319,3 +319,15 @@ describe.concurrent(`services that end by themselves, on ${enginesLabel}`, () =>
     });
   });
 });
+
+it('exports a service that a scheduler has started with 0 replicas', async () => {
+  await lab.deploy('exported', { backup: scheduled('1') });
+  await tick('exported_backup');
+  const { exportStack } = await lab.system.graphql(
+    '{ exportStack(stack: "exported") { content limitations { message } } }',
+  );
+  expect(exportStack).toEqual({
+    content: expect.stringContaining('replicas: 0'),
+    limitations: [{ message: 'a scheduler starts exported_backup, so the file has it with 0 replicas' }],
+  });
+});
