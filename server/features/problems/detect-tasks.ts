@@ -6,9 +6,10 @@ import { nextStep } from '../../operations/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import type { Cause } from '../../swarm/nodes/task-cause.ts';
-import { isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
+import { getLifetimeMs, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { suggestForcedUpdate } from '../../swarm/services/kinds/exited-server.ts';
 import { isOnActiveNode } from '../../swarm/services/kinds/run-status.ts';
+import { getRestartDelayMs } from '../../swarm/services/kinds/service-kind.ts';
 import {
   groupTasksBySlot,
   hasCrashed,
@@ -87,12 +88,19 @@ const diagnoseSlot = (service: Service, slotTasks: readonly Task[], now: Date): 
       : isGivenUp && getStateAgeMs(newest, now) > 2_000
         ? 'RESTART_GIVEN_UP'
         : 'TASKS_MISSING';
+  // A task that ran steadily ended the outage of the failures before it.
+  const steady = slotTasks.filter(
+    (task) =>
+      ['FAILED', 'COMPLETE'].includes(task.state) &&
+      getLifetimeMs(task) > getRestartDelayMs(service) + stableAfterMs,
+  );
+  const onsets = [representative === newest ? newest : (firstFailure ?? newest), ...(loop ? [] : steady)];
   return {
     tasks: slotTasks,
     representative,
     pending: newest.state === 'PENDING' ? newest : null,
     kind,
-    since: new Date((representative === newest ? newest : (firstFailure ?? newest)).stateAt),
+    since: new Date(Math.max(...onsets.map(({ stateAt }) => Date.parse(stateAt)))),
     graceMs:
       loop || hasFailed(representative) || kind === 'RESTART_GIVEN_UP'
         ? 0

@@ -2,7 +2,8 @@
 // temporary changes. The specs of versions never contain the latter.
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
-import { getSpecKind } from '../../../swarm/services/kinds/service-kind.ts';
+import { getSpecKind, hasSchedulerLabel } from '../../../swarm/services/kinds/service-kind.ts';
+import { parseSettableFields } from '../../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import { isSameServiceSpec } from '../plan/compare.ts';
@@ -13,9 +14,11 @@ export const withoutReplicas = (spec: ServiceSpec): ServiceSpec =>
 export const hasNoReplicas = (spec: ServiceSpec | undefined): boolean =>
   spec?.Mode?.Replicated?.Replicas === 0;
 
-/** Whether the service waits at 0 replicas for an outside scheduler to start it. */
+/** Whether an outside scheduler starts the service from 0 replicas. The count that it sets stays after the run. */
 export const isScheduledSpec = (spec: ServiceSpec | undefined): boolean =>
-  spec !== undefined && hasNoReplicas(spec) && getSpecKind(spec).kind === 'once';
+  spec?.Mode?.Replicated != null &&
+  (hasNoReplicas(spec) || hasSchedulerLabel(parseSettableFields(spec))) &&
+  getSpecKind(spec).kind === 'once';
 
 /** An undefined spec stands for a service that does not exist. */
 export const isSameRelease = (

@@ -2,13 +2,14 @@
 import type { Guard, Operation, Warning } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
-import { isGoodVersion, type Version } from '../../../swarm/versions/version.ts';
+import { isGoodVersion, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import type { RollbackPlan } from '../deployment.ts';
 import { findLastGood, type StackHistory } from '../history.ts';
 import { findMissingPermissions, getCallerRights, type StacksDeps } from '../plan/checks.ts';
 import type { ClusterState, StackPlan } from '../plan/plan-stack.ts';
 import { isServiceStep } from '../plan/step.ts';
+import { listReleasedServices } from '../releases/release.ts';
 import { listAddedNetworks, planRollback, type RollbackTarget } from './plan-rollback.ts';
 import {
   findLastDeployment,
@@ -27,11 +28,30 @@ import {
 export type RollbackDeps = StacksDeps & { db: Database };
 type TargetChoice = { target: RollbackTarget; guards: Guard[]; warnings: Warning[] };
 
-const chooseVersion = async ({ versions }: RollbackDeps, version: Version): Promise<TargetChoice> => ({
-  target: { number: version.number, content: await versions.readContent(version) },
-  guards: [],
-  warnings: isGoodVersion(version) ? [] : [warnOfBadVersion(version)],
-});
+/** A rollback saves the state that it replaces without checking it, even if that is a good release that was scaled. */
+const isKnownToRun = async (
+  history: StackHistory,
+  version: Version,
+  content: VersionContent,
+): Promise<boolean> => {
+  if (version.cause !== 'OBSERVED' || version.outcome !== 'UNVERIFIED') return isGoodVersion(version);
+  const before = history.versions.find(({ number }) => number < version.number);
+  const good = before && isGoodVersion(before) ? await history.read(before) : null;
+  return good !== null && (await listReleasedServices(good, content)).length === 0;
+};
+
+const chooseVersion = async (
+  { versions }: RollbackDeps,
+  history: StackHistory,
+  version: Version,
+): Promise<TargetChoice> => {
+  const content = await versions.readContent(version);
+  return {
+    target: { number: version.number, content },
+    guards: [],
+    warnings: (await isKnownToRun(history, version, content)) ? [] : [warnOfBadVersion(version)],
+  };
+};
 
 /** @throws Failure NO_PREVIOUS_SPEC */
 const choosePreviousSpecs = async (
@@ -85,7 +105,7 @@ export const chooseTarget = async (
   const version = plan.to == null ? await findDefault() : findNumberedTarget(history, plan.to);
   plan.version = version?.number ?? null;
   plan.isDefaultTarget = plan.to == null || version === (await findDefault().catch(ignoreFailure));
-  return version ? chooseVersion(deps, version) : choosePreviousSpecs(deps, plan, state);
+  return version ? chooseVersion(deps, history, version) : choosePreviousSpecs(deps, plan, state);
 };
 
 export const planTarget = (

@@ -76,6 +76,8 @@ export const classifyTarget = async (
     (version) => version.cause === 'DEPLOY' && version.number <= (number ?? 0),
   );
   const declared = indexByName((await history.read(deployment))?.services ?? []);
+  const lastDeployment = history.versions.find(({ cause }) => cause === 'DEPLOY');
+  const lastDeclared = indexByName((await history.read(lastDeployment))?.services ?? []);
   const live = indexByName(current.services);
 
   const classify = (name: string, spec: ServiceSpec): RestoredKind => {
@@ -91,7 +93,8 @@ export const classifyTarget = async (
       (liveSpec || bySpec.isCertain
         ? getSpecKind(spec, tasks.get(name)).kind
         : (content.kinds?.[name] ?? 'unknown'));
-    return kind === 'once' && [spec, liveSpec].some(hasNoReplicas) ? 'scheduled' : kind;
+    const restsAtZero = [spec, liveSpec, lastDeclared.get(name)?.spec].some(hasNoReplicas);
+    return kind === 'once' && spec.Mode?.Replicated && restsAtZero ? 'scheduled' : kind;
   };
   return new Map(
     await mapInSlices(content.services, ({ name, spec }) => [name, classify(name, spec)] as const),

@@ -54,7 +54,10 @@ const StackStepRef = builder.objectRef<StepSummary>('StackStep').implement({
     note: t.string({
       nullable: true,
       description: '`reason` as a text.',
-      resolve: ({ reason }) => reason && stepReasons[reason],
+      resolve: ({ reason, id }) =>
+        reason === 'JOB_LEFT_ALONE' && id === null
+          ? 'stays removed, because creating it would run it'
+          : reason && stepReasons[reason],
     }),
     image: t.exposeString('image', { nullable: true, description: 'The image of a service afterwards.' }),
     file: t.string({

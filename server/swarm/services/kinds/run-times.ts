@@ -2,7 +2,7 @@
 // its ended tasks to that moment (observed on 26.1), so last week's migration seems to have run for a week.
 // All functions are pure.
 import { groupBy } from '../../../platform/group-by.ts';
-import { getLifetimeMs, hasNotEnded, type Task } from '../../nodes/tasks.ts';
+import { getLifetimeMs, hasCompleted, hasNotEnded, type Task } from '../../nodes/tasks.ts';
 
 /** The time that a machine may need to reboot. */
 const rebootMs = 600_000;
@@ -20,9 +20,11 @@ export const withObservedTimes = (task: Task, before: Task | undefined): Task =>
 /** `runMs` is only an upper bound unless `isMeasured`. */
 export type EndedRun = { task: Task; runMs: number; isMeasured: boolean };
 
+const getSlotKey = ({ slot, nodeId }: Task): number | string | null => slot || nodeId;
+
 /** @param delayMs the restart delay, which a task spends between its creation and its start. */
 export const listEndedRuns = (tasks: readonly Task[], delayMs = 0): EndedRun[] =>
-  [...groupBy(tasks, ({ slot, nodeId }) => slot || nodeId).values()].flatMap((slotTasks) =>
+  [...groupBy(tasks, getSlotKey).values()].flatMap((slotTasks) =>
     slotTasks
       .sort((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt))
       .flatMap((task, index, sorted): EndedRun[] => {
@@ -34,3 +36,19 @@ export const listEndedRuns = (tasks: readonly Task[], delayMs = 0): EndedRun[] =
         return [{ task, runMs: Math.max(0, lifetimeMs - delayMs), isMeasured: false }];
       }),
   );
+
+/** Lists the runs that Swarm stopped. With `start-first`, a task may still run when its successor has completed. */
+export const listStoppedRuns = (tasks: readonly Task[]): EndedRun[] => {
+  const completedBySlot = groupBy(tasks.filter(hasCompleted), getSlotKey);
+  const stopping = tasks
+    .filter(({ state }) => state === 'RUNNING')
+    .flatMap((task): EndedRun[] => {
+      const successor = completedBySlot
+        .get(getSlotKey(task))
+        ?.find(({ createdAt }) => Date.parse(createdAt) > Date.parse(task.createdAt));
+      if (!successor) return [];
+      const runMs = Date.parse(successor.stateAt) - Date.parse(task.startedAt ?? task.stateAt);
+      return [{ task, runMs, isMeasured: true }];
+    });
+  return [...listEndedRuns(tasks).filter(({ task }) => task.state === 'SHUTDOWN'), ...stopping];
+};

@@ -3,7 +3,7 @@ import type { Json } from '../../../../shared/json.ts';
 import { defaultRestartPolicy } from '../../../../shared/service-defaults.ts';
 import { hasCompleted, type Task } from '../../nodes/tasks.ts';
 import { parseSettableFields, type SettableFields } from '../swarm-service.ts';
-import { type EndedRun, listEndedRuns } from './run-times.ts';
+import { type EndedRun, listEndedRuns, listStoppedRuns } from './run-times.ts';
 
 export const kindLabel = 'skep.kind';
 const serviceKinds = ['server', 'periodic', 'once'] as const;
@@ -31,6 +31,8 @@ const longRunMs = 3_600_000;
 const maxRunMs = 6 * 3_600_000;
 /** A migration may share its health check with the application, and then ends about this soon. */
 const maxCheckedRunMs = 30_000;
+/** A task that was stopped sooner may as well be an interrupted migration. */
+const minServerRunMs = 30_000;
 
 const certain = (kind: ServiceKind, reason: string): Classification => ({ kind, isCertain: true, reason });
 const likely = (kind: ServiceKind, reason: string): Classification => ({ kind, isCertain: false, reason });
@@ -79,9 +81,8 @@ const isServerExit = (service: KindFields, { task, runMs, isMeasured }: EndedRun
 
 const classifyNonRestarting = (service: KindFields, tasks: readonly Task[]): Classification => {
   const isNeverRestarted = service.restartPolicy?.condition === 'none';
-  const ended = listEndedRuns(tasks);
-  const completed = ended.filter(({ task }) => hasCompleted(task));
-  const stopped = ended.filter(({ task }) => task.state === 'SHUTDOWN');
+  const completed = listEndedRuns(tasks).filter(({ task }) => hasCompleted(task));
+  const stopped = listStoppedRuns(tasks);
   const endsByItself = 'it exits with code 0 and is not restarted';
   if (service.healthCheck) {
     const endsEarly =
@@ -89,14 +90,25 @@ const classifyNonRestarting = (service: KindFields, tasks: readonly Task[]): Cla
     return endsEarly ? likely('once', endsByItself) : certain('server', 'it has a health check');
   }
   const finished = completed.filter((run) => !isServerExit(service, run));
+  // If a service ran until it was stopped before it ever finished a run, it may be a server with a broken release.
+  const firstFinishedAtMs = Math.min(...finished.map(({ task }) => Date.parse(task.createdAt)));
+  const stoppedFirst = stopped.filter(
+    ({ task, isMeasured }) => isMeasured && Date.parse(task.createdAt) < firstFinishedAtMs,
+  );
+  const minRunMs = Math.max(minServerRunMs, ...finished.map(({ runMs }) => 2 * runMs));
+  const wasServer = finished.length > 0 && stoppedFirst.some(({ runMs }) => runMs > minRunMs);
   const serverRuns =
-    completed.length - finished.length + stopped.filter(({ runMs }) => runMs > shortRunMs).length;
+    completed.length -
+    finished.length +
+    stopped.filter(({ runMs }) => wasServer || runMs > shortRunMs).length;
   if (finished.length > serverRuns)
     return {
       kind: 'once',
-      isCertain: serverRuns === 0 && finished.some(({ runMs }) => runMs <= shortRunMs),
+      isCertain:
+        serverRuns === 0 && stoppedFirst.length === 0 && finished.some(({ runMs }) => runMs <= shortRunMs),
       reason: endsByItself,
     };
+  if (wasServer) return likely('server', 'it ran until it was stopped, although a later task ended early');
   if (completed.length > 0) return likely('server', 'it ran for a long time before it ended');
   if (serverRuns > 0) return certain('server', 'it ran until it was stopped');
   return isNeverRestarted && service.replicas === 0

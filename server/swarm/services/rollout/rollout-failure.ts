@@ -1,7 +1,7 @@
 // The failures of an operation that waits for a service's tasks.
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
-import type { Task } from '../../nodes/tasks.ts';
-import { getServiceKind } from '../kinds/service-kind.ts';
+import { hasCompleted, type Task } from '../../nodes/tasks.ts';
+import { getServiceKind, kindLabel } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import { getRolloutStatus, getUpdateState, isFinishedRun, isJob } from './rollout-status.ts';
 import { type DescribeFullSubnet, findFailedTask, summarizeTaskErrors } from './task-errors.ts';
@@ -14,14 +14,25 @@ export type RolloutEvidence = {
   describeFullSubnet: DescribeFullSubnet;
 };
 
+const listReasons = ({ read, tasks, isOverdue, describeFullSubnet }: RolloutEvidence): string[] => {
+  const reasons = summarizeTaskErrors(read.service, tasks, isOverdue, describeFullSubnet);
+  // Without the earlier tasks, the exit of a server that is not restarted looks like a finished run.
+  const { kind, isCertain } = getServiceKind(read);
+  return reasons.length === 0 && kind === 'server' && !isCertain && tasks.some(hasCompleted)
+    ? [
+        `its program ended with exit code 0, although it kept running before; if it is meant to end, add the service label ${kindLabel}=once`,
+      ]
+    : reasons;
+};
+
 const createFailure = (
-  { read: { service }, tasks, isOverdue, describeFullSubnet }: RolloutEvidence,
+  evidence: RolloutEvidence,
   code: FailureCode,
   message: string,
-  hint = `see its tasks: skep service ps ${service.name}`,
+  hint = `see its tasks: skep service ps ${evidence.read.service.name}`,
 ): Failure => {
-  const reasons = summarizeTaskErrors(service, tasks, isOverdue, describeFullSubnet);
-  const task = findFailedTask(service, tasks);
+  const reasons = listReasons(evidence);
+  const task = findFailedTask(evidence.read.service, evidence.tasks);
   return new Failure(code, reasons.length > 0 ? `${message}: ${reasons.join('; ')}` : message, hint, {
     ...(task && { task }),
   });
@@ -51,7 +62,7 @@ export const createUpdateFailure = (evidence: RolloutEvidence, reason: string): 
     !findFailedTask(service, evidence.tasks) &&
     evidence.tasks.some((task) => isFinishedRun(evidence.read, task));
   // Docker's message only names the id of the task, so it is left out if the tasks show the cause.
-  const hasCause = summarizeTaskErrors(service, evidence.tasks, evidence.isOverdue).length > 0;
+  const hasCause = listReasons(evidence).length > 0;
   return isCausedByCompletion
     ? new Failure(
         code,

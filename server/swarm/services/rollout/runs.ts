@@ -1,7 +1,8 @@
 // Judges the runs of periodic and one-time services during a change. Jobs have their own status. All functions are pure.
 import type { Warning } from '../../../operations/operation.ts';
 import { hasCompleted, isDelayed, type Task } from '../../nodes/tasks.ts';
-import { getServiceKind, kindLabel } from '../kinds/service-kind.ts';
+import { listStoppedRuns } from '../kinds/run-times.ts';
+import { getDeclaredKind, getServiceKind, hasSchedulerLabel, kindLabel } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
 import { getRolloutStatus, groupTasksBySlot, hasCrashed, isJob, isUpdating } from './rollout-status.ts';
 
@@ -77,7 +78,16 @@ export const isSettled = (observed: ObservedRuns): boolean => {
   );
 };
 
+/** Whether only its exits make the service `once`, although an earlier task ran until it was stopped. */
+const mayBeExitedServer = (read: ServiceRead): boolean =>
+  getServiceKind(read).kind === 'once' &&
+  !getDeclaredKind(read.service) &&
+  !hasSchedulerLabel(read.service) &&
+  listStoppedRuns(read.tasks).some(({ isMeasured }) => isMeasured);
+
 const messages = {
+  TASKS_ENDED: (names: string) =>
+    `the new tasks of ${names} ended with exit code 0, but an earlier one ran until it was stopped; if that is intended, add the service label ${kindLabel}=once; otherwise roll back and add ${kindLabel}=server`,
   KIND_UNCERTAIN: (names: string) =>
     `Skep waited only for the monitor time of ${names}, whose restart policy does not show whether the program is meant to end; add the service label ${kindLabel}=once to wait for its end, or ${kindLabel}=server or ${kindLabel}=periodic`,
   RUN_NOT_FINISHED: (names: string) =>
@@ -90,7 +100,8 @@ const findWarningCode = (observed: ObservedRuns): keyof typeof messages | null =
   const { read, startedIds } = observed;
   if (isJob(read.service)) return null;
   if (listFailedRuns(observed).length > 0) return 'LAST_RUN_FAILED';
-  if (listUnfinishedRuns(observed).length === 0) return null;
+  if (listUnfinishedRuns(observed).length === 0)
+    return haveRunsSucceeded(observed) && mayBeExitedServer(read) ? 'TASKS_ENDED' : null;
   const { kind, isCertain } = getServiceKind(read);
   if (isCertain) return kind === 'server' ? null : 'RUN_NOT_FINISHED';
   // Further replicas of a spec that already runs do not repeat the warning.

@@ -135,3 +135,8 @@ it('reports a bad release as one problem with one severity, and offers the rollb
   };
   expect(problems).toMatchObject([problem, problem, problem]);
 });
+
+it('dates an outage from its own failure, not from one that the service had recovered from', async () => {
+  const problems = await play({}, { 402: 'ready 400 400, failed 103 400, failed 100 103' });
+  expect(problems).toMatchObject([{ since: toDate(400) }]);
+});

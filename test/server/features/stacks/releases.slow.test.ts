@@ -208,6 +208,15 @@ describe.concurrent(`the target of a rollback, on ${enginesLabel}`, () => {
     expect(listWarningCodes(failed)).toContain('VERSION_NOT_GOOD');
   });
 
+  it('comes without a warning if it is a good release that was scaled', async () => {
+    await lab.deploy('resized', { web: service('1') });
+    await lab.deploy('resized', { web: service('2') });
+    await scaleWithDocker('resized_web', 2);
+    const { id } = await lab.rollBack('resized', override);
+    expect(await lab.perform('undoOperation', { id })).toMatchObject({ ...succeeded, warnings: [] });
+    expect(await lab.listReleases('resized_web')).toEqual(['2', '2']);
+  });
+
   it('keeps its files after an automatic rollback', async () => {
     await lab.deploy('files', { web: service('1') });
     await lab.tryDeploy('files', { web: crashingService('2') }, { rollbackOnFailure });
@@ -258,6 +267,74 @@ describe.concurrent(`services that end by themselves, on ${enginesLabel}`, () =>
     expect(await lab.listReleases(`${stack}_backup`)).toEqual(state === 'running' ? ['2'] : []);
   });
 
+  it.each([
+    ['labeled', { 'swarm.cronjob.enable': 'true' }],
+    ['unlabeled', {}],
+  ])('restores an adopted service that a scheduler had started: %s', async (stack, labels) => {
+    const Name = `${stack}_backup`;
+    await lab.engine.post('/services/create', {
+      Name,
+      Labels: { 'com.docker.stack.namespace': stack, ...labels },
+      TaskTemplate: {
+        ContainerSpec: { Image: 'bb:1', Command: ['sh', '-c', 'exit 0'], Env: ['V=1'] },
+        RestartPolicy: { Condition: 'none' },
+      },
+      Mode: { Replicated: { Replicas: 1 } },
+    });
+    await waitForVersion(stack, '1 OBSERVED SUCCEEDED');
+    if (stack === 'labeled')
+      await lab.changeWithDocker(Name, ({ Mode, TaskTemplate }) => {
+        Mode.Replicated.Replicas = 0;
+        TaskTemplate.ContainerSpec.Env = ['V=2'];
+      });
+    else await lab.deploy(stack, { backup: scheduled('2') });
+    await until(async () => (await listTaskIds(Name)).length === 0, 'the first run is removed');
+    await tick(Name);
+    await until(
+      async () =>
+        JSON.stringify(
+          await lab.system.graphql(`{ service(id: "${Name}") { runStatus { state } } }`),
+        ).includes('COMPLETED'),
+      'the server has seen the run end',
+    );
+    expect(await lab.rollBack(stack, override)).toMatchObject(succeeded);
+    expect((await lab.inspect(Name)).Spec).toMatchObject({
+      Mode: { Replicated: { Replicas: 0 } },
+      TaskTemplate: { ContainerSpec: { Env: ['V=1'] } },
+    });
+  });
+
+  it.each(['stop-first', 'start-first'])(
+    'rolls back a worker whose new release exits with code 0: %s',
+    async (order) => {
+      const deploy = { restart_policy: { condition: 'on-failure' }, update_config: { order, monitor: '5s' } };
+      await lab.deploy(order, { web: service('1', { deploy }) });
+      const provenAtMs = Number(lab.system.now()) + 40_000;
+      await until(() => Number(lab.system.now()) > provenAtMs, 'the worker has run for a while', 60_000);
+      const failed = await lab.tryDeploy(
+        order,
+        { web: script('2', 'exit 0', deploy) },
+        { rollbackOnFailure },
+      );
+      expect(failed).toMatchObject({
+        state: 'FAILED',
+        failure: { message: expect.stringMatching(/exit code 0.*skep\.kind=once/) },
+      });
+      expect(await lab.listReleases(`${order}_web`)).toEqual(['1']);
+    },
+  );
+
+  it('warns if a service that was running ends after its update', async () => {
+    const deploy = { restart_policy: { condition: 'none' }, update_config: { monitor: '40s' } };
+    await lab.deploy('ended', {
+      web: service('1', { deploy: { ...deploy, update_config: { monitor: '1s' } } }),
+    });
+    const ended = await lab.deploy('ended', { web: script('2', 'sleep 30; exit 0', deploy) });
+    expect(listWarningCodes(ended)).toEqual(['TASKS_ENDED']);
+    const rollback = await lab.rollBack('ended', { deadlineSeconds: 60 });
+    expect(rollback).toMatchObject({ ...succeeded, warnings: [{ code: 'KIND_UNCERTAIN' }] });
+  });
+
   it('does not run the old migration after a new one has failed', async () => {
     await lab.deploy('late', { web: service('1'), migrate: oneShot('1') });
     await waitForTask('late_migrate', 'complete');
@@ -277,6 +354,13 @@ describe.concurrent(`services that end by themselves, on ${enginesLabel}`, () =>
     const { id } = await (stack === 'removed'
       ? lab.perform('removeStack', { cluster: lab.cluster, stack })
       : lab.deploy(stack, { web: service('2') }, { prune: true }));
+    const { rollbackStack } = await lab.system.graphql(
+      `mutation($cluster: ID!) { rollbackStack(input: { cluster: $cluster, stack: "${stack}", dryRun: true }) { stackReport { steps { note } } } }`,
+      { cluster: lab.cluster },
+    );
+    expect(rollbackStack.stackReport.steps).toContainEqual({
+      note: expect.stringContaining('stays removed'),
+    });
     expect(await lab.perform('undoOperation', { id })).toMatchObject(succeeded);
     expect(await lab.listServices(stack)).toEqual([`${stack}_web`]);
   });

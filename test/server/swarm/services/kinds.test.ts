@@ -11,6 +11,7 @@ const never = { condition: 'none' };
 const onFailure = { condition: 'on-failure' };
 const hourly = { delaySeconds: 3600 };
 const container = { Healthcheck: { Test: ['CMD', 'check'] } };
+const replaced = (successors: string): string => `running 0 2 > ${successors}, shutdown 0 51`;
 
 it.each<[string, string, ServiceOptions, string]>([
   ['a default service', 'server', {}, ''],
@@ -30,6 +31,28 @@ it.each<[string, string, ServiceOptions, string]>([
   ['a restart condition alone', 'likely server', never, 'running 0 2'],
   ['a worker that an update replaced', 'server', onFailure, 'running 900 902, shutdown 0 901'],
   ['a worker whose new release exits', 'likely server', onFailure, 'complete 900 902, shutdown 0 901'],
+  ['a young worker whose new release exits', 'likely server', onFailure, replaced('complete 50 53')],
+  ['that worker after its rollback', 'likely server', onFailure, replaced('running 60 62, complete 50 53')],
+  [
+    'that worker after a retry',
+    'likely server',
+    onFailure,
+    replaced('complete 70 73, shutdown 60 71, complete 50 53'),
+  ],
+  [
+    'a worker whose new release exits before it stops',
+    'likely server',
+    onFailure,
+    'complete 900 902, running 0 2 shutdown',
+  ],
+  ['a migration that was interrupted and repeated', 'likely once', never, replaced('complete 50 130')],
+  ['a migration that first did not start', 'once', never, 'complete 50 53, shutdown 0 51'],
+  [
+    'a known migration that hung',
+    'once',
+    never,
+    'running 10 12, complete 0 4 > complete 90 93, shutdown 10 91, complete 0 4',
+  ],
   ['a migration in its second run', 'once', never, 'running 900 902, complete 0 4'],
   ['a migration after an engine restart', 'once', onFailure, 'complete 0 4 > complete 0 900000'],
   ['a migration that is first read after an engine restart', 'likely once', onFailure, 'complete 0 900000'],
