@@ -4,11 +4,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import type { ServiceSpec, TaskSpec } from '../../../shared/service-spec.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
 import { applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { stripTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import { getImageRegistry } from '../../../stack-file/registry.ts';
+import { Failure } from '../../platform/failure.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { getServiceImage, usesSavedCredentials } from '../registries/credentials.ts';
 import type { SavedCredentials } from '../registries/saved.ts';
@@ -88,6 +90,33 @@ export const needsForcedUpdate = ({ stored, tasks, upToDate }: ServiceRead, next
       !isDeepStrictEqual(normalizeEndpoint(origin), normalizeEndpoint(next))
     );
   });
+
+/**
+ * Detects a change of ports that was made outside Skep without force. A task without any host port proves nothing,
+ * because some networks cannot publish them.
+ * @throws Failure NOT_CONVERGED
+ */
+export const assertHostPortsPublished = ({ service, stored, tasks }: ServiceRead): void => {
+  const spec: ServiceSpec = stored.spec;
+  const moved = listMovedTasks(tasks, spec).filter(({ ports }) => ports.length > 0);
+  const declared = new Set(spec.EndpointSpec?.Ports?.map(({ PublishedPort }) => PublishedPort ?? null));
+  const closed = spec.EndpointSpec?.Ports?.find(
+    ({ PublishMode, PublishedPort, TargetPort }) =>
+      PublishMode === 'host' &&
+      PublishedPort &&
+      // Several entries can share a target, so any declared host port for it counts.
+      moved.some(
+        ({ ports }) =>
+          !ports.some(({ target, published }) => target === TargetPort && declared.has(published)),
+      ),
+  );
+  if (closed)
+    throw new Failure(
+      'NOT_CONVERGED',
+      `a task of ${service.name} does not publish the port ${closed.PublishedPort}, because Docker does not replace a moved task when only its ports change`,
+      sh`replace it: skep service update --force ${service.name}`,
+    );
+};
 
 type ServiceWrite = CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'>;
 

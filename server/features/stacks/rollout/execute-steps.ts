@@ -6,7 +6,7 @@ import type { Target } from '../../../operations/operation.ts';
 import { skipPendingTargets } from '../../../operations/skip-targets.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { startInSlices } from '../../../platform/time-slices.ts';
-import { forceIfPortsWouldStay } from '../../../swarm/services/moved-tasks.ts';
+import { assertHostPortsPublished, forceIfPortsWouldStay } from '../../../swarm/services/moved-tasks.ts';
 import { pickHostAccessGrants } from '../../../swarm/services/privileged.ts';
 import type { ServiceRead } from '../../../swarm/services/read.ts';
 import { saveBeforeWrite } from '../../../swarm/services/record-version.ts';
@@ -59,11 +59,12 @@ export const awaitTasks = async (
   if (deadline === null) return run.skip('converge', serviceId, 'the caller does not wait for tasks');
   const expected = { clusterId: plan.clusterId, serviceId, deadline, ...options };
   try {
-    await run.step('converge', serviceId, (report) =>
+    const read = await run.step('converge', serviceId, (report) =>
       converge(deps.services, run, target, expected, report, (done, total) =>
         onProgress(serviceId, done, total),
       ),
     );
+    if (read && restoreAttempt === undefined) assertHostPortsPublished(read);
   } catch (error) {
     if (!(error instanceof Failure) || error.code !== 'UPDATE_PAUSED') throw error;
     // A service is rolled back with its stack, because Docker's previous spec does not survive a retry.

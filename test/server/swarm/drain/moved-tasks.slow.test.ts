@@ -44,7 +44,7 @@ describe(`moved tasks, on ${enginesLabel}`, () => {
   ];
   const getTaskIds = async (name: string): Promise<string[]> =>
     (await lab.getRunning(name)).map(({ ID }) => ID);
-  const deploy = (stack: string, service: object) => {
+  const deploy = (stack: string, service: object, perform = succeed) => {
     const app = {
       image,
       command: gracefulCommand.map((part) => part.replaceAll('$', () => '$$')),
@@ -53,7 +53,7 @@ describe(`moved tasks, on ${enginesLabel}`, () => {
       ...service,
     };
     const content = JSON.stringify({ services: { app }, volumes: { data: {} } });
-    return succeed('deployStack', { stack, files: [{ name: 'stack.yml', content }], resolveImage: 'NEVER' });
+    return perform('deployStack', { stack, files: [{ name: 'stack.yml', content }], resolveImage: 'NEVER' });
   };
   const renew = (password: string, input: object = {}) =>
     lab.perform('saveRegistryCredentials', {
@@ -97,6 +97,23 @@ describe(`moved tasks, on ${enginesLabel}`, () => {
     await move('shop_app');
     await succeed('rollbackStack', { stack: 'shop' });
     expect(await getPorts('shop_app')).toEqual([]);
+  });
+
+  it('fail a deployment while they keep a port that docker has changed', async () => {
+    const withPort = (published: number) => ({ ports: [{ target: 80, published, mode: 'host' }] });
+    await deploy('stale', withPort(8102));
+    await move('stale_app');
+    await deploy('stale', withPort(8102));
+    await lab.updateWithDocker('stale_app', (spec) => {
+      spec.EndpointSpec.Ports[0].PublishedPort = 8202;
+    });
+    const { targets } = await deploy('stale', withPort(8202), lab.perform);
+    expect(targets.at(-1).failure).toMatchObject({
+      code: 'NOT_CONVERGED',
+      message: expect.stringContaining('does not publish the port 8202'),
+    });
+    await succeed('updateService', { service: 'stale_app', forceUpdate: true });
+    await deploy('stale', withPort(8202));
   });
 
   it('restart for new credentials with a warning, but not if that can leave data behind', async () => {
