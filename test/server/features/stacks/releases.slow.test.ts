@@ -321,6 +321,9 @@ describe.concurrent(`services that end by themselves, on ${enginesLabel}`, () =>
         failure: { message: expect.stringMatching(/exit code 0.*skep\.kind=once/) },
       });
       expect(await lab.listReleases(`${order}_web`)).toEqual(['1']);
+      await lab.deploy(order, { web: service('3', { deploy }) });
+      expect(await lab.rollBack(order)).toMatchObject(succeeded);
+      expect(await lab.listReleases(`${order}_web`)).toEqual(['1']);
     },
   );
 
