@@ -109,7 +109,7 @@ export const detectRunProblem = async (
     what: isFailed ? `the last run of ${name} failed` : `the next run of ${name} is overdue`,
     summary,
     since,
-    cause: worst.cause ?? reason?.text ?? summary,
+    cause: worst.cause ?? reason?.text ?? (isFailed ? summary : 'Docker has not started its task'),
     next:
       reason?.next ??
       (isRunning(task)

@@ -183,7 +183,7 @@ const detectUnreplacedTasks = (
 ): Finding | null => {
   const { name, replicas } = service;
   if (service.mode !== 'REPLICATED' || running >= (replicas ?? 0)) return null;
-  const cause = 'Docker does not replace the others, because the service is not to be restarted';
+  const cause = 'Docker does not replace the missing tasks, because the service is not to be restarted';
   return {
     ...identifyFinding(service, context),
     kind: 'RESTART_GIVEN_UP',

@@ -45,7 +45,7 @@ const listServiceLimitations = async (
     const { changes, restartsTasks } = diffServiceSpec(found, withDeployedImage(spec, found), getNetworkName);
     const fields = changes.map(({ path }) => path);
     if (fields.length === 0) return [];
-    if (fields.join() === 'Mode.Replicated.Replicas')
+    if (fields.join() === 'Replicas')
       return [{ name, fields, message: `a scheduler starts ${name}, so the file has it with 0 replicas` }];
     const message =
       fields.join() === `Labels.${imageLabel}`

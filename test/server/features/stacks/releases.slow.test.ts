@@ -297,7 +297,7 @@ describe.concurrent(`services that end by themselves, on ${enginesLabel}`, () =>
         ).includes('COMPLETED'),
       'the server has seen the run end',
     );
-    expect(await lab.rollBack(stack, override)).toMatchObject(succeeded);
+    expect(await lab.rollBack(stack, { ...override, to: 1 })).toMatchObject(succeeded);
     expect((await lab.inspect(Name)).Spec).toMatchObject({
       Mode: { Replicated: { Replicas: 0 } },
       TaskTemplate: { ContainerSpec: { Env: ['V=1'] } },
