@@ -1,10 +1,21 @@
 // The failures of an operation that waits for a service's tasks.
 import { Failure, type FailureCode } from '../../../platform/failure.ts';
-import { hasCompleted, type Task } from '../../nodes/tasks.ts';
+import type { Task } from '../../nodes/tasks.ts';
 import { getServiceKind, kindLabel } from '../kinds/service-kind.ts';
 import type { ServiceRead } from '../read.ts';
-import { getRolloutStatus, getUpdateState, isFinishedRun, isJob } from './rollout-status.ts';
-import { type DescribeFullSubnet, findFailedTask, summarizeTaskErrors } from './task-errors.ts';
+import {
+  getRolloutStatus,
+  getUpdateState,
+  hasExitedForGood,
+  isFinishedRun,
+  isJob,
+} from './rollout-status.ts';
+import {
+  type DescribeFullSubnet,
+  earlyExitReason,
+  findFailedTask,
+  summarizeTaskErrors,
+} from './task-errors.ts';
 
 /** `tasks` are those of `read` that are relevant to the change. */
 export type RolloutEvidence = {
@@ -18,9 +29,10 @@ const listReasons = ({ read, tasks, isOverdue, describeFullSubnet }: RolloutEvid
   const reasons = summarizeTaskErrors(read.service, tasks, isOverdue, describeFullSubnet);
   // Without the earlier tasks, the exit of a server that is not restarted looks like a finished run.
   const { kind, isCertain } = getServiceKind(read);
-  return reasons.length === 0 && kind === 'server' && !isCertain && tasks.some(hasCompleted)
+  return kind === 'server' && !isCertain && tasks.some((task) => hasExitedForGood(read.service, task))
     ? [
-        `its program ended with exit code 0, although it kept running before; if it is meant to end, add the service label ${kindLabel}=once`,
+        ...new Set([...reasons, earlyExitReason]),
+        `if it is meant to end, add the service label ${kindLabel}=once`,
       ]
     : reasons;
 };

@@ -10,6 +10,7 @@ import type { Service } from '../swarm-service.ts';
 import { groupTasksBySlot, hasFailed, isFinishedRun } from './rollout-status.ts';
 
 const maxReportedErrors = 3;
+export const earlyExitReason = 'its program ended with exit code 0, although it should keep running';
 
 /** Names the service's network that has no free address, or returns null if none is known. */
 export type DescribeFullSubnet = () => string | null;
@@ -25,8 +26,7 @@ const describeTaskError = (
   task: Task,
   describeFullSubnet: DescribeFullSubnet,
 ): string | null => {
-  if (hasExitedEarly(service, tasks, task))
-    return 'its program ended with exit code 0, although it should keep running';
+  if (hasExitedEarly(service, tasks, task)) return earlyExitReason;
   if (!task.error) return null;
   if (wasRejectedForAddress(task)) return describeFullSubnet() ?? task.error;
   if (/unhealthy container(?::|$)/.test(task.error)) return `its health check failed: ${task.error}`;
