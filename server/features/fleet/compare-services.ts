@@ -6,6 +6,7 @@ import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { ServiceEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
 import { type ComparedField, compareServiceFields } from './service-fields.ts';
+import { rolloutPath, type UnfinishedRollout } from './unfinished-rollouts.ts';
 
 export type ServiceComparison = { entry: ServiceEntry; service: Service | null; differences: Difference[] };
 
@@ -29,6 +30,7 @@ export const compareServices = (
   entries: readonly ServiceEntry[],
   services: readonly Service[],
   networks: readonly Network[],
+  rollouts: readonly UnfinishedRollout[] = [],
 ): ServiceComparison[] =>
   entries.map((entry) => {
     const { name, input } = entry;
@@ -41,5 +43,14 @@ export const compareServices = (
           changeable: isChangeable(item.path, service),
         }))
       : [{ ...subject, path: '', declared: input, actual: null, changeable: true }];
+    const rollout = rollouts.find(({ id }) => id === service?.id);
+    if (rollout && differences.length === 0)
+      differences.push({
+        ...subject,
+        path: rolloutPath,
+        declared: 'complete',
+        actual: rollout.state,
+        changeable: true,
+      });
     return { entry, service, differences };
   });

@@ -8,8 +8,9 @@ import { planStack } from '../stacks/plan/plan-stack.ts';
 import type { StackStep } from '../stacks/plan/step.ts';
 import { loadStack, type ParseStack } from '../stacks/source.ts';
 import type { StackEntry } from './document.ts';
-import type { Difference } from './fleet-plan.ts';
+import type { Difference, PlanOptions } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
+import { findUnfinishedRollouts, rolloutPath } from './unfinished-rollouts.ts';
 
 export type StackComparison = {
   entry: StackEntry;
@@ -40,6 +41,7 @@ export const compareStacks = async (
   entries: readonly StackEntry[],
   services: readonly Service[],
   files: StackFiles | null,
+  { specsOnly }: PlanOptions,
 ): Promise<StackComparison[]> => {
   const hasPermission = (permission: string): boolean =>
     deps.authorize(requester.actor, permission, clusterId);
@@ -83,7 +85,27 @@ export const compareStacks = async (
         mayWrite: getWritableKinds(hasPermission),
         stackScope: null,
       });
-      return { entry, input, differences: steps.flatMap((step) => toDifferences(name, step)) };
+      const differences = steps.flatMap((step) => toDifferences(name, step));
+      if (specsOnly || differences.length > 0) return { entry, input, differences };
+      const declaredNames = new Set(stack.services.map((service) => service.name));
+      const rollouts = await findUnfinishedRollouts(
+        deps,
+        { clusterId, kind: 'STACK', name },
+        services.filter((service) => declaredNames.has(service.name)),
+      );
+      return {
+        entry,
+        input,
+        differences: rollouts.map(({ id, name: service, state }) => ({
+          kind: 'STACK',
+          id,
+          name,
+          path: `${service}.${rolloutPath}`,
+          declared: 'complete',
+          actual: state,
+          changeable: true,
+        })),
+      };
     }),
   );
 };

@@ -17,7 +17,7 @@ import {
   waitForChild,
 } from './child-operation.ts';
 import type { Declarations } from './declarations.ts';
-import type { FleetPlan, FleetPlanner } from './fleet-plan.ts';
+import type { FleetPlan, FleetPlanner, PlanOptions } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
 import { describeDifferences } from './validate-steps.ts';
 
@@ -59,6 +59,7 @@ export const planFromCurrentState = async (
   { planFleet }: StepDeps,
   run: Run,
   applyPlan: ApplyPlan,
+  options: PlanOptions = {},
 ): Promise<FleetPlan> => {
   const parsed = await planFleet.parse(applyPlan.document);
   let lastError: unknown = null;
@@ -66,7 +67,7 @@ export const planFromCurrentState = async (
     run,
     () =>
       planFleet
-        .plan(parsed, getRequester(run.operation), stackFilesByPlan.get(applyPlan))
+        .plan(parsed, getRequester(run.operation), stackFilesByPlan.get(applyPlan), options)
         .catch((error: unknown) => {
           if (!(error instanceof Failure) || !toFailureInfo(error).retryable) throw error;
           lastError = error;
@@ -166,7 +167,8 @@ export const waitForConvergence = (deps: StepDeps, run: Run, plan: ApplyPlan): P
       run,
       async () => {
         const startedAt = deps.clock.now();
-        lastPlan = await planFromCurrentState(deps, run, plan);
+        // The steps have waited for their tasks, which a later drain may have stopped again.
+        lastPlan = await planFromCurrentState(deps, run, plan, { specsOnly: true });
         if (lastPlan.differences.length > 0 || lastPlan.clusterId === null) return null;
         run.observed(startedAt);
         return lastPlan.clusterId;

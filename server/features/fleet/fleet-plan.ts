@@ -81,6 +81,9 @@ export type FleetPlan = {
   unchangeable: Difference[];
 };
 
+/** With `specsOnly`, a rollout that has not finished is no difference. */
+export type PlanOptions = { specsOnly?: boolean };
+
 export type FleetPlanner = {
   /** @throws Failure BAD_USER_INPUT with the path and the line. */
   parse(text: string): Promise<FleetDocument>;
@@ -98,5 +101,10 @@ export type FleetPlanner = {
    * @throws Failure NOT_FOUND for a host or cluster, BAD_USER_INPUT for conflicting entries, or the failure
    * of a read.
    */
-  plan(document: FleetDocument, requester: Requester, files?: StackFiles | null): Promise<FleetPlan>;
+  plan(
+    document: FleetDocument,
+    requester: Requester,
+    files?: StackFiles | null,
+    options?: PlanOptions,
+  ): Promise<FleetPlan>;
 };

@@ -3,6 +3,7 @@ import type { NetworkComparison } from './compare-networks.ts';
 import type { ServiceComparison } from './compare-services.ts';
 import type { StackComparison } from './compare-stacks.ts';
 import { type FleetStep, stepStages } from './fleet-plan.ts';
+import { rolloutPath } from './unfinished-rollouts.ts';
 
 export const buildNetworkSteps = (
   clusterId: string | null,
@@ -45,6 +46,15 @@ const selectMutation = (
   const { entry, service } = comparison;
   if (!service) return { mutation: 'createService', input: { cluster: clusterId, ...entry.input } };
   const { deadlineSeconds = null } = entry.input;
+  const rollout = comparison.differences.find(({ path }) => path === rolloutPath);
+  if (rollout) {
+    // An update to the current labels writes nothing, and only waits for the tasks.
+    const change = rollout.actual === 'paused' ? { forceUpdate: true } : { labels: service.labels };
+    return {
+      mutation: 'updateService',
+      input: { cluster: clusterId, service: service.id, ...change, deadlineSeconds },
+    };
+  }
   const { replicas, ...otherFields } = pickChangedInput(comparison);
   if (Object.keys(otherFields).length === 0)
     return {

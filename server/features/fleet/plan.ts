@@ -66,7 +66,12 @@ export const compareFleet = (document: FleetDocument, state: FleetState): FleetP
   );
   const completedFounder = founder && (completed[nodeComparisons.indexOf(founder)] ?? null);
   const networkComparisons = compareNetworks(document.networks, networks ?? []);
-  const serviceComparisons = compareServices(document.services, services ?? [], networks ?? []);
+  const serviceComparisons = compareServices(
+    document.services,
+    services ?? [],
+    networks ?? [],
+    state.rollouts,
+  );
   const differences = [
     ...(cluster ? [] : [missingCluster]),
     ...[...completed, ...networkComparisons, ...serviceComparisons, ...stacks].flatMap(
@@ -125,7 +130,7 @@ export const createFleetPlanner = (deps: FleetDeps, parseFleet: FleetPlanner['pa
     },
     getCached: (text) => documents.get(text) ?? null,
     canResolveCluster: ({ cluster }, requester) => findFleetCluster(deps, cluster, requester) !== undefined,
-    plan: async (document, requester, files = null) =>
-      compareFleet(document, await readFleetState(deps, document, requester, files)),
+    plan: async (document, requester, files = null, options = {}) =>
+      compareFleet(document, await readFleetState(deps, document, requester, files, options)),
   };
 };

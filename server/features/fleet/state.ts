@@ -12,11 +12,15 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import type { ClusterReader } from '../../swarm/clusters/observe/read.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
+import { toServiceSubject } from '../../swarm/versions/service-state.ts';
+import { withConcurrencyLimits } from '../stacks/concurrency.ts';
 import type { StacksDeps } from '../stacks/plan/checks.ts';
 import type { ParseStack } from '../stacks/source.ts';
 import { compareStacks, type StackComparison } from './compare-stacks.ts';
 import type { FleetDocument } from './document.ts';
+import type { PlanOptions } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
+import { findUnfinishedRollouts, type UnfinishedRollout } from './unfinished-rollouts.ts';
 
 export type FleetState = {
   /** Null if the cluster does not exist yet. */
@@ -28,6 +32,8 @@ export type FleetState = {
   networks: readonly Network[] | null;
   services: readonly Service[] | null;
   stacks: readonly StackComparison[];
+  /** Those of the document's `services`. */
+  rollouts: readonly UnfinishedRollout[];
 };
 
 export type FleetDeps = StacksDeps & { read: ClusterReader; parseStack: ParseStack };
@@ -64,11 +70,13 @@ export const findFleetCluster = (
 
 /** @throws Failure of the first read that fails, such as CLUSTER_UNREACHABLE, NO_LEADER or NOT_ALLOWED. */
 export const readFleetState = async (
-  deps: FleetDeps,
+  unlimitedDeps: FleetDeps,
   document: FleetDocument,
   requester: Requester,
   files: StackFiles | null,
+  options: PlanOptions,
 ): Promise<FleetState> => {
+  const deps = withConcurrencyLimits(unlimitedDeps);
   const cluster = findFleetCluster(deps, document.cluster, requester);
   if (cluster === undefined)
     throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, hints.listClusters.api);
@@ -76,7 +84,7 @@ export const readFleetState = async (
   const listHosts = () =>
     deps.hosts.sorted().filter((host) => host.status !== 'REVOKED' && isHostInScope(host, scope));
   const compareDeclaredStacks = (services: readonly Service[] | null): Promise<StackComparison[]> =>
-    compareStacks(deps, requester, cluster?.id ?? null, document.stacks, services ?? [], files);
+    compareStacks(deps, requester, cluster?.id ?? null, document.stacks, services ?? [], files, options);
   if (!cluster)
     return {
       cluster: null,
@@ -84,6 +92,7 @@ export const readFleetState = async (
       hosts: listHosts(),
       networks: null,
       services: null,
+      rollouts: [],
       stacks: await compareDeclaredStacks(null),
     };
   const needsNetworks =
@@ -94,5 +103,19 @@ export const readFleetState = async (
     document.services.length + document.stacks.length > 0 ? deps.services.all(cluster.id) : null,
   ]);
   const stacks = await compareDeclaredStacks(services);
-  return { cluster, nodes, hosts: listHosts(), networks: networks?.networks ?? null, services, stacks };
+  const checkedNames = new Set(options.specsOnly ? [] : document.services.map(({ name }) => name));
+  const rollouts = await Promise.all(
+    (services ?? [])
+      .filter(({ name }) => checkedNames.has(name))
+      .map((service) => findUnfinishedRollouts(deps, toServiceSubject(cluster.id, service.name), [service])),
+  );
+  return {
+    cluster,
+    nodes,
+    hosts: listHosts(),
+    networks: networks?.networks ?? null,
+    services,
+    stacks,
+    rollouts: rollouts.flat(),
+  };
 };

@@ -71,7 +71,7 @@ export const createDriftWatcher = ({
     try {
       // Use the id, because the cluster may have been renamed.
       const document = { ...(await planFleet.parse(declaration.document)), cluster: clusterId };
-      const { differences } = await planFleet.plan(document, requester);
+      const { differences } = await planFleet.plan(document, requester, null, { specsOnly: true });
       if (stopping.signal.aborted || isBeingApplied(clusterId)) return;
       await declarations.recordDrift(clusterId, declaration.operationId, differences, startedAt);
     } catch (error) {
