@@ -1,6 +1,6 @@
 // `skep key`: manages the API keys of frontends, scripts and users.
 import type { Command } from 'commander';
-import { notFoundError } from '../cli-error.ts';
+import { notFoundError, usageError } from '../cli-error.ts';
 import {
   addGroup,
   addSubcommand,
@@ -129,9 +129,15 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
     noOptions,
     async (session, [ref], options) => {
       const { apiKeys } = await session.request(ApiKeysDocument, {});
-      const found =
-        apiKeys.find(({ id }) => id === ref) ??
-        apiKeys.find(({ name, revokedAt }) => name === ref && revokedAt === null);
+      const byId = apiKeys.find(({ id }) => id === ref);
+      const named = apiKeys.filter(({ name, revokedAt }) => name === ref && revokedAt === null);
+      const valid = named.filter(({ expiresAt }) => expiresAt === null || Date.parse(expiresAt) > Date.now());
+      if (!byId && valid.length > 1)
+        throw usageError(
+          `'${ref}' matches several keys: ${valid.map(({ id, createdAt }) => `${id} (created ${createdAt})`).join(', ')}`,
+          'Nothing was revoked. Use the id: skep key revoke ID',
+        );
+      const found = byId ?? valid[0] ?? named[0];
       if (!found) throw notFoundError(`There is no key ${ref}.`, 'List keys: skep key ls');
       return runAction(session, RevokeApiKeyDocument, { id: found.id }, options, () => [found.name]);
     },

@@ -73,6 +73,18 @@ describe('an owner', () => {
     await run('key revoke second');
   });
 
+  it('must use the id to revoke one of two keys with the same name', async () => {
+    await run('key create twin');
+    await run('key create twin');
+    const ids = (await run('key ls')).match(/^\S+(?= +twin )/gm) ?? [];
+    expect(await skep('key revoke twin')).toMatchObject({
+      code: 2,
+      err: expect.stringMatching(`several keys: ${ids[0]} .*, ${ids[1]} `),
+    });
+    await run(`key revoke ${ids[0]}`);
+    await run('key revoke twin');
+  });
+
   it('cannot be limited to clusters or stacks', async () => {
     for (const limit of [{ clusters: [cluster] }, { stacks: ['shop'] }])
       await expect(owner('createApiKey', { name: 'x', role: 'OWNER', ...limit })).rejects.toThrow(
