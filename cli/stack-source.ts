@@ -9,11 +9,13 @@ import { formatDiagnostic, StackFileError } from '../stack-file/value.ts';
 import { parseVariablesFile } from '../stack-file/variables-file.ts';
 import { CliError, usageError } from './cli-error.ts';
 import type { DeployStackInput } from './generated/documents.ts';
+import { getWorkingFolder, isAnyMounted, isSameFile, type ServiceBind } from './linked-folder.ts';
+import type { Session } from './session.ts';
 import { readDocument } from './values.ts';
 
 export type StackSource = Required<Pick<DeployStackInput, 'files' | 'attachments' | 'variables' | 'folder'>>;
-/** The source to send to the server, and the images of its services. */
-export type LocalStack = { source: StackSource; images: string[] };
+/** The source to send to the server, and the images and relative bind mounts of its services. */
+export type LocalStack = { source: StackSource; images: string[]; binds: ServiceBind[] };
 
 const readStackFiles = (paths: readonly string[]): { name: string; text: string }[] => {
   if (paths.length === 0)
@@ -25,8 +27,8 @@ const readStackFiles = (paths: readonly string[]): { name: string; text: string 
 };
 
 /** Relative paths in all files resolve against the folder of the first file. */
-const getBaseFolder = ([first = '-', ...others]: readonly string[]): string =>
-  first === '-' && others.length === 0 ? process.cwd() : dirname(resolve(first));
+const getBaseFolder = ([first = '-', ...others]: readonly string[], workingFolder: string): string =>
+  first === '-' && others.length === 0 ? workingFolder : dirname(resolve(workingFolder, first));
 
 /**
  * With a host folder, all paths resolve as if the stack file were there, which every server understands as `folder`.
@@ -35,19 +37,19 @@ const getBaseFolder = ([first = '-', ...others]: readonly string[]): string =>
 const createFileAccess = (paths: readonly string[], hostFolder: string | undefined) => {
   if (hostFolder !== undefined && !hostFolder.startsWith('/'))
     throw usageError(`The host folder '${hostFolder}' is not an absolute path.`, 'Example: /srv/shop');
-  const localFolder = getBaseFolder(paths);
-  const folder = hostFolder ?? localFolder;
+  const localFolder = getBaseFolder(paths, process.cwd());
+  const folder = hostFolder ?? getBaseFolder(paths, getWorkingFolder());
   /** The local path of each referenced file, by the path that the server resolves. */
   const localPaths = new Map<string, string>();
   const resolveFile = (written: string): string => {
     const [sent, local] = [toAbsolutePath(folder, written), toAbsolutePath(localFolder, written)];
     const other = localPaths.get(sent) ?? local;
-    if (other !== local)
+    if (!isSameFile(other, local))
       throw usageError(
         `In the host folder, both ${other} and ${local} would be ${sent}. Rename one of them.`,
       );
-    localPaths.set(sent, local);
-    return local;
+    localPaths.set(sent, other);
+    return other;
   };
   return { folder, resolveFile, localPaths };
 };
@@ -104,17 +106,17 @@ const readAttachment = (path: string): Uint8Array => {
   }
 };
 
-/**
- * Validates the files locally, so that errors are reported immediately.
- * @throws CliError BAD_STACK_FILE with line numbers
- */
-export const readStackSource = (
-  stack: string,
-  paths: readonly string[],
-  env: NodeJS.ProcessEnv,
-  hostFolder?: string,
+type StackInput = {
+  stack: string;
+  paths: readonly string[];
+  env: NodeJS.ProcessEnv;
+  hostFolder: string | undefined;
+};
+
+const parseLocalStack = (
+  { stack, paths, env, hostFolder }: StackInput,
+  files: ReturnType<typeof readStackFiles>,
 ): LocalStack => {
-  const files = readStackFiles(paths);
   const { folder, resolveFile, localPaths } = createFileAccess(paths, hostFolder);
   const variables = new Map<string, string>();
   const attachments = new Map<string, Uint8Array>();
@@ -148,7 +150,36 @@ export const readStackSource = (
     variables: [...variables].map(([name, value]) => ({ name, value })),
     folder,
   };
-  return { source, images: services.map(({ image }) => image) };
+  const binds = services.flatMap(({ name, relativeBinds = [] }) =>
+    relativeBinds.map((bind) => ({ service: name, source: bind.source })),
+  );
+  return { source, images: services.map(({ image }) => image), binds };
+};
+
+/**
+ * Validates the files locally, so that errors are reported immediately. In a linked working folder, a stack that
+ * already mounts the target of the link keeps it, because the link may not exist on the nodes.
+ * @param findCluster returns null if the cluster does not exist yet.
+ * @throws CliError BAD_STACK_FILE with line numbers
+ */
+export const readStackSource = async (
+  session: Session,
+  input: StackInput,
+  findCluster: () => Promise<{ id: string } | null>,
+): Promise<LocalStack> => {
+  const files = readStackFiles(input.paths);
+  const local = parseLocalStack(input, files);
+  const realFolder = getBaseFolder(input.paths, process.cwd());
+  if (input.hostFolder !== undefined || local.source.folder === realFolder) return local;
+  const real = parseLocalStack({ ...input, hostFolder: realFolder }, files);
+  const differing = real.binds.filter(({ source }, index) => source !== local.binds[index]?.source);
+  if (differing.length === 0) return real;
+  const cluster = await findCluster();
+  if (!cluster || !(await isAnyMounted(session, cluster.id, differing))) return local;
+  session.err(
+    `Warning: The relative bind mounts of ${input.stack} stay in ${realFolder}, although docker would move them to ${local.source.folder}. Choose a folder with --host-folder (fleet documents: hostFolder).`,
+  );
+  return real;
 };
 
 /** For `stack config`, which needs no server. @param skipInterpolation leaves variables as they are written */

@@ -1,5 +1,6 @@
 // Loads each stack file with the same steps as Docker, then merges them.
 // https://github.com/docker/cli/blob/master/cli/compose/loader/loader.go
+
 import { convertComposeValues, removeComposeOnlyKeys } from './compose-forms.ts';
 import { normalizeDeclarations } from './declarations.ts';
 import { createDiagnostics } from './diagnostics.ts';
@@ -18,6 +19,7 @@ import { mergeStackFiles } from './merge.ts';
 import { expandHome, isAbsolute, toAbsolutePath } from './path.ts';
 import { type ParseContext, parseWithSchema } from './schema.ts';
 import type { Service } from './service-schema.ts';
+import { isSopsEncrypted } from './sops.ts';
 import { checkUnsupportedKeys } from './unsupported-keys.ts';
 import { type Diagnostic, type Path, type SourceLocation, StackFileError } from './value.ts';
 import { replaceVariables, type VariableLookup } from './variables.ts';
@@ -67,9 +69,11 @@ const parseMinorVersion = ({ name, value, find }: ParsedFile): number => {
   if (minor !== undefined && String(Number(minor)) === minor && Number(minor) <= latestMinorVersion)
     return Number(minor);
   const message =
-    typeof version === 'string'
-      ? `unsupported Compose file version: ${version}; use "3.0" to "3.${latestMinorVersion}", or leave it out`
-      : 'must be a string; put it in quotes';
+    typeof version !== 'string'
+      ? 'must be a string; put it in quotes'
+      : isSopsEncrypted(version)
+        ? 'is encrypted with SOPS; deploy the output of sops --decrypt'
+        : `unsupported Compose file version: ${version}; use "3.0" to "3.${latestMinorVersion}", or leave it out`;
   throw new StackFileError([{ file: name, line: find(['version']).line, path: 'version', message }]);
 };
 

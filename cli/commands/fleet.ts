@@ -38,7 +38,7 @@ export const addFleet = (runtime: CliRuntime, program: Command): void => {
   const loadStacks = async (session: Session, document: string, file: string, options: FleetStackOptions) => {
     if (!/\bstacks\b/.test(document)) return undefined;
     const { readFleetStacks } = await import('../fleet-stacks.ts');
-    return readFleetStacks(document, file, options, runtime.env, session.err);
+    return readFleetStacks(session, document, file, options, runtime.env);
   };
   const fleet = addGroup(program, 'fleet', 'Describe a swarm in one document and apply it');
 

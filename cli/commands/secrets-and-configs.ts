@@ -1,5 +1,6 @@
 // `skep secret` and `skep config`. Values are read from a file or from standard input.
 import type { Command } from 'commander';
+import { isSopsEncrypted, sopsWarning } from '../../stack-file/sops.ts';
 import { notFoundError, showFound } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableParsedOption } from '../command.ts';
 import {
@@ -29,6 +30,14 @@ import { runAction, runForEach } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import { parseLabel, readSecret } from '../values.ts';
 import { addConfigContent } from './config-content.ts';
+
+/** Returns the content in base64. */
+const readValue = (session: Session, file: string): string => {
+  const content = readSecret(file);
+  if (isSopsEncrypted(content))
+    session.err(`Warning: ${file === '-' ? 'standard input' : file} ${sopsWarning}`);
+  return content.toString('base64');
+};
 
 type SecretOrConfig = SecretsQuery['secrets']['edges'][number]['node'];
 type Label = { key: string; value: string };
@@ -140,7 +149,7 @@ const addCreate = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Comma
       if (kind === 'secret') command.option('-d, --driver <driver>', 'engine plugin that has the value');
     },
     async (session, [name = '', file = '-'], { driver, templateDriver, label: labels, ...options }) => {
-      const value = driver === undefined ? readSecret(file).toString('base64') : '';
+      const value = driver === undefined ? readValue(session, file) : '';
       const { id: cluster } = await resolveCluster(session);
       const input = { cluster, name, value, encoding: 'BASE64', labels, templateDriver } as const;
       const getOutputLines = (operation: { targets: { id: string | null }[] }) => [
@@ -168,7 +177,7 @@ const addRotate = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Comma
         .option('--name <name>', 'name of the new version; default: NAME-v2, NAME-v3, …')
         .option('--remove-old', 'remove the old version; services cannot roll back to it'),
     async (session, [ref = '', file = '-'], { name, removeOld, ...options }) => {
-      const value = readSecret(file).toString('base64');
+      const value = readValue(session, file);
       const { id: cluster } = await resolveCluster(session);
       const input = { cluster, name, removeOld, value, encoding: 'BASE64' } as const;
       const getOutputLines = ({ targets }: { targets: { name: string }[] }) => [targets[0]?.name ?? ''];

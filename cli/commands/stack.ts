@@ -84,11 +84,15 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
     async (session, [name = ''], options) => {
       const { readStackSource, readVariables } = await import('../stack-source.ts');
       const variables = readVariables(options, runtime.env, session.err);
-      const { source, images } = readStackSource(
-        name,
-        (options.composeFile ?? []).flat(),
-        variables,
-        options.hostFolder,
+      const { source, images } = await readStackSource(
+        session,
+        {
+          stack: name,
+          paths: (options.composeFile ?? []).flat(),
+          env: variables,
+          hostFolder: options.hostFolder,
+        },
+        () => resolveCluster(session),
       );
       const { id: cluster } = await resolveCluster(session);
       const { readRegistryCredentials } = await import('../registry-auth.ts');

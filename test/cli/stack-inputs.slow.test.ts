@@ -1,5 +1,5 @@
 // Deployments from another folder, and the options that fleet commands share with `stack deploy`.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
@@ -70,4 +70,41 @@ it('applies a fleet document with a variables file, a host folder and unresolved
   expect((await skep('fleet plan - --variables-file -', { input: 'stacks: []' })).err).toContain(
     'Only one file',
   );
+});
+
+it('keeps a linked working folder in bind sources as docker does, but moves no existing mount', async () => {
+  const [real, link] = [realpathSync(skep.env.HOME ?? ''), join(system.dir, 'current')];
+  symlinkSync(real, link);
+  writeFileSync(
+    `${real}/s.yml`,
+    'services: {web: {image: bb:1, volumes: ["./d:/d"], deploy: {replicas: 0}}}',
+  );
+  const inLink = { env: { PWD: link } };
+  expect((await skep('stack config -c s.yml', inLink)).out).toContain(`source: ${link}/d`);
+  await skep('stack deploy -c s.yml linked', inLink);
+  expect(await readContainer('linked_web')).toMatchObject({ Mounts: [{ Source: `${link}/d` }] });
+
+  await skep('stack deploy -c s.yml real', { env: { PWD: system.dir } });
+  expect(await skep('stack deploy -c s.yml real', inLink)).toMatchObject({
+    code: 0,
+    err: expect.stringContaining(`stay in ${real}`),
+  });
+  expect(await readContainer('real_web')).toMatchObject({ Mounts: [{ Source: `${real}/d` }] });
+  expect((await skep(`stack deploy -c s.yml real --dry-run --host-folder ${link}`, inLink)).err).toContain(
+    `moves from ${real}/d to ${link}/d`,
+  );
+
+  const { hostname } = at(system.members, 0).host;
+  const input = `skepFleet: 1\ncluster: test\nnodes: [{host: ${hostname}, role: manager}]\nstacks: [{name: linked, files: [s.yml]}, {name: real, files: [s.yml]}]`;
+  expect(await skep('fleet plan -', { ...inLink, input })).toMatchObject({ code: 0 });
+});
+
+it('warns when a secret is created or rotated from a SOPS file', async () => {
+  for (const command of ['create', 'rotate']) {
+    const input = `mac: ENC[AES256_GCM,data:${command},iv:aXY=,tag:dGFn,type:str]`;
+    expect(await skep(`secret ${command} token -`, { input })).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('is encrypted with SOPS'),
+    });
+  }
 });

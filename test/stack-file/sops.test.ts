@@ -37,3 +37,7 @@ it('warns about a variables file', () => {
 it('does not warn about a file that only mentions SOPS', () => {
   expect(listWarnings('configs: {c: {file: c}}', 'grep -F "ENC[AES256_GCM," && sops -d')).toEqual([]);
 });
+
+it('names SOPS as the cause of an unreadable version', () => {
+  expect(() => listWarnings(`version: ${value}\nservices: {}`, '')).toThrow('sops --decrypt');
+});
