@@ -110,7 +110,7 @@ export const createAuthenticate = (
       const failure = new Failure(
         'UNAUTHENTICATED',
         'the link is unknown, used or expired',
-        'create a new one with createSignInLink',
+        'create a new one on the server: skep-server sign-in-link',
       );
       return rejectAttempt(failure, sourceAddress);
     }

@@ -42,7 +42,8 @@ function classifyBind(mount: Json, isEnginePath: EnginePathTest): Finding {
   const level = classifyPath(source, isEnginePath);
   const description = `a bind mount of ${source}`;
   if (level === 'engine' || !timeZonePaths.has(source)) return { level, description };
-  if (mount.ReadOnly !== true) return { level, description: `${description} that is not read-only` };
+  if (mount.ReadOnly !== true)
+    return { level, description: `${description} that is not read-only (add :ro or readonly)` };
   // With these options, even a read-only mount can change the host.
   const { CreateMountpoint, ReadOnlyNonRecursive, Propagation } = Object(mount.BindOptions);
   return CreateMountpoint || ReadOnlyNonRecursive || ['shared', 'rshared'].includes(Propagation)

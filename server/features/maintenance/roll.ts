@@ -99,6 +99,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       const targets = requireNodes({ ...state, nodes }, nodeIds);
       const quorumFailure = findUnavoidableQuorumLoss(nodes, targets);
       if (quorumFailure) throw quorumFailure;
+      if (targets.some(({ availability }) => availability !== 'DRAIN')) deps.change.assertAllowed(clusterId);
       if (rebalance) assertCanRebalance(deps, { id: clusterId }, operation.actor);
       const managers = targets.filter(({ role }) => role === 'MANAGER');
       const before = getCurrentQuorum(nodes);

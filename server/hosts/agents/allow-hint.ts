@@ -8,6 +8,7 @@ import {
   serviceReadCommands,
 } from '../../../protocol/allow.ts';
 import { capabilityNames, listUnmetNeeds } from '../../../protocol/capabilities.ts';
+import { allowPresets } from '../../../shared/allow-presets.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host } from '../host.ts';
@@ -109,6 +110,20 @@ const isInstallOption = (value: string): boolean =>
 const buildSettingHint = ({ name, report }: Host, needs: readonly string[]): string =>
   `set SKEP_AGENT_ALLOW=${buildAllowValue(report?.allow ?? [], listUnmetNeeds(report, needs))} in /etc/skep/agent.env on ${name}, and restart its agent${mayBeTooOld(report, needs) ? '; update it first if it is too old for this' : ''}`;
 
+const readOnlyCommands = allowPresets['read-only'].flatMap((value) => getGroupCommands(value) ?? [value]);
+
+const hasReadOnlyPreset = ({ report }: Host): boolean =>
+  report?.allow.length === readOnlyCommands.length &&
+  readOnlyCommands.every((name) => report.allow.includes(name));
+
+/** The preset allows more than is missing, so it is only an alternative to the exact setting. */
+const buildPresetHint = (hosts: readonly Host[], needs: readonly string[]): string => {
+  const additions = listMissingValues(hosts, needs).filter(
+    (value) => isInstallOption(value) && value !== 'services',
+  );
+  return `or, to replace the read-only preset, ${buildInstallHint(hosts, ['restricted', ...additions])}`;
+};
+
 /**
  * Returns one line for each step after which all hosts meet the needs. It is empty if they already do.
  * @param needs allow list entries and capabilities.
@@ -119,10 +134,13 @@ export const buildAllowHint = (hosts: readonly Host[], needs: readonly string[])
   const outdated = hosts.filter(
     (host) => !installable.includes(host) && listUnmetNeeds(host.report, needs).some(isCapability),
   );
+  const manual = restricted.filter((host) => !installable.includes(host));
+  const readOnly = manual.filter(hasReadOnlyPreset);
   return [
     ...(outdated.length > 0 ? [buildUpdateHint(outdated)] : []),
     ...(installable.length > 0 ? [buildInstallHint(installable, listMissingValues(installable, needs))] : []),
-    ...restricted.filter((host) => !installable.includes(host)).map((host) => buildSettingHint(host, needs)),
+    ...manual.map((host) => buildSettingHint(host, needs)),
+    ...(readOnly.length > 0 ? [buildPresetHint(readOnly, needs)] : []),
   ].join('\n');
 };
 

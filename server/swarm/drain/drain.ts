@@ -95,6 +95,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
     validate: async (plan, operation) => {
       const state = await change.readForChange(plan.clusterId);
       const targets = requireNodes(state, plan.nodeIds);
+      if (targets.some(({ availability }) => availability !== 'DRAIN')) change.assertAllowed(plan.clusterId);
       // The nodes are locked, so no other operation changes their availability from here on.
       plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
       const preview = await validateDrain(

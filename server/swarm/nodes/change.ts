@@ -10,6 +10,7 @@ import { getWritableCluster, requireCluster } from '../clusters/find.ts';
 import type { LeaderlessGuard } from '../clusters/health/leaderless.ts';
 import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import type { ConfirmedRead } from '../clusters/observe/confirmed-read.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { ClusterReader, FreshRead, SingleNodeRead } from '../clusters/observe/read.ts';
@@ -98,6 +99,10 @@ export const createNodeUpdater = ({
   return {
     /** Whether the cluster can be read now. */
     isReachable: read.isReachable,
+    /** @throws Failure NOT_ALLOWED if no manager's agent may update nodes. */
+    assertAllowed: (clusterId: string): void => {
+      findSuitableManagers(deps.managers, requireCluster(deps.clusters, clusterId), ['UpdateNode']);
+    },
     /**
      * Reads the cluster for validation, bypassing the cache.
      * @throws Failure NOT_ADOPTED, or the read's error.

@@ -36,7 +36,7 @@ const warnAboutStandaloneContainers = (
       : [
           {
             code: 'CONTAINERS_STAY',
-            message: `${found.standalone} running containers without a service stay on ${hostname}: ${formatNames(found.names, 10, found.standalone)}`,
+            message: `${found.standalone} running ${found.standalone === 1 ? 'container without a service stays' : 'containers without a service stay'} on ${hostname}: ${formatNames(found.names, 10, found.standalone)}`,
             target: id,
           },
         ];

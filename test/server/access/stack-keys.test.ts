@@ -208,6 +208,19 @@ describe('a key for one stack', () => {
     });
   });
 
+  it('gets the same refusal and remedy for a foreign external secret as for a missing one', async () => {
+    const getRefusal = async (name: string) => {
+      const content = file('', `secrets: {key: {external: true, name: ${name}}}`);
+      return (await pipeline('deployStack', deploying('shop', content))).failure?.message.replaceAll(
+        name,
+        'NAME',
+      );
+    };
+    const refusal = await getRefusal('bank_key');
+    expect(refusal).toMatch(/missing, or not allowed for this key; .*deploy this stack once/);
+    expect(await getRefusal('bank_other')).toBe(refusal);
+  });
+
   it('does not count an id in a label as use of another stack’s secret', async () => {
     const { ID } = await engine.get('/secrets/bank_key');
     const labels = `, labels: {note: ${ID}}`;

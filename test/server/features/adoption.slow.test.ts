@@ -1,5 +1,5 @@
 // Adoption says what it found in a swarm that docker created, and what Skep still needs there.
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { buildSchema, parse, validate } from 'graphql';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { AdoptionReportDocument } from '../../../cli/generated/documents.ts';
@@ -90,4 +90,20 @@ it('recognizes the errors of a 0.2.0 server, which has no report', () => {
   );
   const errors = validate(buildSchema(schema), parse(String(AdoptionReportDocument)));
   expect(errors.map(isUnknownQueryError)).toEqual([true, true]);
+});
+
+it('with a read-only manager, one refusal names all that a stack needs, and a drain is refused', async () => {
+  const file = `${system.dir}/edge.yml`;
+  const web = '{image: bb:1, configs: [c], volumes: ["/var/run/docker.sock:/s"], deploy: {replicas: 0}}';
+  writeFileSync(file, `services: {web: ${web}}\nconfigs: {c: {file: edge.yml}}`);
+  expect(await skep(`config create edge_c ${file}`)).toMatchObject({ code: 0 });
+  await restartAgent(allowPresets['read-only'].join());
+  const { err } = await skep(`stack deploy -c ${file} edge --resolve-image never --dry-run`);
+  expect.soft(err).toContain('does not allow swarm-secrets, networks, services:engine');
+  expect.soft(err).toContain('skep host add --hosts 1 --allow restricted,services:engine');
+  for (const command of ['drain', 'maintenance roll'])
+    expect(await skep(`${command} ${worker.hostname} --dry-run`)).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('does not allow nodes'),
+    });
 });

@@ -68,7 +68,7 @@ const planSecretsOrConfigs = (
   });
 };
 
-const planMissingExternals = ({ external }: Stack, current: StackState): StackStep[] => {
+const planMissingExternals = ({ external }: Stack, current: StackState, isStackKey: boolean): StackStep[] => {
   const existing = {
     NETWORK: indexByName(current.networks),
     SECRET: indexByName(current.secrets),
@@ -81,13 +81,16 @@ const planMissingExternals = ({ external }: Stack, current: StackState): StackSt
       // `docker compose` creates host-local networks, which the cluster does not list.
       const missingText = kind === 'NETWORK' ? 'no overlay network of this name' : 'none';
       const createArgs = kind === 'NETWORK' ? name : `${name} FILE`;
-      const problem = `the ${noun} ${name} is external, and the cluster has ${missingText}; create it first: skep ${noun} create ${createArgs}`;
+      // A key for stacks must not learn whether an object outside its stacks exists.
+      const problem = isStackKey
+        ? `the external ${noun} ${name} is missing, or not allowed for this key; with a key that is not limited to stacks, create it if necessary and deploy this stack once`
+        : `the ${noun} ${name} is external, and the cluster has ${missingText}; create it first: skep ${noun} create ${createArgs}`;
       return { ...createStep(kind, name, place), does: 'KEEP', problems: [problem] };
     });
 };
 
-export const planObjects = (stack: Stack, current: StackState): StackStep[] => [
-  ...planMissingExternals(stack, current),
+export const planObjects = (stack: Stack, current: StackState, isStackKey: boolean): StackStep[] => [
+  ...planMissingExternals(stack, current, isStackKey),
   ...planNetworks(stack, current),
   ...planSecretsOrConfigs('SECRET', stack, current),
   ...planSecretsOrConfigs('CONFIG', stack, current),

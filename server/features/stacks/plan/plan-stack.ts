@@ -30,7 +30,7 @@ import {
 import { planObjects } from './plan-objects.ts';
 import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
 import { createRemoveStep, type StackStep } from './step.ts';
-import { checkStepAccess } from './step-access.ts';
+import { assertAgentsAllowStack, checkStepAccess } from './step-access.ts';
 
 export type StackPlan = {
   /** The stack, with the names that its secrets and configs have in the cluster. */
@@ -82,15 +82,20 @@ export const planStack = async (
   const { objects: clusterObjects, allServices } =
     state ?? (await readClusterState(deps, clusterId, parsedStack.name));
   const current = filterUsableObjects(clusterObjects, options.stackScope, options.restoredContent);
+  const normalized = await normalizeStack(parsedStack);
   // Comparing a value with another stack's secret would let the caller guess it.
   const stack = await withVersions(
     { deps, clusterId, ...options },
-    await normalizeStack(parsedStack),
+    normalized,
     filterOwnedObjects(clusterObjects, options.stackScope),
-  );
+  ).catch((error: unknown) => {
+    if (error instanceof Failure && error.code === 'NOT_ALLOWED')
+      assertAgentsAllowStack(deps, clusterId, normalized, current);
+    throw error;
+  });
   const classify = createClassifier(stack, current);
   const steps = [
-    ...planObjects(stack, current),
+    ...planObjects(stack, current, options.stackScope !== null),
     ...(await planServices(deps, clusterId, stack, current, options)),
   ];
   if (options.stackScope) refuseForeignNames(steps, clusterObjects, options.stackScope, allServices);

@@ -1,11 +1,20 @@
 // Checks what the steps of a stack need of the caller and of the managers' agents, before anything is changed.
 
 import type { CommandName } from '../../../../protocol/commands.ts';
+import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Failure } from '../../../platform/failure.ts';
+import { requireCluster } from '../../../swarm/clusters/find.ts';
+import { findSuitableManagers } from '../../../swarm/clusters/managers/suitable-managers.ts';
 import { checkManagerAccess, toAccessRefusal } from '../../../swarm/clusters/object-rules/access-refusal.ts';
-import type { AccessDenial, AccessResult } from '../../../swarm/clusters/object-rules/host-access.ts';
-import { type StacksDeps, writePermissions } from './checks.ts';
+import {
+  type AccessDenial,
+  type AccessResult,
+  requiredAllowances,
+} from '../../../swarm/clusters/object-rules/host-access.ts';
+import { indexByName } from '../by-name.ts';
+import type { StackState } from '../stack-state.ts';
+import { createClassifier, type StacksDeps, writePermissions } from './checks.ts';
 import { isWriting, type StackStep, type StackStepKind, withLocation } from './step.ts';
 
 const commandsByKind: Record<StackStepKind, Partial<Record<StackStep['does'], CommandName>>> = {
@@ -34,6 +43,30 @@ export const checkStepAccess = (
     permissions: [writePermissions[kind]],
     findings,
   });
+};
+
+/**
+ * Without a comparison of secrets and configs, the steps are unknown. This checks what a change of any service of
+ * the stack needs, so that one refusal names everything.
+ * @throws Failure NOT_ALLOWED
+ */
+export const assertAgentsAllowStack = (
+  deps: StacksDeps,
+  clusterId: string,
+  stack: Stack,
+  current: StackState,
+): void => {
+  const findings = stack.services
+    .flatMap(createClassifier(stack, current))
+    .filter(({ isExempt, level }) => !isExempt && level !== 'invalid');
+  const networks = indexByName(current.networks);
+  findSuitableManagers(deps.managers, requireCluster(deps.clusters, clusterId), [
+    ...(stack.secrets.length > 0 ? ['CompareSecret'] : []),
+    ...(stack.configs.length > 0 ? ['CompareConfig'] : []),
+    ...(stack.networks.some(({ name }) => !networks.has(name)) ? ['CreateNetwork'] : []),
+    'ReplaceService',
+    ...requiredAllowances(findings),
+  ]);
 };
 
 export type StepDenial = AccessDenial & { step: StackStep };
