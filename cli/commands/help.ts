@@ -12,7 +12,10 @@ const environmentVariables: readonly (readonly [string, string])[] = [
   ],
   ['SKEP_SERVER_PIN', 'Certificate pins or files, separated by commas, unless the context has pins.'],
   ['SKEP_KEY', 'API key. Other processes of the same user can read it, so prefer SKEP_KEY_FILE.'],
-  ['SKEP_KEY_FILE', 'File with the API key.'],
+  [
+    'SKEP_KEY_FILE',
+    'File with the API key. Like SKEP_KEY, it disables the current context: set SKEP_SERVER too.',
+  ],
   ['SKEP_CONTEXT', 'Context to use. SKEP_SERVER takes precedence.'],
   ['SKEP_CLUSTER', 'Cluster name or id; default: from the context, or the only cluster.'],
   ['SKEP_ON', 'Host that self refers to; default: from the context, or the leader.'],

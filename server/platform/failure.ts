@@ -115,6 +115,7 @@ export const failureCodes = {
   NOT_CONVERGED:
     'The tasks did not stay up, or the job did not complete in time. Docker keeps trying; see `skep service ps`.',
   JOB_FAILED: 'A task of the job failed and is not restarted.',
+  CHANGED_BY_OTHERS: 'The service was given another spec before the change had ended.',
   REPLACEMENT_FAILED: 'New tasks did not start on other nodes, so Skep restored the services.',
   ROLLED_BACK: 'The update failed, and Docker rolled the service back.',
   IMAGE_NOT_RESOLVED: 'You required a digest, and the registry did not resolve the tag of an image.',

@@ -117,7 +117,7 @@ export const moveTask = async (
   const target = { kind: 'SERVICE', id: serviceId, name, state: 'RUNNING', failure: null } satisfies Target;
   const scaleUp = async (): Promise<ServiceRead | null> => {
     if (!isInEffect(before.stored.spec, change)) await addTemporary(deps, run, { ...move, deadline });
-    const options = { clusterId, serviceId, deadline, previousTaskIds };
+    const options = { clusterId, serviceId, deadline, previousTaskIds, previousSpec: before.stored.spec };
     return converge(deps.services, run, target, options, updateStep, () => undefined);
   };
   const result = await scaleUp().catch(catchFailure);

@@ -3,8 +3,8 @@ import type { Json } from '../../../shared/json.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
+import { withEngineDefaults } from '../../swarm/services/plan/engine-defaults.ts';
 import type { VersionContent } from '../../swarm/versions/version.ts';
-import { withEngineDefaults } from '../stacks/plan/engine-defaults.ts';
 
 export const differenceKinds = ['SERVICE', 'NETWORK', 'SECRET', 'CONFIG', 'FILE', 'VARIABLE'] as const;
 

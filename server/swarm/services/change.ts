@@ -178,6 +178,7 @@ export const changeService = async (
         deadline: computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds),
         // After a restart, it is unknown which tasks are new.
         previousTaskIds: new Set(run.resumed ? [] : before.tasks.map(({ id }) => id)),
+        previousSpec: run.resumed || unchanged ? undefined : before.stored.spec,
         rollingBack: rollingBack && !isSentAsUpdate,
         unchanged,
         detach: request.detach ?? false,

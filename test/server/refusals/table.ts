@@ -735,7 +735,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
 
 /** The codes that other files test, such as quorum.test.ts, operations/ and access/. */
 export const codesTestedElsewhere: Record<string, readonly string[]> = {
-  // stacks/deploy.slow.test.ts; STACK_FILE and CHANGED_BY_OTHERS are warnings.
+  // stacks/deploy.slow.test.ts; STACK_FILE is a warning.
   deployStack: [
     'BAD_USER_INPUT',
     'INVALID_ARGUMENT',

@@ -7,9 +7,9 @@ import { toFamiliarImage } from '../../../../stack-file/container-spec.ts';
 import { imageLabel } from '../../../../stack-file/conversion.ts';
 import { diffValues } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
+import { withEngineDefaults } from '../../../swarm/services/plan/engine-defaults.ts';
 import { getSpecImage } from '../../../swarm/versions/content.ts';
 import type { DeployedService } from '../stack-state.ts';
-import { withEngineDefaults } from './engine-defaults.ts';
 
 /** Flattens a spec. The environment becomes a map by name, so that each variable is a separate change. */
 const flattenSpec = (spec: ServiceSpec): Json => {

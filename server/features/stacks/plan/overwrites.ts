@@ -39,6 +39,23 @@ export const describeOverwrites = ({ name, does, overwrites }: StackStep): strin
       ? `${name} was created outside the stack file`
       : `${name} was changed outside the stack file (${overwrites.map(({ path }) => path).join(', ')})`;
 
+/** Warns for each scheduled service whose running task the deployment ends. */
+export const warnOfStoppedRuns = (
+  steps: readonly StackStep[],
+  current: StackState,
+  drift: Drift,
+): Warning[] => {
+  const live = indexByName(current.services);
+  return steps
+    .filter((step) => changesService(step) && step.restarts > 0)
+    .filter(({ name }) => [live.get(name)?.spec, drift.services.get(name)].some(isScheduledSpec))
+    .map(({ id, name }) => ({
+      code: 'STOPS_RUN',
+      message: `${name} has a run in progress, and this deployment stops it before it has finished`,
+      target: id,
+    }));
+};
+
 /**
  * Warns for each service that loses a rotated secret or config.
  * @param deployed the specs that Skep last deployed. Replacing one of their secrets is an ordinary change of its

@@ -28,7 +28,12 @@ import { toPlannedContent } from '../version-content.ts';
 import type { StacksDeps } from './checks.ts';
 import { warnOfLeftData } from './local-data.ts';
 import { refuseMissingImages } from './missing-images.ts';
-import { describeOverwrites, markOverwrites, warnOfRevertedRotations } from './overwrites.ts';
+import {
+  describeOverwrites,
+  markOverwrites,
+  warnOfRevertedRotations,
+  warnOfStoppedRuns,
+} from './overwrites.ts';
 import { type PlanStackOptions, planStack, readClusterState, type StackPlan } from './plan-stack.ts';
 import { changesService, isCleanupStep } from './step.ts';
 import { warnOfChangedVolumes } from './volume-warnings.ts';
@@ -104,6 +109,7 @@ export const planDeployment = async (
           target: step.id,
         }),
       ),
+    ...warnOfStoppedRuns(plan.steps, current, fileDrift),
     ...warnOfRevertedRotations(
       plan.steps,
       current,

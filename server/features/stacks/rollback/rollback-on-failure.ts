@@ -15,6 +15,7 @@ import { isServiceStep, isWriting, type StackStep } from '../plan/step.ts';
 import { findPlanRefusal } from '../plan/validate-plan.ts';
 import { updateReport } from '../report.ts';
 import { isFailedTarget, toTargets } from '../rollout/execute-steps.ts';
+import { isReplacedTarget } from '../rollout/replaced-services.ts';
 import { getServiceLockKeys, serviceLockTimeoutMs } from '../stack-lock.ts';
 import type { StackState } from '../stack-state.ts';
 import { executeRollback } from './execute-rollback.ts';
@@ -49,7 +50,8 @@ const markRestoredTargets = (
       .map(toKey),
   );
   for (const target of targets) {
-    if (target.failure && target.state === 'FAILED' && isComplete) target.failure.hint = hint;
+    if (target.failure && target.state === 'FAILED' && isComplete && !isReplacedTarget(target))
+      target.failure.hint = hint;
     if (target.failure?.code === 'UPDATE_PAUSED' && restored.has(toKey(target)))
       target.failure.message = target.failure.message.replace(
         describePausedUpdate(target.name),
@@ -70,7 +72,12 @@ const withoutForeignChanges = (
   target: RollbackTarget,
 ): StackPlan => {
   const known = new Set([...run.operation.targets, ...target.content.services].map(({ name }) => name));
-  const changed = new Set(plan.done.filter(({ isChanged }) => isChanged).map(({ id }) => id));
+  const changed = new Set(
+    [
+      ...plan.done.filter(({ isChanged }) => isChanged),
+      ...run.operation.targets.filter(isReplacedTarget),
+    ].map(({ id }) => id),
+  );
   const steps = planned.steps.map((step): StackStep => {
     if (!isServiceStep(step) || !isWriting(step)) return step;
     if (known.has(step.name) && !changed.has(step.id ?? '')) return step;
@@ -93,6 +100,12 @@ export const rollBackFailedDeployment = async (
 ): Promise<void> => {
   const { clusterId, stack } = plan;
   if (run.cancel.aborted) return warnNotRestored(run, `${stack} was not rolled back: ${run.cancel.reason}`);
+  // The other release may include the services that it did not need to change.
+  if (run.operation.targets.filter(isFailedTarget).every(isReplacedTarget))
+    return warnNotRestored(
+      run,
+      `${stack} was not rolled back, because that would revert the release of another client`,
+    );
   try {
     // A restarted server must find the results of the deployment, which the rollback makes unobservable.
     plan.restored = true;

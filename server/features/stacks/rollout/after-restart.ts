@@ -6,9 +6,11 @@ import type { PreviousCommand } from '../../../hosts/agents/commands.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import type { Database } from '../../../platform/database/database.ts';
-import { interrupted } from '../../../platform/failure.ts';
+import { ignoreFailure, interrupted } from '../../../platform/failure.ts';
 import { confirmServices } from '../../../swarm/services/rollout/confirm-services.ts';
 import type { RolloutGroup } from '../../../swarm/services/rollout/converge.ts';
+import type { VersionContent } from '../../../swarm/versions/version.ts';
+import { indexByName } from '../by-name.ts';
 import type { AppliedChange, DeployPlan } from '../deployment.ts';
 import { readStackHistory } from '../history.ts';
 import type { StacksDeps } from '../plan/checks.ts';
@@ -16,10 +18,11 @@ import { updateReport } from '../report.ts';
 import type { RollbackTarget } from '../rollback/plan-rollback.ts';
 import { readRolledBackIds, toPreviousSpecsTarget } from '../rollback/previous-specs.ts';
 import { rollBackFailedDeployment } from '../rollback/rollback-on-failure.ts';
-import type { StackState } from '../stack-state.ts';
+import { createNetworkNameResolver, readStackState, type StackState } from '../stack-state.ts';
 import { toResolvedContent } from '../version-content.ts';
 import { getDeployDeadline } from './execute-deployment.ts';
 import { awaitTasks, createTaskProgress, isFailedTarget, toVersionOutcome } from './execute-steps.ts';
+import { failIfReplaced } from './replaced-services.ts';
 
 /** Finds a target's last command by the step name that `sendDeployCommand` assigns. */
 const findLastCommand = (
@@ -38,6 +41,24 @@ const getObjectId = ({ kind, args, result }: PreviousCommand): string => {
   if (kind === 'CreateService' || kind === 'CreateSecret' || kind === 'CreateConfig')
     return parseResult(kind, result).id;
   return String(args.service ?? args.id);
+};
+
+/** Others may have deployed while the server was down. */
+const failReplacedTargets = async (
+  deps: StacksDeps,
+  { clusterId, stack, done, kept }: DeployPlan,
+  targets: readonly Target[],
+  content: VersionContent,
+): Promise<void> => {
+  const current = await readStackState(deps, clusterId, stack).catch(ignoreFailure);
+  if (!current) return;
+  const [stored, live] = [indexByName(content.services), indexByName(current.services)];
+  const applied = indexByName([...done, ...kept].filter(({ kind }) => kind === 'SERVICE'));
+  const networkName = createNetworkNameResolver(current);
+  for (const target of targets.filter(({ name, state }) => state === 'SUCCEEDED' || applied.has(name))) {
+    const [desired, deployed] = [stored.get(target.name), live.get(target.name)];
+    if (desired && deployed) failIfReplaced(target, desired.spec, deployed, networkName);
+  }
 };
 
 export const resumeAfterRestart = async (
@@ -101,6 +122,7 @@ export const resumeAfterRestart = async (
   );
   if (version?.outcome === 'IN_PROGRESS') {
     const content = await history.read(version);
+    if (content && !plan.restored) await failReplacedTargets(deps, plan, targets.filter(isAwaited), content);
     const resolved = content ? toResolvedContent(content, targets, new Map()) : undefined;
     await deps.versions.finish(version, toVersionOutcome(targets, plan.detach), resolved);
     updateReport(run, { version: version.number });

@@ -7,12 +7,15 @@ import type { Target } from '../../../operations/operation.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { formatChangedValue } from '../../../swarm/services/plan/differences.ts';
+import { hasCrashed } from '../../../swarm/services/rollout/rollout-status.ts';
 import { indexByName } from '../by-name.ts';
 import type { ExecutionContext } from '../deployment.ts';
 import { diffServiceSpec, isSameServiceSpec } from '../plan/compare.ts';
 import { isServiceStep, type StackStep, withLocation } from '../plan/step.ts';
+import { isScheduledSpec } from '../releases/release.ts';
 import { createNetworkNameResolver, type DeployedService, readStackServices } from '../stack-state.ts';
 import { withNetworkNames } from '../version-content.ts';
+import { failAsReplaced, failIfReplaced, isReplacedTarget } from './replaced-services.ts';
 
 /** Docker keeps the overwritten spec. If there was no other writer, it equals the spec that was compared. */
 const isOnlyWriter = (
@@ -30,6 +33,18 @@ export const removedDuringDeployment = (name: string): Failure =>
     `${name} was removed during this deployment`,
     'to create it, deploy the stack again',
   );
+
+/** A run that a scheduler started during the deployment does not decide its result. */
+const warnOfFailedRun = async (
+  { deps, run, plan }: Pick<ExecutionContext, 'deps' | 'run' | 'plan'>,
+  serviceId: string,
+): Promise<void> => {
+  const read = await deps.services.one(plan.clusterId, serviceId).catch(ignoreFailure);
+  if (!read?.tasks.some((task) => read.upToDate.has(task.id) && hasCrashed(task))) return;
+  const { name } = read.service;
+  const message = `a scheduler started ${name} during this deployment, and that run failed; see: skep service ps ${name}`;
+  run.warn({ code: 'LAST_RUN_FAILED', message, target: serviceId });
+};
 
 /**
  * Needs one read. The read is skipped if nothing was written, or if a detached deployment only overwrote the
@@ -71,9 +86,11 @@ export const detectConcurrentChanges = async ({
     byId(services),
     indexByName(steps.filter(isServiceStep)),
   ];
-  const checkTarget = (target: Target, { desired: desiredSpec, place }: StackStep): void => {
+  const scheduledIds: string[] = [];
+  const checkTarget = (target: Target, { desired: desiredSpec, place, changes }: StackStep): void => {
     const deployed = latest.get(target.id ?? '');
     if (!deployed) {
+      if (target.state !== 'SUCCEEDED') return;
       const { code, message, hint } = removedDuringDeployment(target.name);
       target.state = 'FAILED';
       target.failure = toFailureInfo(new Failure(code, withLocation(place, message), hint));
@@ -85,6 +102,15 @@ export const detectConcurrentChanges = async ({
         engineSpecs.set(target.name, withNetworkNames(deployed.spec, networkName));
       return;
     }
+    failIfReplaced(target, desiredSpec ?? {}, deployed, networkName);
+    // Labels replace no tasks, so only those count that this deployment has changed.
+    const lostLabels = diffServiceSpec(deployed, desiredSpec ?? {}, networkName)
+      .changes.map(({ path }) => path)
+      .filter((path) => path.startsWith('Labels') && changes.some((change) => change.path === path));
+    if (target.state === 'SUCCEEDED' && lostLabels.length > 0) failAsReplaced(target, lostLabels);
+    if (target.state !== 'SUCCEEDED' && !isReplacedTarget(target)) return;
+    if (target.state === 'SUCCEEDED' && isScheduledSpec(desiredSpec ?? undefined))
+      scheduledIds.push(deployed.id);
     const laterChanges = describeChanges(desiredSpec, deployed.spec);
     const overwrittenChanges =
       describeChanges(desiredSpec, deployed.previous).length > 0
@@ -102,7 +128,8 @@ export const detectConcurrentChanges = async ({
   };
   await mapInSlices(targets, (target) => {
     const service = target.kind === 'SERVICE' ? desired.get(target.name) : undefined;
-    if (service?.desired && target.state === 'SUCCEEDED') checkTarget(target, service);
+    if (service?.desired && (!service.write || written.has(target.id ?? ''))) checkTarget(target, service);
   });
+  await Promise.all(scheduledIds.map((id) => warnOfFailedRun({ deps, run, plan }, id)));
   return engineSpecs;
 };

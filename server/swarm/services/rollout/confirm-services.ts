@@ -9,6 +9,7 @@ import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
 import { type Convergence, converge, type RolloutGroup } from './converge.ts';
 import { hasDied } from './crash-loop.ts';
+import { createReplacementDetector } from './replacement.ts';
 import { isSettled, listRunWarnings, listUnfinishedRuns } from './runs.ts';
 import { summarizeTaskErrors } from './task-errors.ts';
 
@@ -61,6 +62,16 @@ export const confirmServices = async (
     if (!earlier && !run.resumed) return false;
     const result = await services.one(clusterId, serviceId).catch(catchFailure);
     const read = result instanceof Failure ? null : result;
+    // The options of an unchanged service make a late rollback by Docker count too.
+    const replacement =
+      read &&
+      earlier &&
+      createReplacementDetector(earlier.read, { ...earlier.options, unchanged: true })(read);
+    if (replacement) {
+      target.state = 'RUNNING';
+      await run.runTarget(target, () => Promise.reject(replacement));
+      return false;
+    }
     if (read && isChangedByOthers(read, earlier)) return false;
     const crashes = read ? listLateCrashes(run, read, earlier) : [];
     if (read && crashes.length === 0 && isSettled({ read, startedIds: earlier?.startedIds ?? new Set() })) {

@@ -7,6 +7,7 @@ import { waitFor } from '../../../operations/wait.ts';
 import { catchFailure, Failure } from '../../../platform/failure.ts';
 import { getServiceKind } from '../kinds/service-kind.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
+import { createReplacementDetector, type ReplacementOptions } from './replacement.ts';
 import { createNotConvergedFailure, type RolloutEvidence } from './rollout-failure.ts';
 import {
   getRolloutStatus,
@@ -32,17 +33,18 @@ import {
 const pollIntervalMs = 250;
 
 /** The service to wait for, and its state before the change. */
-export type ConvergeOptions = VerdictOptions & {
-  clusterId: string;
-  serviceId: string;
-  /** Returns after the first successful read, without waiting for tasks. */
-  detach?: boolean;
-  /** Writes the same spec again, which resumes a paused update. Attempts count from 1. */
-  resend?: ((attempt: number, read: ServiceRead) => Promise<unknown>) | undefined;
-  /** The change was meant to resume a paused update. */
-  wasPaused?: boolean;
-  group?: RolloutGroup | undefined;
-};
+export type ConvergeOptions = VerdictOptions &
+  ReplacementOptions & {
+    clusterId: string;
+    serviceId: string;
+    /** Returns after the first successful read, without waiting for tasks. */
+    detach?: boolean;
+    /** Writes the same spec again, which resumes a paused update. Attempts count from 1. */
+    resend?: ((attempt: number, read: ServiceRead) => Promise<unknown>) | undefined;
+    /** The change was meant to resume a paused update. */
+    wasPaused?: boolean;
+    group?: RolloutGroup | undefined;
+  };
 
 /** `atMs` is the monotonic time at which the service converged. */
 export type Convergence = ObservedRuns & { options: ConvergeOptions; atMs: number };
@@ -114,7 +116,7 @@ const createUpdateResumer = (run: Run, { resend, wasPaused = false }: ConvergeOp
  * @param progress called after each read.
  * @returns the final read, or null if the operation was cancelled, in which case the target is marked as
  * skipped.
- * @throws Failure ROLLED_BACK, UPDATE_PAUSED, JOB_FAILED, NOT_CONVERGED, SERVICE_NOT_FOUND
+ * @throws Failure ROLLED_BACK, UPDATE_PAUSED, JOB_FAILED, NOT_CONVERGED, CHANGED_BY_OTHERS, SERVICE_NOT_FOUND
  */
 export const converge = async (
   services: ReadServices,
@@ -131,6 +133,8 @@ export const converge = async (
   const reportProgress = createProgressReporter(run, updateStep, progress);
   const { canResume, resumeIfStopped } = createUpdateResumer(run, options);
   let last = null as Verdict | null;
+  let { firstRead } = options;
+  let detectReplacement: ReturnType<typeof createReplacementDetector> | undefined;
 
   const poll = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
     if (run.cancel.aborted) return 'cancelled';
@@ -139,6 +143,10 @@ export const converge = async (
     if (read === null) return 'gone';
     run.setUnknown(false);
     if (options.detach) return read;
+    firstRead ??= read;
+    detectReplacement ??= createReplacementDetector(firstRead, options);
+    const replacement = detectReplacement(read);
+    if (replacement) throw replacement;
     last = evaluate(read, canResume(read));
     reportProgress(last, unchanged ? null : getUpdateState(read.service));
     if (last.failure) throw last.failure;
@@ -162,7 +170,12 @@ export const converge = async (
     );
   if (found) {
     run.observed(found.startedAt);
-    if (last && group) group.set(serviceId, { ...last, options, atMs: run.clock.monotonicMs() });
+    if (last && group)
+      group.set(serviceId, {
+        ...last,
+        options: { ...options, firstRead: firstRead ?? found },
+        atMs: run.clock.monotonicMs(),
+      });
     else if (last) for (const warning of listRunWarnings([last])) run.warn(warning);
     return found;
   }

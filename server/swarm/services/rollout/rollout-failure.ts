@@ -95,7 +95,7 @@ export const createNotConvergedFailure = (evidence: RolloutEvidence, reason: str
   return createFailure(
     evidence,
     'NOT_CONVERGED',
-    `${done} of ${desired} tasks of ${service.name} ${verb}, but ${reason}${unstable}${state ? ` (${state})` : ''}`,
+    `${done} of ${desired} tasks of ${service.name} ${verb}, but ${reason}${unstable}${state && state !== 'completed' ? ` (${state})` : ''}`,
   );
 };
 
@@ -107,6 +107,15 @@ export const createRunFailure = (evidence: RolloutEvidence): Failure =>
     evidence,
     'NOT_CONVERGED',
     `the last run of ${evidence.read.service.name} failed, and the next one is after the deadline`,
+  );
+
+/** For a failure that an earlier change left behind. An automatic rollback replaces hints, so the message has the command. */
+export const withRerunAdvice = ({ code, message, hint, details }: Failure, name: string): Failure =>
+  new Failure(
+    code,
+    `${message}; this change did not run it again, because its tasks are unchanged; to run it: skep service update --force ${name}`,
+    hint,
+    details,
   );
 
 export const createJobFailure = (evidence: RolloutEvidence): Failure => {

@@ -17,6 +17,7 @@ import {
   createRunFailure,
   createUpdateFailure,
   type RolloutEvidence,
+  withRerunAdvice,
 } from './rollout-failure.ts';
 import {
   getRolloutStatus,
@@ -173,12 +174,13 @@ export const createRolloutEvaluator = (
     const willResume = canResume && !isJob(service) && hasOutdatedTasks(read) && haveRunsSucceeded(evidence);
     if (timeEnded(hasRunFailed || (getRolloutStatus(read).isOver && !willResume)) >= orchestratorGraceMs) {
       if (isJob(service)) return createJobFailure(evidence);
-      return hasRunFailed
+      const failure = hasRunFailed
         ? createRunFailure(withEarlierFailures(evidence))
         : createNotConvergedFailure(
             withEarlierFailures(evidence),
             'its tasks have ended and are not restarted',
           );
+      return evidence.startedIds.size === 0 ? withRerunAdvice(failure, service.name) : failure;
     }
     return lacksImage({ ...read, tasks })
       ? createNotConvergedFailure(evidence, 'its image could not be pulled')

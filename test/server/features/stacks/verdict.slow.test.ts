@@ -94,8 +94,17 @@ describe.concurrent(`the verdict on a change, on ${enginesLabel}`, () => {
     const services = {
       migrate: scripted('1', lateFailure, { ...neverRestarted, labels: { 'skep.kind': 'once' } }),
     };
-    for (const _ of [1, 2])
-      expect(await lab.tryDeploy('label', services)).toMatchObject(crashed('label_migrate'));
+    for (const isRetry of [false, true]) {
+      const operation = await lab.tryDeploy('label', services);
+      expect(operation).toMatchObject(crashed('label_migrate'));
+      expect(
+        /did not run it again.*update --force label_migrate/.test(operation.failure?.message ?? ''),
+      ).toBe(isRetry);
+    }
+    expect(await perform('updateService', { service: 'label_migrate', forceUpdate: true })).toMatchObject(
+      crashed('label_migrate'),
+    );
+    expect(await listReleasesIn('failed', 'label_migrate')).toEqual(['1', '1']);
   });
 
   it('waits for the end of a migration that has completed before', async () => {
