@@ -140,4 +140,21 @@ describe.concurrent(`a change beside another client, on ${enginesLabel}`, () => 
     expect(listWarningCodes(await lab.deploy('stop', services))).toContain('STOPS_RUN');
     expect(listWarningCodes(await lab.deploy('stop', services))).toEqual([]);
   });
+
+  it('fails if a service is replaced while the server is down', { concurrent: false }, async () => {
+    await lab.deploy('down', { web: service('1') });
+    await lab.tryDeploy('down', { web: slow('2') }, { waitSeconds: 0 });
+    await waitForRollout('down_web', '2');
+    await lab.system.server.stop();
+    await lab.changeWithDocker('down_web', (spec) => {
+      spec.TaskTemplate.ContainerSpec.Env = ['V=hotfix'];
+      spec.UpdateConfig.Monitor = 1e9;
+    });
+    await lab.system.server.start();
+    await until(
+      async () => !(await lab.listVersions('down')).includes('2 DEPLOY IN_PROGRESS'),
+      'it has ended',
+    );
+    expect(await lab.listVersions('down')).toContain('2 DEPLOY FAILED');
+  });
 });
