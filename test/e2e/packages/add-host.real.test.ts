@@ -223,7 +223,8 @@ END
       `echo '// older' >> ${hostDataDir}/agent/bin/agent.cjs; docker restart skep-agent`,
     );
     await isConnected('contained');
-    expect(type('skep host update')).toBe('contained');
+    // The other host has full access, which includes updates.
+    expect(type('skep host update')).toBe('contained\nplain');
     expect(await runScriptOn(host(2), `tail -n 1 ${hostDataDir}/agent/bin/agent.cjs`)).not.toContain('older');
   });
 

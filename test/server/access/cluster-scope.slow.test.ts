@@ -87,6 +87,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     node: `ref: "${theirNode}"`,
     network: `id: "${theirNetwork}"`,
     operation: `id: "${theirOperation}"`,
+    operationByKey: 'action: "updateNodeLabels", idempotencyKey: "their-request"',
     service: `id: "${theirService}", cluster: "${theirs}"`,
     services: `cluster: "${theirs}"`,
     webhook: `id: "${theirWebhook}"`,
@@ -144,6 +145,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       nodes: [theirNode],
       set: [{ key: 'secretlabel', value: 'theirs' }],
       reason: 'their-reason',
+      idempotencyKey: 'their-request',
     });
     theirOperation = labelled.id;
     const made = await perform('createService', {
@@ -275,6 +277,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         'outageEvents',
         'volumes',
         // Their service has no tasks and no stack.
+        'adoptionReport',
         'logs',
         'planStack',
         'exportStack',

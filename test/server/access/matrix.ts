@@ -43,6 +43,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     registryCredentials: { permission: 'cluster:read', selection: 'registryCredentials { registry }' },
     operations: { permission: 'operation:read', selection: 'operations { edges { node { id } } }' },
     operation: { permission: 'operation:read', selection: 'operation(id: "nosuch") { id }' },
+    operationByKey: {
+      permission: 'operation:read',
+      selection: 'operationByKey(action: "deployStack", idempotencyKey: "nosuch") { id }',
+    },
     auditLog: { permission: 'audit:read', selection: 'auditLog(first: 1) { edges { node { seq } } }' },
     verifyAudit: { permission: 'audit:read', selection: 'verifyAudit { ok }' },
     auditHead: { permission: 'audit:read', selection: 'auditHead { seq }' },

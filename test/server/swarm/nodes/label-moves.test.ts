@@ -26,7 +26,7 @@ describe(`labels where the workload is not read, on ${enginesLabel}`, () => {
     for (const dryRun of [true, false])
       expect(await perform('updateNodeLabels', { ...input, dryRun })).toMatchObject({
         state: 'SUCCEEDED',
-        warnings: [{ code: 'WORKLOAD_UNKNOWN', message: expect.stringContaining('ReadWorkload') }],
+        warnings: [{ code: 'WORKLOAD_UNKNOWN', message: expect.stringContaining('does not allow reads') }],
       });
     const nodes = await createEngineApi(host).nodes();
     expect(nodes[host.hostname].Spec.Labels).toEqual({ disk: 'ssd' });
