@@ -29,6 +29,8 @@ export type DeploymentLab = {
   cluster: string;
   privateImage: string;
   monitorSeconds: number;
+  /** Two minutes of real time, because a fast clock does not speed up the work of a change. */
+  deadlineSeconds: number;
   /** The `credentials` input that a caller with a docker login sends. */
   credentials: readonly object[];
   hasSavedCredentials(): boolean;
@@ -107,6 +109,7 @@ export const startDeploymentLab = async (engines: EngineKind): Promise<Deploymen
     privateImage: `${registry.name}/${registry.repository}`,
     // A busy real engine may take a second to report that a task has ended.
     monitorSeconds: 3,
+    deadlineSeconds: 120 * (engines.kind === 'simulated' ? engines.speed : 1),
     credentials: [
       { registry: registry.name, auth: Buffer.from(JSON.stringify(login)).toString('base64url') },
     ],

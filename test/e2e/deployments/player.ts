@@ -26,7 +26,8 @@ import type { DeployStep, Step } from './steps.ts';
 export type StepResult = { outcome: Outcome | null; violations: string[]; transition?: Transition };
 type CallOptions = Pick<DeployStep, 'killAfterSteps' | 'usesWeakKey'>;
 
-const deadlineSeconds = 120;
+/** A bad release may wait for its deadline, so it gets a short one on every clock. */
+const badReleaseDeadlineSeconds = 120;
 const override = { override: ['CHANGED_SINCE'], reason: 'the changes made since are not needed' };
 const emptyState: StackState = { services: new Map(), files: new Map() };
 
@@ -66,7 +67,7 @@ export const createPlayer = (
   port: number,
   weakKey: string,
 ): ((step: Step) => Promise<StepResult>) => {
-  const { cluster, privateImage, monitorSeconds } = lab;
+  const { cluster, privateImage, monitorSeconds, deadlineSeconds } = lab;
   const stackOptions = { name, port, privateImage, monitorSeconds };
   let state = emptyState;
   /** The last good state. It has alternatives only where a state runs although no operation succeeded with it. */
@@ -148,7 +149,13 @@ export const createPlayer = (
     const input = { ...getCommonInput(sendsCredentials), ...toStackSource(release, stackOptions) };
     const { outcome, transition, plan, violations } = await perform(
       'deployStack',
-      { ...input, prune, rollbackOnFailure, rerunJobs },
+      {
+        ...input,
+        prune,
+        rollbackOnFailure,
+        rerunJobs,
+        ...(!isGoodRelease(release) && { deadlineSeconds: badReleaseDeadlineSeconds }),
+      },
       step,
     );
     recordSecrets(release);

@@ -1,6 +1,7 @@
 // A node that keeps dropping out is one lasting warning and one message.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -32,8 +33,16 @@ const listMessages = (): string[] =>
 const waitForKinds = (kinds: string): Promise<unknown> =>
   until(async () => {
     const listed = (await listProblems(system)).filter(({ severity }) => severity !== 'NOTE');
-    return listed.map(({ kind }) => kind).join() === kinds;
+    expect(listed.map(({ kind }) => kind).join()).toBe(kinds);
+    return true;
   }, `the problems are [${kinds}]`);
+const waitForDatabase = (): Promise<unknown> =>
+  until(async () => {
+    const tasks = await createEngineApi(at(system.members, 0).host).get('/tasks');
+    return tasks.some(
+      ({ DesiredState, Status }: any) => DesiredState === 'running' && Status.State === 'running',
+    );
+  }, 'db runs');
 
 it('warns from the third outage on, and escalates only when the node stays down', async () => {
   const { host } = at(system.members, 1);
@@ -45,8 +54,10 @@ it('warns from the third outage on, and escalates only when the node stays down'
           (await system.graphql('{ clusters { counts { ready } } }')).clusters[0].counts.ready === 2,
         'the node is back',
       );
+      await waitForDatabase();
       await waitForKinds(kinds);
     });
+  await waitForDatabase();
   for (const _ of [1, 2]) {
     await host.kill9();
     await waitForProblem(system, 'NODE_DOWN');
