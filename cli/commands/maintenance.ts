@@ -28,6 +28,8 @@ type RollOptions = {
   maxUnavailable?: number;
   proceed?: ProceedOn;
   hook?: string;
+  returnHook?: string;
+  settle?: number;
   drainDeadline?: number;
   backDeadline?: number;
   workloadDeadline?: number;
@@ -95,6 +97,14 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
           '--hook <name>',
           'call this server hook and wait for it; list them with skep maintenance hooks',
         )
+        .option('--return-hook <name>', 'call this server hook when a node and its published ports are back')
+        .addOption(
+          parsedOption(
+            '--settle <duration>',
+            'wait this long for a load balancer after each drain and each return, and stop if a published port does not return',
+            parseDuration,
+          ),
+        )
         .addOption(
           parsedOption(
             '--drain-deadline <duration>',
@@ -131,6 +141,8 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
         maxUnavailable,
         proceed: options.proceed ?? (hook === undefined ? undefined : 'HOOK'),
         hook,
+        returnHook: options.returnHook,
+        settleSeconds: options.settle && Math.ceil(options.settle),
         drainDeadlineSeconds: drainDeadline,
         backDeadlineSeconds: backDeadline,
         workloadDeadlineSeconds: options.workloadDeadline,

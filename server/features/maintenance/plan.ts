@@ -12,7 +12,7 @@ import { nodesInputSchema } from '../../swarm/nodes/plan.ts';
 export const proceedKinds = ['GO_AHEAD', 'HOOK', 'RESTART', 'NONE'] as const;
 export type ProceedOn = (typeof proceedKinds)[number];
 
-export const maintenancePhases = ['DRAIN', 'GO_AHEAD', 'BACK', 'ACTIVATE', 'WORKLOAD'] as const;
+export const maintenancePhases = ['DRAIN', 'GO_AHEAD', 'BACK', 'ACTIVATE', 'WORKLOAD', 'TRAFFIC'] as const;
 export type MaintenancePhase = (typeof maintenancePhases)[number];
 
 export const defaultWorkloadDeadlineSeconds = 600;
@@ -48,6 +48,8 @@ export const maintenanceInputSchema = z
     maxUnavailable: optional(z.number().int().min(1).max(100), 1),
     proceed: optional(z.enum(proceedKinds), 'GO_AHEAD'),
     hook: z.string().min(1).max(50).nullish(),
+    returnHook: z.string().min(1).max(50).nullish(),
+    settleSeconds: optional(z.number().int().min(0).max(3_600), 0),
     drainDeadlineSeconds: secondsSchema(600),
     backDeadlineSeconds: secondsSchema(3_600),
     workloadDeadlineSeconds: secondsSchema(defaultWorkloadDeadlineSeconds),
@@ -95,6 +97,9 @@ export type MaintenancePlan = GracefulPlan & {
   maxUnavailable: number;
   proceed: ProceedOn;
   hook: string | null;
+  /** Plans of earlier versions lack the options for load balancers. */
+  returnHook?: string | null;
+  settleSeconds?: number;
   drainDeadlineSeconds: number;
   backDeadlineSeconds: number;
   /** Plans of earlier versions lack these two. */

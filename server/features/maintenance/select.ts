@@ -21,16 +21,17 @@ export const resolveMaintenanceNodes = (
   input: MaintenanceInput,
   requester: Requester,
 ): ResolvedAction<MaintenancePlan> => {
-  const { nodes: refs, selector, hook } = input;
+  const { nodes: refs, selector, hook, returnHook } = input;
   const cluster = findCluster(clusters, input.cluster, scopeOf, requester);
   const nodes = refs
     ? find.all(refs, cluster.id, requester).nodes
     : [...cluster.nodes.values()].filter((node) => selector != null && matchesSelector(selector, node));
   if (nodes.length === 0) throw new Failure('NOT_FOUND', 'the selector matches no node', hints.listNodes.api);
-  if (hook != null && !hooks.names.includes(hook))
+  const unknownHook = [hook, returnHook].find((name) => name != null && !hooks.names.includes(name));
+  if (unknownHook)
     throw new Failure(
       'NOT_FOUND',
-      `the server has no maintenance hook ${hook}`,
+      `the server has no maintenance hook ${unknownHook}`,
       hooks.names.length > 0
         ? `it has ${hooks.names.join(', ')}`
         : 'SKEP_MAINTENANCE_HOOKS on the server defines them',
@@ -43,6 +44,8 @@ export const resolveMaintenanceNodes = (
       maxUnavailable: input.maxUnavailable,
       proceed: input.proceed,
       hook: hook ?? null,
+      returnHook: returnHook ?? null,
+      settleSeconds: input.settleSeconds,
       drainDeadlineSeconds: input.drainDeadlineSeconds,
       backDeadlineSeconds: input.backDeadlineSeconds,
       workloadDeadlineSeconds: input.workloadDeadlineSeconds,

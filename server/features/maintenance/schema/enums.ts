@@ -9,6 +9,6 @@ export const ProceedOnEnum = builder.enumType('ProceedOn', {
 });
 export const MaintenancePhaseEnum = builder.enumType('MaintenancePhase', {
   description:
-    'DRAIN: its tasks move away. GO_AHEAD: it waits for you, the hook or a restart. BACK: Skep waits until host and node are back. ACTIVATE: it gets its earlier availability back. WORKLOAD: Skep waits until its services are as complete as before. More values may be added.',
+    'DRAIN: its tasks move away. GO_AHEAD: it waits for you, the hook or a restart. BACK: Skep waits until host and node are back. ACTIVATE: it gets its earlier availability back. WORKLOAD: Skep waits until its services are as complete as before. TRAFFIC: Skep checks its published ports, calls the return hook and waits for the settle time. More values may be added.',
   values: maintenancePhases,
 });

@@ -33,6 +33,14 @@ operationMutation('rollMaintenance', {
     }),
     proceed: t.field({ type: ProceedOnEnum, description: 'Default GO_AHEAD.' }),
     hook: t.string({ description: 'For HOOK: a name from `maintenanceHooks`.' }),
+    returnHook: t.string({
+      description:
+        'A name from `maintenanceHooks`. It is called for each node once its services and published ports are back, such as to add it to a load balancer again.',
+    }),
+    settleSeconds: t.int({
+      description:
+        'Time for a load balancer to notice a change: 0 to 3,600. Skep waits this long after each drain and after each return. Above 0, a published port that does not connect again within `workloadDeadlineSeconds` fails the node with PUBLISHED_PORT_UNREACHABLE; otherwise that is a warning. Default 0.',
+    }),
     drainDeadlineSeconds: t.int({ description: 'Limit for each drain: 1 to 86,400. Default 600.' }),
     backDeadlineSeconds: t.int({
       description: 'How long a node may take to come back after the go-ahead: 1 to 86,400. Default 3,600.',
