@@ -4,6 +4,7 @@ import { redact } from '../../../shared/redact.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
 import { builder, deprecateId, withPermission } from '../../graphql/builder.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
+import { requiresConfirmation } from '../confirmation.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
 import { ImpactRef } from './impact.ts';
@@ -32,6 +33,11 @@ const StepRef = builder.objectRef<Step>('OperationStep').implement({
   fields: (t) => ({
     name: t.exposeString('name'),
     target: t.exposeID('target', { nullable: true, description: 'Id of the target. Null: all targets.' }),
+    requiresConfirmation: t.boolean({
+      description:
+        'Data would be left behind or replaced, or a service would stop although that was not requested. Interactive clients ask after a dry run; the server does not wait for an answer.',
+      resolve: requiresConfirmation,
+    }),
     state: t.exposeString('state', {
       description: 'RUNNING, SUCCEEDED, FAILED or SKIPPED (see `detail`).',
     }),
