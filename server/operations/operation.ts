@@ -59,13 +59,7 @@ export const guardNames = [
 ] as const;
 export type GuardName = (typeof guardNames)[number];
 export type Guard = { guard: GuardName; message: string };
-export type Warning = {
-  code: string;
-  message: string;
-  target: string | null;
-  /** Overrides the default of the code, which `confirmation.ts` defines. */
-  requiresConfirmation?: boolean;
-};
+export type Warning = { code: string; message: string; target: string | null };
 
 /** The effect of an operation in numbers. A field is null if it is unknown or was not computed. */
 export type Impact = {

@@ -1,10 +1,10 @@
 // The `Operation` type with its targets, steps, guards, warnings and progress.
 
+import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { redact } from '../../../shared/redact.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
 import { builder, deprecateId, withPermission } from '../../graphql/builder.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
-import { requiresConfirmation } from '../confirmation.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
 import { ImpactRef } from './impact.ts';

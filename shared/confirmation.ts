@@ -1,0 +1,15 @@
+// Decides which warnings a person confirms before a change. The code decides, so older servers are covered too.
+
+/** Data would be left behind or replaced, or a service would stop although that was not requested. */
+export const confirmationCodes = [
+  'LOCAL_DATA',
+  'ANONYMOUS_DATA',
+  'TWO_WRITERS',
+  'DATA_STAYS',
+  'SERVICE_STOPS',
+] as const;
+
+export type ConfirmationCode = (typeof confirmationCodes)[number];
+
+export const requiresConfirmation = ({ code }: { code: string }): boolean =>
+  confirmationCodes.some((other) => other === code);
