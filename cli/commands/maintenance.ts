@@ -35,6 +35,7 @@ type RollOptions = {
   workloadDeadline?: number;
   graceful?: boolean;
   rebalance?: boolean;
+  managersFirst?: boolean;
 };
 
 export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
@@ -55,11 +56,13 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
         "maintenance roll --role worker --max-unavailable 2 --reason 'kernel update'",
         'maintenance roll cloud02 cloud03 --proceed restart --no-wait',
         "maintenance roll --all --graceful --hook reboot --reason 'kernel update'",
+        "maintenance roll --all --graceful --managers-first --override manager-outage --reason 'engine upgrade'",
       ],
     },
     (command) =>
       command
         .option('--all', 'all nodes of the cluster')
+        .option('--managers-first', 'take the managers before the workers, as for an engine upgrade')
         .option('--rebalance', 'at the end, spread uneven services, with one extra replica at a time')
         .option(
           '--graceful',
@@ -148,6 +151,7 @@ export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
         workloadDeadlineSeconds: options.workloadDeadline,
         graceful: options.graceful,
         rebalance: options.rebalance,
+        managersFirst: options.managersFirst,
       } as const;
       return runAction(session, RollMaintenanceDocument, input, options, ({ targets }) =>
         targets.map(({ name }) => name),

@@ -56,6 +56,7 @@ export const guardNames = [
   'LOCAL_DATA',
   'WORKLOAD_INCOMPLETE',
   'SERVICE_NOT_STORED',
+  'MANAGER_OUTAGE',
 ] as const;
 export type GuardName = (typeof guardNames)[number];
 export type Guard = { guard: GuardName; message: string };

@@ -14,7 +14,8 @@ export const checkGuards = (
   if (!first) return;
   const names = [...new Set(blocking.map(({ guard }) => guard))].join(', ');
   throw new Failure(
-    first.guard,
+    // Clients know this refusal by the code that it had before it could be overridden.
+    first.guard === 'MANAGER_OUTAGE' ? 'WOULD_LOSE_QUORUM' : first.guard,
     blocking.map(({ message }) => message).join('; '),
     `to do it anyway, use override: [${names}] with a reason`,
   );

@@ -152,7 +152,7 @@ const tryReserveNextNode = async (
     const missing = pending.find(({ id }) => !nodes.some((node) => node.id === id));
     if (missing) return await failMissingNode(run, missing);
     const pendingIds = pending.flatMap(({ id }) => id ?? []);
-    const [next] = sortForMaintenance(inRequestOrder(nodes, pendingIds));
+    const [next] = sortForMaintenance(inRequestOrder(nodes, pendingIds), plan.managersFirst);
     const target = pending.find(({ id }) => id === next?.id);
     if (!next || !target) return 'END';
     return (

@@ -55,6 +55,7 @@ export const maintenanceInputSchema = z
     workloadDeadlineSeconds: secondsSchema(defaultWorkloadDeadlineSeconds),
     graceful: optional(z.boolean(), false),
     rebalance: optional(z.boolean(), false),
+    managersFirst: optional(z.boolean(), false),
   })
   .refine(({ nodes, selector: selected }) => (nodes == null) !== (selected == null), {
     message: 'must have either nodes or a selector',
@@ -76,6 +77,10 @@ export type NodeMaintenance = {
   /** The node was already Down, so the drain does not wait for its tasks. */
   wasDown: boolean;
   isManager: boolean;
+  /** The cluster has no quorum while this manager restarts. */
+  causesOutage?: boolean;
+  /** The node keeps its tasks and its availability. */
+  skipsDrain?: boolean;
   /**
    * The host's boot id when the wait for the go-ahead started. A different id means that the machine
    * restarted.
@@ -102,9 +107,10 @@ export type MaintenancePlan = GracefulPlan & {
   settleSeconds?: number;
   drainDeadlineSeconds: number;
   backDeadlineSeconds: number;
-  /** Plans of earlier versions lack these two. */
+  /** Plans of earlier versions lack these three. */
   workloadDeadlineSeconds?: number;
   rebalance?: boolean;
+  managersFirst?: boolean;
   /** Who paused the maintenance and when, or null. No further node is started while it is paused. */
   paused: { at: string; by: string } | null;
   /** The state of each started node, by node id. */

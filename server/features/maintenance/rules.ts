@@ -24,12 +24,17 @@ const formatHostnames = (nodes: readonly NodeObservation[]): string =>
   nodes.map(({ hostname }) => hostname).join(', ');
 
 /**
- * Sorts workers first, then managers, and the leader last, because each election leaves the cluster briefly
+ * Sorts by role, with the leader as the last manager, because each election leaves the cluster briefly
  * without a leader. Within each group, unavailable nodes come first.
  */
-export const sortForMaintenance = (nodes: readonly NodeObservation[]): NodeObservation[] => {
+export const sortForMaintenance = (
+  nodes: readonly NodeObservation[],
+  managersFirst = false,
+): NodeObservation[] => {
   const rank = (node: NodeObservation): number =>
-    (isManagerNode(node) ? 2 : 0) + (node.managerStatus?.leader ? 2 : 0) + (isNodeUnavailable(node) ? 0 : 1);
+    (isManagerNode(node) === managersFirst ? 0 : 4) +
+    (node.managerStatus?.leader ? 2 : 0) +
+    (isNodeUnavailable(node) ? 0 : 1);
   return [...nodes].sort((a, b) => rank(a) - rank(b));
 };
 

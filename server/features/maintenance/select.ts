@@ -51,6 +51,7 @@ export const resolveMaintenanceNodes = (
       workloadDeadlineSeconds: input.workloadDeadlineSeconds,
       graceful: input.graceful,
       rebalance: input.rebalance,
+      managersFirst: input.managersFirst,
       paused: null,
       works: {},
     },

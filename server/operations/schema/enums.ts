@@ -61,6 +61,10 @@ export const GuardEnum = builder.enumType('Guard', {
     WORKLOAD_INCOMPLETE: {
       description: 'The services of a drained node have fewer running tasks than before, or would have.',
     },
+    MANAGER_OUTAGE: {
+      description:
+        'A cluster with one or two managers has no quorum while one of them restarts. Without the override, the code is WOULD_LOSE_QUORUM.',
+    },
     KERNEL_LACKS_ESP: {
       description:
         'Some hosts’ kernels lack ESP and would silently drop the packets of an encrypted network.',

@@ -22,7 +22,7 @@ const controlFields = (t: InputFields) => ({
 operationMutation('rollMaintenance', {
   permission: 'maintenance:run',
   description:
-    'Takes nodes out of service a few at a time, so that you can work on their hosts. For each node: drain, wait for the go-ahead, wait until host and node are back, restore its availability, wait until its services are as complete as before. Workers first, then managers one by one, the leader last. Skep waits before the next node if more than `maxUnavailable` nodes would be in maintenance, drained or not Ready, or if quorum would be lost; the steps say why. At the first failure, that node stays in drain unless the message says otherwise, nodes already begun are finished, and the rest are SKIPPED with NOT_BEGUN. If you cancel, nodes already begun get their availability back. Continues after a restart of the server. Guards, checked again before each node: NO_FAULT_TOLERANCE (another manager is already missing), LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP, and with `graceful` LOCAL_DATA. Warnings: those of a drain; ALREADY_UNAVAILABLE; NO_FAULT_TOLERANCE for one of three healthy managers. Codes: WOULD_LOSE_QUORUM, DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, REPLACEMENT_FAILED, WORKLOAD_INCOMPLETE.',
+    'Takes nodes out of service a few at a time, so that you can work on their hosts. For each node: drain, wait for the go-ahead, wait until host and node are back, restore its availability, wait until its services are as complete as before. Workers first, then managers one by one, the leader last. Skep waits before the next node if more than `maxUnavailable` nodes would be in maintenance, drained or not Ready, or if quorum would be lost; the steps say why. At the first failure, that node stays in drain unless the message says otherwise, nodes already begun are finished, and the rest are SKIPPED with NOT_BEGUN. If you cancel, nodes already begun get their availability back. Continues after a restart of the server. Guards, checked again before each node: MANAGER_OUTAGE (one of only one or two managers; afterwards Skep waits for all services, and a single node is not drained), NO_FAULT_TOLERANCE (another manager is already missing), LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP, and with `graceful` LOCAL_DATA. Warnings: those of a drain; ALREADY_UNAVAILABLE; NO_FAULT_TOLERANCE for one of three healthy managers. Codes: WOULD_LOSE_QUORUM, DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, REPLACEMENT_FAILED, WORKLOAD_INCOMPLETE.',
   fields: (t) => ({
     cluster: t.id({ required: true }),
     nodes: t.field({ type: ['NodeRef'], description: 'Use either `nodes` or `selector`.' }),
@@ -52,6 +52,10 @@ operationMutation('rollMaintenance', {
     rebalance: t.boolean({
       description:
         'After the last node, spread uneven services as `rebalanceCluster` does. Requires `service:write`. Default false.',
+    }),
+    managersFirst: t.boolean({
+      description:
+        'Take the managers before the workers, as an upgrade of Docker Engine needs. Default false.',
     }),
     graceful: t.boolean({
       description:

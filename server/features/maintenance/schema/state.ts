@@ -16,6 +16,15 @@ const MaintenanceNode = builder.objectRef<NodeMaintenance & { id: string }>('Mai
       type: AvailabilityEnum,
       description: 'The availability that the node gets back at the end.',
     }),
+    causesOutage: t.boolean({
+      description: 'Whether the cluster has no quorum while this manager restarts.',
+      resolve: ({ causesOutage }) => causesOutage ?? false,
+    }),
+    skipsDrain: t.boolean({
+      description:
+        'Whether the node keeps its tasks, because it is the only node or a drain would stop the Skep server.',
+      resolve: ({ skipsDrain }) => skipsDrain ?? false,
+    }),
     wentOn: t.string({
       nullable: true,
       description: 'Why the node went on, or who gave the go-ahead. Null before that.',
