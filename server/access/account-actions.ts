@@ -90,6 +90,7 @@ export const createAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'createAccount',
     permission: 'key:admin',
+    affectsTasks: false,
     writesServerData: true,
     secrets: ['password'],
     input: z.object({
@@ -125,6 +126,7 @@ export const updateAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'updateAccount',
     permission: 'key:admin',
+    affectsTasks: false,
     writesServerData: true,
     input: z
       .object({
@@ -165,6 +167,7 @@ export const deleteAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'deleteAccount',
     permission: 'key:admin',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ account }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
@@ -188,6 +191,7 @@ export const setPasswordAction = (deps: AccountDeps) =>
   defineAction({
     name: 'setPassword',
     permission: 'session:create',
+    affectsTasks: false,
     writesServerData: true,
     secrets: ['password', 'currentPassword'],
     input: z.object({

@@ -26,6 +26,7 @@ export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock:
   defineAction({
     name: 'createApiKey',
     permission: 'key:admin',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({
       name: z.string().trim().min(1).max(100),
@@ -75,6 +76,7 @@ export const revokeApiKeyAction = (keys: ApiKeys, principals: Principals) =>
   defineAction({
     name: 'revokeApiKey',
     permission: 'key:admin',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],
@@ -102,6 +104,7 @@ export const createSignInLinkAction = (principals: Principals, tickets: Tickets)
   defineAction({
     name: 'createSignInLink',
     permission: 'session:create',
+    affectsTasks: false,
     input: z.object({}),
     resolve: async (_, { actor }) => {
       const { kind, id, name } = actor;

@@ -28,6 +28,7 @@ export const revokeSessionAction = ({ sessions, principals, users, tickets }: De
   defineAction({
     name: 'revokeSession',
     permission: 'session:create',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'SESSION', name: id }],

@@ -70,6 +70,7 @@ export const createEnrolmentAction = (enrolments: Enrolments) =>
   defineAction({
     name: 'createEnrolment',
     permission: 'host:enrol',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({
       name: optional(hostNameSchema),
@@ -131,6 +132,7 @@ const defineHostAction = <Extra extends object>(
   defineAction({
     name,
     permission,
+    affectsTasks: false,
     writesServerData: true,
     input: z.intersection(z.object({ id: z.string().min(1) }), extraInput),
     namedTargets: ({ id }) => [{ kind: 'HOST', name: id }],

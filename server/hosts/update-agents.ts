@@ -65,6 +65,7 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
   defineAction({
     name: 'updateAgents',
     permission: 'host:update',
+    affectsTasks: false,
     input: z.object({ hosts: z.array(z.string().min(1)).min(1).max(10_000).nullish() }),
     namedTargets: ({ hosts }) => (hosts ?? []).map((name) => ({ kind: 'HOST', name })),
     resolve: async ({ hosts: hostIds }, requester) => {

@@ -5,6 +5,7 @@ import type { Actor, Requester } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
 import type { Failure } from '../platform/failure.ts';
 import type { Guard, Impact, Operation, Progress, Target, Warning } from './operation.ts';
+import type { TaskEffect } from './task-effect.ts';
 
 /** The cluster and targets of an action, resolved to ids when the intent is recorded. */
 export type ResolvedAction<Plan> = {
@@ -25,8 +26,11 @@ export type ValidationResult = {
   /** The safety checks that failed. The operation is refused unless all of them are overridden. */
   guards?: readonly Guard[];
   warnings?: readonly Warning[];
+  /** What happens to the managers. The numbers about tasks come from the effect. */
   impact?: Impact;
 };
+
+export type ValidationWithEffect = ValidationResult & { effect: TaskEffect };
 
 /** Updates the fields of the same names in the running `Step`. */
 export type UpdateStep = (
@@ -125,12 +129,23 @@ export type Run = {
 };
 
 /**
+ * An action either states that it stops, starts and replaces no tasks, or its validation predicts that effect.
+ * `validate` throws a Failure to refuse the operation.
+ */
+type Validation<Plan> =
+  | {
+      affectsTasks: false;
+      validate?(plan: Plan, operation: Operation): Promise<ValidationResult | undefined>;
+    }
+  | { affectsTasks?: never; validate(plan: Plan, operation: Operation): Promise<ValidationWithEffect> };
+
+/**
  * A change that callers can request. `resolve` turns references into ids; if it throws a Failure, the
  * operation is recorded as refused. `validate` checks the change against freshly read state. `execute` makes
  * the change and observes the result, and it must be safe to run again from the top after a restart. Its
  * return value goes to the caller once and is never stored, so it can be a secret.
  */
-export type Action<Input, Plan, Secret = void> = {
+export type Action<Input, Plan, Secret = void> = Validation<Plan> & {
   name: string;
   permission: string;
   input: z.ZodType<Input>;
@@ -142,10 +157,6 @@ export type Action<Input, Plan, Secret = void> = {
   /** Returns the targets as the input names them. They are recorded if `resolve` fails. Defaults to none. */
   namedTargets?(input: NoInfer<Input>): { kind: string; name: string }[];
   resolve(input: Input, requester: Requester): Promise<ResolvedAction<Plan>>;
-  /**
-   * Throws a Failure to refuse the operation. If it is omitted or returns nothing, the operation may proceed.
-   */
-  validate?(plan: Plan, operation: Operation): Promise<ValidationResult | undefined>;
   /**
    * Returns whether the resources that the plan needs can be read now. Agents take a moment to reconnect
    * after a restart, so a recovered operation waits up to two minutes for this to be true. If it is omitted,

@@ -16,6 +16,7 @@ export const cancelOperationAction = (getOperations: () => Operations, authorize
   defineAction({
     name: 'cancelOperation',
     permission,
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],

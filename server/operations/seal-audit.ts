@@ -8,6 +8,7 @@ export const sealAuditAction = (sealHistory: AuditSealer) =>
   defineAction({
     name: 'sealAudit',
     permission: 'audit:seal',
+    affectsTasks: false,
     input: z.object({ before: z.coerce.date() }),
     resolve: async ({ before }) => {
       const upTo = await sealHistory.findLastBefore(before);

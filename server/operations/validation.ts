@@ -1,8 +1,9 @@
 // Validates an operation and checks its guards.
 import { Failure } from '../platform/failure.ts';
 import type { Trace } from '../platform/trace.ts';
-import type { AnyAction, ValidationResult } from './action.ts';
+import type { AnyAction, ValidationResult, ValidationWithEffect } from './action.ts';
 import type { Guard, GuardName, Operation } from './operation.ts';
+import { listEffectWarnings, noEffect, toImpact } from './task-effect.ts';
 
 /** @throws Failure if a safety check failed and is not overridden. */
 export const checkGuards = (
@@ -35,9 +36,14 @@ export const validateOperation = (
       const {
         guards = [],
         warnings = [],
-        impact = null,
-      } = (await action.validate?.(operation.plan, operation)) ?? {};
-      Object.assign(operation, { guards: [...guards], warnings: [...warnings], impact });
+        impact,
+        effect = noEffect,
+      }: Partial<ValidationWithEffect> = (await action.validate?.(operation.plan, operation)) ?? {};
+      Object.assign(operation, {
+        guards: [...guards],
+        warnings: [...warnings, ...listEffectWarnings(effect)],
+        impact: toImpact(effect, impact ?? null),
+      });
       checkGuards({ guards }, operation);
       return null;
     } catch (error) {

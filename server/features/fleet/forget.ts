@@ -15,6 +15,7 @@ export const forgetFleetAction = ({
   defineAction({
     name: 'forgetFleet',
     permission: 'fleet:apply',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ cluster: z.string().min(1) }),
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],

@@ -80,6 +80,7 @@ const defineControlAction = (
   defineAction({
     name,
     permission,
+    affectsTasks: false,
     writesServerData: true,
     input: controlInputSchema,
     namedTargets: ({ operation }) => [{ kind: 'OPERATION', name: operation }],
@@ -127,6 +128,7 @@ export const proceedMaintenanceAction = (deps: MaintenanceControlDeps) =>
   defineAction({
     name: 'proceedMaintenance',
     permission,
+    affectsTasks: false,
     writesServerData: true,
     input: proceedInputSchema,
     namedTargets: ({ operation, nodes }) => [

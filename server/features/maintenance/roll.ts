@@ -5,7 +5,7 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
-import { validateDrain, withQuorumImpact } from '../../swarm/drain/validate-drain.ts';
+import { validateDrain } from '../../swarm/drain/validate-drain.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
 import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
@@ -109,7 +109,8 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       const request = { clusterId, actor: operation.actor, purpose: 'MAINTENANCE', nodes, batches } as const;
       const preview = await validateDrain(deps, request, graceful === true);
       return {
-        impact: withQuorumImpact(preview.impact, toQuorumImpact(before, after)),
+        impact: toQuorumImpact(before, after),
+        effect: preview.effect,
         guards: mergeGuards([
           ...preview.guards,
           ...targets.flatMap((node) => [
@@ -119,7 +120,6 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
         ]),
         warnings: [
           ...getFaultToleranceWarnings(nodes, targets),
-          ...preview.warnings,
           ...targets.filter(isNodeUnavailable).map(({ id, hostname, availability, status }) => ({
             code: 'ALREADY_UNAVAILABLE',
             message: `${hostname} takes no tasks already (${status.state === 'READY' ? availability.toLowerCase() : status.state.toLowerCase()}), so it counts as one of the nodes at the same time`,

@@ -86,6 +86,7 @@ export const createChannelAction = (deps: ChannelDeps) =>
   defineAction({
     name: 'createNotificationChannel',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({
       name: webhookNameSchema,
@@ -206,6 +207,7 @@ export const updateChannelAction = (deps: ChannelDeps) => {
   return defineAction({
     name: 'updateNotificationChannel',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: updateSchema,
     secrets,
@@ -244,6 +246,7 @@ export const testChannelAction = (deps: ChannelDeps) =>
   defineAction({
     name: 'testNotificationChannel',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: idSchema,
     namedTargets,
@@ -263,6 +266,7 @@ export const deleteChannelAction = (deps: ChannelDeps) =>
   defineAction({
     name: 'deleteNotificationChannel',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: idSchema,
     namedTargets,

@@ -80,6 +80,7 @@ export const createSilenceAction = (deps: SilenceDeps) =>
   defineAction({
     name: 'createSilence',
     permission: 'problem:silence',
+    affectsTasks: false,
     writesServerData: true,
     input: inputSchema,
     resolve: async (input, requester) => {
@@ -122,6 +123,7 @@ export const deleteSilenceAction = (deps: SilenceDeps) =>
   defineAction({
     name: 'deleteSilence',
     permission: 'problem:silence',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'SILENCE', name: id }],

@@ -20,6 +20,7 @@ export const rebalanceClusterAction = (deps: RebalanceDeps) =>
   defineAction({
     name: 'rebalanceCluster',
     permission: 'service:write',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ services }) => (services ?? []).map((name) => ({ kind: 'SERVICE', name })),
     resolve: async ({ cluster: ref, services: refs, deadlineSeconds }, requester) => {

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import type { Action, ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { noEffect } from '../../operations/task-effect.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
@@ -188,6 +189,7 @@ export const deployStackAction = (
       plan.fromVersion = planned.baseline.restore.number;
       operation.report = createReport(operation, steps);
       return {
+        effect: noEffect,
         warnings: [
           ...toStackFileWarnings(planned.stack),
           ...listPlanWarnings(planned),

@@ -135,6 +135,7 @@ const warnOfLostSecrets = (targets: readonly Target[]): Warning[] => {
 export const removeStackAction = (deps: StacksDeps & RemoveDeps): Action<Input, Plan> => ({
   name: 'removeStack',
   permission: 'service:write',
+  affectsTasks: false,
   input: inputSchema as unknown as z.ZodType<Input>,
   namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack, detach, deadlineSeconds }, requester) => {

@@ -231,6 +231,7 @@ const pruneHost = async (
 export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => ({
   name: 'pruneHosts',
   permission: 'host:prune',
+  affectsTasks: false,
   input: inputSchema as z.ZodType<Input>,
   namedTargets: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
   resolve: async (input, requester) => {

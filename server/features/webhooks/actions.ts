@@ -134,6 +134,7 @@ export const createWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'createWebhook',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({
       name: webhookNameSchema,
@@ -192,6 +193,7 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'updateWebhook',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: z
       .object({
@@ -250,6 +252,7 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'rotateWebhookSecret',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({
       id: z.string().min(1),
@@ -295,6 +298,7 @@ export const deleteWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'deleteWebhook',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],

@@ -34,6 +34,7 @@ export const testWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'testWebhook',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
@@ -60,6 +61,7 @@ export const redeliverAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'redeliver',
     permission: 'webhook:write',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ delivery: z.string().min(1) }),
     namedTargets: ({ delivery }) => [{ kind: 'WEBHOOK_DELIVERY', name: delivery }],

@@ -228,6 +228,7 @@ export const preflightAction = (deps: Deps) => {
   return defineAction({
     name: 'preflight',
     permission: 'host:preflight',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ hosts }) => hosts.map(({ host }) => ({ kind: 'HOST', name: host })),
     resolve: async (plan, requester) => {

@@ -61,6 +61,7 @@ export const removeTemporaryChangesAction = (deps: ServicesDeps & CleanUpDeps) =
   defineAction({
     name: actionName,
     permission: 'service:write',
+    affectsTasks: false,
     input: z.object({ cluster: z.string(), service: z.string() }),
     resolve: (input, requester) => resolveService(deps, input, requester, {}),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),

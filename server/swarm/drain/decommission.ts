@@ -8,7 +8,7 @@ import {
   defineAction,
   type ResolvedAction,
   type Run,
-  type ValidationResult,
+  type ValidationWithEffect,
 } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
@@ -44,7 +44,7 @@ import {
 import { startDrain } from './graceful.ts';
 import { requireReplacements } from './require-replacements.ts';
 import { revertDrain } from './revert-drain.ts';
-import { validateDrain, withQuorumImpact } from './validate-drain.ts';
+import { validateDrain } from './validate-drain.ts';
 
 const inputSchema = drainInputSchema.extend({ force: optional(z.boolean(), false) });
 type Plan = DrainPlan & {
@@ -86,7 +86,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       );
   };
 
-  const validate = async (plan: Plan, operation: Operation): Promise<ValidationResult> => {
+  const validate = async (plan: Plan, operation: Operation): Promise<ValidationWithEffect> => {
     const state = await change.readForRoles(plan.clusterId);
     const targets = requireNodes(state, plan.nodeIds);
     for (const node of targets) checkNode(node, plan.force);
@@ -112,7 +112,6 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       guards: [...roles.guards, ...guards.validate(operation, state.nodes, drained), ...preview.guards],
       warnings: [
         ...roles.warnings,
-        ...preview.warnings,
         ...targets.filter((node) => getRemovalMode(node) === 'DOWN').map(mayStillRunWarning),
         ...forced.map(({ id, hostname }) => ({
           code: 'ENGINE_NOT_TOLD',
@@ -120,7 +119,8 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
           target: id,
         })),
       ],
-      impact: roles.impact && withQuorumImpact(preview.impact, roles.impact),
+      impact: roles.impact,
+      effect: preview.effect,
     };
   };
 

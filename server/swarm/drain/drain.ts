@@ -117,8 +117,8 @@ export const drainNodesAction = (deps: DrainDeps) => {
           target: id,
         }));
       return {
-        impact: preview.impact,
-        warnings: [...preview.warnings, ...notReadyWarnings],
+        effect: preview.effect,
+        warnings: notReadyWarnings,
         guards: [...deps.guards.validate(operation, state.nodes, targets), ...preview.guards],
       };
     },

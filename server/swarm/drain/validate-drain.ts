@@ -1,5 +1,6 @@
 // Validates a plain or graceful drain: its impact, its warnings, and the guards of a graceful one.
-import type { Guard, Impact, Warning } from '../../operations/operation.ts';
+import type { Guard, Warning } from '../../operations/operation.ts';
+import type { TaskEffect } from '../../operations/task-effect.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { formatNames } from '../nodes/impact/format-names.ts';
@@ -33,22 +34,18 @@ export const validateDrain = async (
   deps: GracefulDeps,
   request: MovesRequest,
   graceful: boolean,
-): Promise<{ impact: Impact; warnings: Warning[]; guards: Guard[] }> => {
+): Promise<{ effect: TaskEffect; guards: Guard[] }> => {
   const { clusterId, nodes, batches } = request;
   const moves = graceful ? await planMoves(deps, request) : null;
   const options = moves
     ? { graceful, plainServiceIds: new Set(moves.plain), pinnedServiceIds: new Set(moves.pinned) }
     : {};
-  const { impact, warnings } = await previewRoll(deps.workload, clusterId, nodes, batches, options);
+  const effect = await previewRoll(deps.workload, clusterId, nodes, batches, options);
   return {
-    impact,
-    warnings: [...warnings, ...(moves?.warnings ?? []), ...(await warnAboutJobs(deps, request))],
+    effect: {
+      ...effect,
+      warnings: [...effect.warnings, ...(moves?.warnings ?? []), ...(await warnAboutJobs(deps, request))],
+    },
     guards: moves?.guards ?? [],
   };
 };
-
-/** Combines what a drain does to the services with what the rest of its operation does to the managers. */
-export const withQuorumImpact = (
-  impact: Impact,
-  { managersBefore, managersAfter, reachableAfter, toleratesBefore, toleratesAfter }: Impact,
-): Impact => ({ ...impact, managersBefore, managersAfter, reachableAfter, toleratesBefore, toleratesAfter });

@@ -120,6 +120,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'dissolveCluster',
     permission: 'cluster:force',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (input, requester) => {

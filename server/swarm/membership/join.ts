@@ -255,6 +255,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'joinHosts',
     permission: 'host:join',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ hosts: requested }) => requested.map(({ host }) => ({ kind: 'HOST', name: host })),
     resolve: async (plan, requester): Promise<ResolvedAction<Plan>> => {

@@ -165,6 +165,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'leaveSwarm',
     permission: 'host:leave',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),
     resolve: async (requested, requester) => {

@@ -203,6 +203,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'recoverCluster',
     permission: 'cluster:force',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (requested, requester) => {

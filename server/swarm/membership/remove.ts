@@ -132,6 +132,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
   return defineAction({
     name: 'removeNodes',
     permission: 'node:remove',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async ({ force, ...nodes }, requester) =>

@@ -92,6 +92,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'unlockHosts',
     permission: 'cluster:update',
+    affectsTasks: false,
     input: inputSchema,
     secrets: ['unlockKey'],
     namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),

@@ -223,6 +223,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
   return defineAction({
     name: 'createNetwork',
     permission: 'network:write',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ name }) => [{ kind: 'NETWORK', name }],
     resolve: async (requested, requester) => {

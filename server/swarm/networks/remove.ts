@@ -16,6 +16,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
   defineAction({
     name: 'removeNetwork',
     permission: 'network:write',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ network }) => [{ kind: 'NETWORK', name: network }],
     resolve: async ({ cluster, network: ref }, requester) => {

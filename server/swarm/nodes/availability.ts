@@ -3,6 +3,7 @@
 // https://docs.docker.com/engine/swarm/manage-nodes/#change-node-availability
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
+import { noEffect } from '../../operations/task-effect.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { NodeUpdater } from './change.ts';
 import { checkLastActiveNode, type DrainGuards } from './drain-guards.ts';
@@ -59,9 +60,12 @@ export const setNodeAvailabilityAction = ({
       const state = await change.readForChange(clusterId);
       const targets = requireNodes(state, nodeIds);
       if (availability !== 'DRAIN')
-        return { guards: checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)) };
-      const preview = await previewDrain(workload, clusterId, state.nodes, targets);
-      return { ...preview, guards: guards.validate(operation, state.nodes, targets) };
+        return {
+          guards: checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)),
+          effect: noEffect,
+        };
+      const effect = await previewDrain(workload, clusterId, state.nodes, targets);
+      return { effect, guards: guards.validate(operation, state.nodes, targets) };
     },
     execute: (run, { clusterId, availability }) =>
       run.forEachTarget(

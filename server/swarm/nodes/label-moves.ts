@@ -1,12 +1,13 @@
 // Previews the tasks that a label change moves: those of services whose constraints the node no longer matches.
 
-import type { Impact, Warning } from '../../operations/operation.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { noEffect, type TaskEffect } from '../../operations/task-effect.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { formatNames } from './impact/format-names.ts';
 import { computeImpact } from './impact/impact.ts';
 import type { ImpactState } from './impact/state.ts';
-import { toImpact, warnAboutLocalData, warnAboutUnchecked, warnAboutUnplaceable } from './impact/warnings.ts';
+import { warnAboutLocalData } from './impact/warnings.ts';
 import { isEligibleNode } from './placement.ts';
 import type { WorkloadReader } from './workload.ts';
 
@@ -68,7 +69,7 @@ export const previewLabelChange = async (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
   change: LabelChange,
-): Promise<{ impact?: Impact; warnings: Warning[] }> => {
+): Promise<TaskEffect> => {
   const changed = targets
     .filter(
       ({ labels }) =>
@@ -76,24 +77,22 @@ export const previewLabelChange = async (
         change.remove.some((key) => Object.hasOwn(labels, key)),
     )
     .map((node) => ({ ...node, labels: applyLabelChange(node, change) }));
-  if (changed.length === 0) return { warnings: [] };
+  if (changed.length === 0) return noEffect;
   const labels = new Map(changed.map((node) => [node.id, node.labels]));
   const state = await workload.readImpactState(clusterId, nodes, [...labels.keys()]).catch(catchFailure);
   if (state instanceof Failure) {
     const message = `Skep could not find out which tasks move: ${state.message}`;
-    return { warnings: [{ code: 'WORKLOAD_UNKNOWN', message, target: null }] };
+    return { analysis: null, warnings: [{ code: 'WORKLOAD_UNKNOWN', message, target: null }] };
   }
   const analysis = await computeImpact(state, { kind: 'RELABEL', labels });
-  if (analysis.services.length === 0) return { warnings: [] };
+  if (analysis.services.length === 0) return noEffect;
   const affectedIds = new Set(analysis.services.map(({ serviceId }) => serviceId));
   const services = state.services.filter(({ id }) => affectedIds.has(id));
   return {
-    impact: toImpact(analysis),
+    analysis,
     warnings: [
       ...changed.flatMap((node) => warnAboutNode({ services, tasks: state.tasks }, node)),
       ...warnAboutLocalData(analysis, 'Move the data first'),
-      ...warnAboutUnplaceable(analysis),
-      ...warnAboutUnchecked(analysis),
     ],
   };
 };

@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { noEffect } from '../../operations/task-effect.ts';
 import type { NodeUpdater } from './change.ts';
 import { type CachedServices, isUnusedByConstraints, previewLabelChange } from './label-moves.ts';
 import { type NodesPlan, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
@@ -95,9 +96,10 @@ export const updateNodeLabelsAction = ({
             target: node.id,
           })),
       );
-      if (!dryRun && isUnusedByConstraints(cache, clusterId, { set, remove })) return { warnings };
-      const preview = await previewLabelChange(workload, clusterId, state.nodes, nodes, { set, remove });
-      return { ...preview, warnings: [...warnings, ...preview.warnings] };
+      if (!dryRun && isUnusedByConstraints(cache, clusterId, { set, remove }))
+        return { warnings, effect: noEffect };
+      const effect = await previewLabelChange(workload, clusterId, state.nodes, nodes, { set, remove });
+      return { warnings, effect };
     },
     onlyCommands: true,
     execute: (run, { clusterId, set, remove }) =>

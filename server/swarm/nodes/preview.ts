@@ -1,7 +1,8 @@
 // Previews the effect of a drain on running tasks, based on a new read, before anything is changed.
 
-import type { Impact, Warning } from '../../operations/operation.ts';
+import type { Warning } from '../../operations/operation.ts';
 import { compareServiceImpacts, type ServiceImpact } from '../../operations/service-impact.ts';
+import type { TaskEffect } from '../../operations/task-effect.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
@@ -10,12 +11,8 @@ import type { DrainOptions } from './impact/displace.ts';
 import { formatNames } from './impact/format-names.ts';
 import { analyzeChange, type ImpactAnalysis } from './impact/impact.ts';
 import type { ImpactState } from './impact/state.ts';
-import { toPreview } from './impact/warnings.ts';
-import { noImpact } from './role-rules.ts';
+import { toDrainEffect } from './impact/warnings.ts';
 import type { StandaloneContainers, WorkloadReader } from './workload.ts';
-
-/** `analysis` is null if the workload could not be read. */
-export type DrainPreview = { impact: Impact; warnings: Warning[]; analysis: ImpactAnalysis | null };
 
 type Batches = readonly (readonly NodeObservation[])[];
 
@@ -77,7 +74,7 @@ export const analyzeBatches = async (
 };
 
 /**
- * Returns the impact and warnings of draining one batch of nodes after the other, each of which returns before
+ * Returns the effect of draining one batch of nodes after the other, each of which returns before
  * the next. A failed read never blocks the drain; it yields null values and a warning.
  * @param nodes all nodes of the cluster.
  */
@@ -87,7 +84,7 @@ export const previewRoll = async (
   nodes: readonly NodeObservation[],
   batches: Batches,
   options: DrainOptions = {},
-): Promise<DrainPreview> => {
+): Promise<TaskEffect> => {
   const targets = batches.flat();
   const targetIds = targets.map(({ id }) => id);
   const [state, standaloneByNode] = await Promise.all([
@@ -103,15 +100,15 @@ export const previewRoll = async (
   if (state instanceof Failure) {
     const message = `Skep could not read what runs there: ${state.message}`;
     return {
-      impact: { ...noImpact, standaloneContainers },
+      standaloneContainers,
       warnings: [{ code: 'PREVIEW_INCOMPLETE', message, target: null }, ...containerWarnings],
       analysis: null,
     };
   }
   const analysis = await analyzeBatches(state, batches, options);
-  const { impact, warnings } = toPreview(analysis, options);
+  const { warnings } = toDrainEffect(analysis, options);
   return {
-    impact: { ...impact, standaloneContainers },
+    standaloneContainers,
     warnings: [...warnings, ...containerWarnings],
     analysis,
   };
@@ -124,4 +121,4 @@ export const previewDrain = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
   options: DrainOptions = {},
-): Promise<DrainPreview> => previewRoll(workload, clusterId, nodes, [targets], options);
+): Promise<TaskEffect> => previewRoll(workload, clusterId, nodes, [targets], options);

@@ -3,6 +3,7 @@
 
 import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard, Impact, Warning } from '../../operations/operation.ts';
+import { noImpact } from '../../operations/task-effect.ts';
 import { Failure } from '../../platform/failure.ts';
 import {
   getCurrentQuorum,
@@ -14,18 +15,6 @@ import {
   type Quorum,
 } from '../clusters/health/quorum.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-
-export const noImpact: Impact = {
-  managersBefore: null,
-  managersAfter: null,
-  reachableAfter: null,
-  toleratesBefore: null,
-  toleratesAfter: null,
-  tasksMoving: null,
-  servicesWithGap: null,
-  unplaceable: null,
-  standaloneContainers: null,
-};
 
 /** Expresses a change of managers in numbers. */
 export const toQuorumImpact = (before: Quorum, after: Quorum): Impact => ({

@@ -198,6 +198,7 @@ export const promoteNodesAction = (deps: RoleDeps) =>
   defineAction({
     name: 'promoteNodes',
     permission: 'node:promote',
+    affectsTasks: false,
     input: nodesInputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
@@ -238,6 +239,7 @@ export const demoteNodesAction = (deps: RoleDeps) =>
   defineAction({
     name: 'demoteNodes',
     permission: 'node:demote',
+    affectsTasks: false,
     input: nodesInputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),

@@ -31,6 +31,7 @@ export const createSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfi
   return defineAction({
     name: `create${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
     permission: `${singular}:write`,
+    affectsTasks: false,
     input: withValueFields(fieldsSchema, maxBytes),
     secrets: ['value'],
     namedTargets: ({ name }) => [{ kind, name }],

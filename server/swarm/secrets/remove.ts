@@ -58,6 +58,7 @@ export const removeSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfi
   return defineAction({
     name: `remove${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
     permission: `${singular}:write`,
+    affectsTasks: false,
     input: inputSchemas[kind] as z.ZodType<RemoveInput>,
     namedTargets: (input) => [{ kind, name: getRef(input) }],
     resolve: async (input, requester) => {

@@ -13,6 +13,7 @@ export const acceptDataMoveAction = (deps: ServicesDeps & { dataTracker: DataTra
   return defineAction({
     name: 'acceptDataMove',
     permission: 'service:write',
+    affectsTasks: false,
     writesServerData: true,
     input: z.object({ cluster: z.string().min(1), service: z.string().min(1) }),
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],

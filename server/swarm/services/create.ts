@@ -7,6 +7,7 @@ import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { defineAction, type Run, type UpdateStep } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { noEffect } from '../../operations/task-effect.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
@@ -262,7 +263,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
         ...checkSwapSupport(cluster, plan.spec),
         ...findIpvsWarnings(deps, clusterId, networking),
       ];
-      return { warnings };
+      return { warnings, effect: noEffect };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

@@ -133,7 +133,7 @@ export const saveRegistryCredentialsAction = (deps: RenewalDeps) =>
         const read = await deps.services.one(clusterId, id ?? '').catch(ignoreFailure);
         if (read) warnings.push(...(await warnOfRenewal(deps, clusterId, read)));
       }
-      return { warnings };
+      return { effect: { analysis: null, warnings } };
     },
     execute: async (run, plan) => {
       const { clusterId, registry: name, username } = plan;
@@ -172,6 +172,7 @@ export const removeRegistryCredentialsAction = (deps: RegistryDeps) =>
   defineAction({
     name: 'removeRegistryCredentials',
     permission: 'registry:write',
+    affectsTasks: false,
     input: z.object(commonInputFields),
     namedTargets: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name }, requester) => {

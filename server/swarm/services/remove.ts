@@ -39,6 +39,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
   defineAction({
     name: 'removeService',
     permission: 'service:write',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ deadlineSeconds, ...refs }, requester) =>

@@ -168,6 +168,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
   return defineAction({
     name,
     permission: `${singular}:write`,
+    affectsTasks: false,
     input: withValueFields(inputSchemas[kind] as typeof inputSchemas.SECRET, maxBytes),
     secrets: ['value'],
     namedTargets: (input) => [{ kind, name: getRef(input) }],

@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
+import { noEffect } from '../../operations/task-effect.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
@@ -86,6 +87,7 @@ export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =
       }
       findSuitableManagers(deps.managers, cluster, ['UpdateService']);
       return {
+        effect: noEffect,
         warnings: [
           ...warnings,
           ...getSubnetWarnings(deps.state, cluster, scaled),

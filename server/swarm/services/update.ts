@@ -225,7 +225,6 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         ...(replacesTasks && desired.updateConfig?.parallelism == null
           ? warnIfAllAtOnce(service, 'updateConfig')
           : []),
-        ...(await warnOfLocalData(deps, cluster, read, spec, restarts || restartsMovedTasks)),
         ...warnOfIgnoredPreferences(desired.preferences),
         ...warnOfManyTasks(cluster, service.name, desired.replicas),
         ...getUpdateSubnetWarnings(deps.state, cluster, read, spec),
@@ -233,7 +232,8 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         ...checkSwapSupport(cluster, edit?.spec, edit?.from),
         ...(networkingChange === null ? [] : findIpvsWarnings(deps, clusterId, networking)),
       ];
-      return { warnings };
+      const dataWarnings = await warnOfLocalData(deps, cluster, read, spec, restarts || restartsMovedTasks);
+      return { warnings, effect: { analysis: null, warnings: dataWarnings } };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

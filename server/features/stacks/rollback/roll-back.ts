@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import type { Action } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
+import { noEffect } from '../../../operations/task-effect.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../../swarm/clusters/find.ts';
@@ -155,6 +156,7 @@ export const rollbackStackAction = (
         const message = `${stack} already has the services of ${describeTarget(target)}, so nothing changes`;
         return {
           warnings: [{ code: 'NOTHING_CHANGED', message, target: null }, ...listPlanWarnings(planned)],
+          effect: noEffect,
         };
       }
       if (target.number !== null)
@@ -177,6 +179,7 @@ export const rollbackStackAction = (
       operation.targets = toTargets(steps);
       operation.report = createReport(operation, steps, target.number);
       return {
+        effect: { analysis: null, warnings: await warnOfLeftData(deps, clusterId, planned) },
         guards: [
           ...guards,
           ...steps
@@ -186,13 +189,7 @@ export const rollbackStackAction = (
               message: `${describeOverwrites(step)}, and the rollback would revert that${revertOnlyHint}`,
             })),
         ],
-        warnings: [
-          ...warnings,
-          ...skipped,
-          ...listPlanWarnings(planned),
-          ...(await warnOfLeftData(deps, clusterId, planned)),
-          ...warnOfMixedEngines(cluster),
-        ],
+        warnings: [...warnings, ...skipped, ...listPlanWarnings(planned), ...warnOfMixedEngines(cluster)],
       };
     },
     execute: async (run, plan) => {

@@ -2,12 +2,12 @@
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { ServiceImpactRef } from '../../../operations/schema/impact.ts';
+import { listUnchecked } from '../../../operations/task-effect.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { getQuorumAdvice, type Quorum } from '../../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { QuorumRef } from '../../../swarm/clusters/schema/quorum.ts';
-import { listUnchecked } from '../../../swarm/nodes/impact/warnings.ts';
 import { LabelInput } from '../../../swarm/nodes/schema/inputs.ts';
 import { findNodesByLabel } from '../select-nodes.ts';
 import type { FailureRanking, WhatIfResult } from '../what-if.ts';

@@ -36,6 +36,7 @@ const defineClusterAction = <Extra>(
   defineAction({
     name,
     permission: 'cluster:update',
+    affectsTasks: false,
     writesServerData: true,
     input: z.intersection(z.object({ cluster: z.string().min(1) }), extra),
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],

@@ -108,6 +108,7 @@ export const initClusterAction = ({
   defineAction({
     name: 'initCluster',
     permission: 'cluster:init',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (input, requester) => {

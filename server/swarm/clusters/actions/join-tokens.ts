@@ -67,6 +67,7 @@ const recordTokenTime = (
 export const revealJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
     ...tokenActionBase('revealJoinToken', 'secret:reveal', deps),
+    affectsTasks: false,
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
       if (cluster) deps.managers.requireFirst(cluster);
@@ -84,6 +85,7 @@ export const revealJoinTokenAction = (deps: SpecDeps) =>
 export const rotateJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
     ...tokenActionBase('rotateJoinToken', 'secret:rotate', deps),
+    affectsTasks: false,
     isReachable: ({ cluster: id }) => deps.read.isReachable(id),
     validate: async (plan) => {
       plan.digestBefore = (await readWritableCluster(deps, plan.cluster)).swarm.tokens[plan.role];

@@ -78,6 +78,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
   defineAction({
     name: 'rotateCA',
     permission: 'secret:rotate',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (plan, requester) => {

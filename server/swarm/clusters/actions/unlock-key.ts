@@ -64,6 +64,7 @@ const keyActionBase = (name: string, permission: string, { clusters, scopeOf }: 
 export const revealUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
     ...keyActionBase('revealUnlockKey', 'secret:reveal', deps),
+    affectsTasks: false,
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
       if (cluster) deps.managers.requireFirst(cluster);
@@ -83,6 +84,7 @@ export const revealUnlockKeyAction = (deps: SpecDeps) =>
 export const rotateUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
     ...keyActionBase('rotateUnlockKey', 'secret:rotate', deps),
+    affectsTasks: false,
     isReachable: ({ cluster: id }) => deps.read.isReachable(id),
     validate: async (plan) => {
       const { cluster: id } = plan;

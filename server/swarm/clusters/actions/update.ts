@@ -60,6 +60,7 @@ export const updateClusterAction = (deps: SpecDeps) =>
   defineAction({
     name: 'updateCluster',
     permission: 'cluster:update',
+    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async ({ cluster: id, externalCas, ...desired }, requester) => {

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import type { Warning } from '../../../operations/operation.ts';
+import { noEffect } from '../../../operations/task-effect.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure, interrupted } from '../../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../clusters/find.ts';
@@ -130,7 +131,7 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         if (to === null)
           throw cannotRollBack(subject.name, 'has this spec already, so a rollback would change nothing');
         const message = `${subject.name} already has the spec of version ${to}, so nothing changes`;
-        return { warnings: [{ code: 'NOTHING_CHANGED', message, target: serviceId }] };
+        return { warnings: [{ code: 'NOTHING_CHANGED', message, target: serviceId }], effect: noEffect };
       }
       if (current && plan.method === 'NATIVE') {
         const { name, missingToRollBack: missing } = current.service;
@@ -143,13 +144,10 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       } else {
         plan.allowances = await validateRestore(deps, { ...subject, target, current }, actor);
       }
-      const changeWarnings = current
-        ? [
-            ...(await warnOfChanges(deps, plan, current, target)),
-            ...(await warnOfLocalData(deps, cluster, current, target.spec, false)),
-          ]
-        : [];
+      const changeWarnings = current ? await warnOfChanges(deps, plan, current, target) : [];
+      const dataWarnings = current ? await warnOfLocalData(deps, cluster, current, target.spec, false) : [];
       return {
+        effect: { analysis: null, warnings: dataWarnings },
         warnings: [
           ...warnOfRun(subject.name, current, target.spec),
           ...changeWarnings,

@@ -14,6 +14,7 @@ const listReferencedIds = ({ networks, secrets, configs }: SettableFields): stri
 export const withRollbackWarning = <Input, Plan>(deps: ServicesDeps, action: Action<Input, Plan>) =>
   defineAction({
     ...action,
+    affectsTasks: false,
     validate: async (plan, operation) => {
       const validation = await action.validate?.(plan, operation);
       const { clusterId, targets } = operation;
