@@ -13,7 +13,16 @@ const newerFields = [
 ];
 
 /** The fields of that sort that 0.2.0 lacks too. */
-const newestFields = ['isOwner', 'refusalHint', 'classification', 'runStatus'];
+const newestFields = [
+  'isOwner',
+  'refusalHint',
+  'classification',
+  'runStatus',
+  'storedData',
+  'lastService',
+  'anonymousPath',
+  'isShared',
+];
 
 /** 0: the server has all fields. 1: it is 0.2.0. 2: it is older. */
 export type ServerAge = 0 | 1 | 2;

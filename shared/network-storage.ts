@@ -11,3 +11,7 @@ export const isNetworkVolume = (driver: string, options: Readonly<Record<string,
   driver === '' || driver === 'local'
     ? isNetworkFileSystem(options.type ?? '')
     : !/local|lvm|zfs|btrfs|loopback/i.test(driver);
+
+/** Returns the host folder to which the options of a local volume bind it, or null. */
+export const getBoundPath = ({ o = '', device }: Readonly<Record<string, string>>): string | null =>
+  /\br?bind\b/.test(o) ? (device ?? null) : null;

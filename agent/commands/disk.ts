@@ -73,11 +73,13 @@ export async function readRemovable(engine: Engine): Promise<ResultOf<'ReadRemov
     engine.unusedVolumes(),
     Number(ApiVersion.split('.')[1]) < 42 ? null : engine.buildCache(),
   ]);
+  // The engine also calls the volumes of plugins and of the cluster dangling, although other hosts may use them.
+  const volumes = Volumes.filter(({ Driver }) => Driver === 'local');
   return {
     images: images.map(toDiskImage),
     containers: containers.map(toDiskContainer),
-    volumes: Volumes.map(({ Name }) => Name),
-    volumeTimes: Volumes.map(({ Name, CreatedAt }) => ({ name: Name, createdAt: CreatedAt })),
+    volumes: volumes.map(({ Name }) => Name),
+    volumeTimes: volumes.map(({ Name, CreatedAt }) => ({ name: Name, createdAt: CreatedAt })),
     buildCacheBytes:
       cache?.BuildCache.reduce(
         (sum, { Size, InUse, Shared }) => sum + (InUse || Shared ? 0 : (Size ?? 0)),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import { hashVolumeOptions } from '../../protocol/volume-options.ts';
-import { isNetworkFileSystem, isNetworkVolume } from '../../shared/network-storage.ts';
+import { getBoundPath, isNetworkFileSystem, isNetworkVolume } from '../../shared/network-storage.ts';
 import type { Engine } from '../engine/engine.ts';
 
 type Result = ResultOf<'ReadLocalResources'>;
@@ -116,10 +116,10 @@ export async function readLocalResources(
   const volumes: Result['volumes'] = [];
   for (const { Name, Driver, Options } of names.size === 0 ? [] : (await engine.volumes()).Volumes) {
     if (!names.has(Name)) continue;
-    const boundPath = /\br?bind\b/.test(Options.o ?? '') ? Options.device : undefined;
+    const boundPath = getBoundPath(Options);
     const isShared =
       isNetworkVolume(Driver ?? '', Options) ||
-      (boundPath !== undefined && (await inspect(boundPath)) === 'SHARED');
+      (boundPath !== null && (await inspect(boundPath)) === 'SHARED');
     volumes.push({ name: Name, isShared, driver: Driver, optionsDigest: hashVolumeOptions(Options) });
   }
   return { volumes, paths, images: await findImages(engine, body.images) };

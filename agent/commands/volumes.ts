@@ -5,18 +5,21 @@ import type { Engine } from '../engine/engine.ts';
 type Volume = ResultOf<'ReadVolumes'>['volumes'][number];
 
 export async function readVolumes(engine: Engine): Promise<ResultOf<'ReadVolumes'>> {
-  const [{ Volumes }, containers] = await Promise.all([engine.volumes(), engine.allContainers()]);
+  const { Volumes } = await engine.volumes();
+  const containers = Volumes.length === 0 ? [] : await engine.allContainers();
   const volumes = new Map(
     Volumes.map(({ Name, Driver, Labels }): [string, Volume] => [
       Name,
       { name: Name, driver: Driver, stack: Labels['com.docker.stack.namespace'] ?? null, containers: [] },
     ]),
   );
-  for (const { Id, Names, Labels, Mounts } of containers)
-    for (const { Name } of Mounts ?? [])
+  for (const { Id, Names, Labels, Mounts, State } of containers)
+    for (const { Name, Destination } of Mounts ?? [])
       volumes.get(Name ?? '')?.containers.push({
         name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
         serviceId: Labels['com.docker.swarm.service.id'] ?? null,
+        target: Destination,
+        isRunning: State === 'running' || State === 'paused',
       });
   return { volumes: [...volumes.values()] };
 }

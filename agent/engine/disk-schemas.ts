@@ -28,7 +28,7 @@ const containerSchema = z.object({
   Labels: labelsSchema,
   SizeRw: sizeSchema,
   /** Only volumes have a name. */
-  Mounts: z.nullish(z.array(z.object({ Name: z.nullish(z.string()) }))),
+  Mounts: z.nullish(z.array(z.object({ Name: z.nullish(z.string()), Destination: nullableStringSchema }))),
 });
 const volumeSchema = z.object({
   Name: z.string(),

@@ -11,16 +11,21 @@ import { resolveCluster } from '../resolve-names.ts';
 
 type Volume = NonNullable<VolumesQuery['volumes']>['items'][number];
 
-const formatUsers = ({ services, containers, inUse }: Volume): string =>
+const formatUsers = ({ services, containers, inUse, lastService, anonymousPath }: Volume): string =>
   [
-    ...services.map(({ name, movedTo }) => (movedTo === null ? name : `${name} (moved to ${movedTo})`)),
+    ...services.map(({ name, movedTo }) =>
+      movedTo === null
+        ? `${name}${anonymousPath ? ` (at ${anonymousPath})` : ''}`
+        : `${name} (moved to ${movedTo})`,
+    ),
+    ...(lastService && services.length === 0 ? [`${lastService} (removed)`] : []),
     ...containers.map((name) => `${name} (container)`),
   ].join(', ') || (inUse ? 'a container' : '-');
 
 const columns: Column<Volume>[] = [
   ['NAME', ({ name }) => name],
   ['NODE', ({ hostname }) => hostname],
-  ['DRIVER', ({ driver }) => driver ?? '-'],
+  ['DRIVER', ({ driver, isShared }) => `${driver ?? '-'}${isShared ? ' (shared)' : ''}`],
   ['SIZE', ({ bytes }) => (bytes === null ? '-' : formatBytes(bytes))],
   ['USED BY', formatUsers],
 ];

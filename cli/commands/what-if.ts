@@ -4,7 +4,7 @@ import { describeQuorumAfter, summarizeHarm } from '../../shared/what-if-wording
 import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '../command.ts';
 import { formatServiceImpacts } from '../format-impact.ts';
-import { SingleFailuresDocument, WhatIfDocument, type WhatIfFieldsFragment } from '../generated/documents.ts';
+import { SingleFailuresDocument, WhatIfDocument, type WhatIfQuery } from '../generated/documents.ts';
 import { formatTable } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
 import { resolveCluster, resolveNodeRefs } from '../resolve-names.ts';
@@ -27,13 +27,15 @@ const formatList = (items: readonly string[]): string =>
 const formatUnchecked = (unchecked: readonly string[]): string[] =>
   unchecked.length === 0 ? [] : [`Not checked: ${formatList([...new Set(unchecked)])}`];
 
-const formatLoss = (result: WhatIfFieldsFragment): string => {
-  const { lostNodes, quorumAfter, services, unaffectedServices, unchecked } = result;
+const formatLoss = (result: NonNullable<WhatIfQuery['whatIf']>): string => {
+  const { lostNodes, quorumAfter, services, unaffectedServices, unchecked, storedData = [] } = result;
   return [
     `Without ${formatList(lostNodes.map(({ hostname }) => hostname))}:`,
     describeQuorumAfter(quorumAfter),
     ...(services.length > 0 ? ['', formatServiceImpacts(services), ''] : []),
     `Unaffected services: ${unaffectedServices}`,
+    ...(storedData.length > 0 ? ['Data that stays there:'] : []),
+    ...storedData.map(({ summary }) => `  ${toSingleLine(summary)}`),
     ...formatUnchecked(unchecked),
   ].join('\n');
 };

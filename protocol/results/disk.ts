@@ -58,7 +58,7 @@ export const readLogSizesResult = z.object({ logs: z.array(containerLog), omitte
 export const readRemovableResult = z.object({
   images: z.array(diskImage),
   containers: z.array(diskContainer),
-  /** The names of the volumes that no container uses. */
+  /** The names of the local volumes that no container uses. Agents up to 0.2.0 include other drivers. */
   volumes: strings,
   /** When these volumes were created, if their driver reports it. Older agents omit the list. */
   volumeTimes: z.nullish(z.array(z.object({ name: z.string(), createdAt: z.nullable(z.string()) }))),
@@ -72,7 +72,15 @@ export const readVolumesResult = z.object({
       driver: z.nullable(z.string()),
       stack: z.nullable(z.string()),
       /** Also stopped ones. `serviceId` is null if a container never belonged to a task. */
-      containers: z.array(z.object({ name: z.string(), serviceId: z.nullable(z.string()) })),
+      containers: z.array(
+        z.object({
+          name: z.string(),
+          serviceId: z.nullable(z.string()),
+          /** The path in the container. Agents up to 0.2.0 omit this and `isRunning`. */
+          target: z.nullish(z.string()),
+          isRunning: z.nullish(z.boolean()),
+        }),
+      ),
     }),
   ),
 });

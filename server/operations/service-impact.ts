@@ -13,6 +13,9 @@ export type ServiceFate = keyof typeof serviceFates;
 /** A volume or a bind-mounted folder that exists only on one node. */
 export type LocalData = { kind: 'VOLUME' | 'BIND'; source: string; nodeId: string; hostname: string };
 
+/** A volume that belongs to one task. `path` is null if the agent does not report it. */
+export type AnonymousData = LocalData & { path: string | null };
+
 export type ServiceImpact = {
   serviceId: string;
   name: string;
@@ -33,6 +36,12 @@ export type ServiceImpact = {
   likelyNodes: string[];
   /** The data of the stopping tasks, also if they do not move. */
   localData: LocalData[];
+  /** The anonymous volumes of the stopping tasks that may hold data. */
+  droppedData?: AnonymousData[];
+  /** The mounts that two of its tasks must not write to at once, such as `volume dbdata`. */
+  exclusiveMounts?: string[];
+  /** Whether the old and the new task of a single replica may write to those mounts together. */
+  hasTwoWriters?: boolean;
   /** Whether its constraints allow no node other than the affected ones. */
   isTied: boolean;
   /** Why replacements cannot run. */

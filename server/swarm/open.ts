@@ -21,6 +21,7 @@ import { createClusterReader } from './clusters/observe/read.ts';
 import { createListCluster } from './clusters/observe/read-from-host.ts';
 import { type ClusterWatcher, createClusterWatcher } from './clusters/observe/watch.ts';
 import { createClusters } from './clusters/registry.ts';
+import { createDataTracker } from './inventory/tracker.ts';
 import { createLastKnown } from './last-known/last-known.ts';
 import { loadTimedTasks } from './last-known/rows.ts';
 import { createNodeUpdater } from './nodes/change.ts';
@@ -37,7 +38,6 @@ import { createPublishObjects } from './objects/publish.ts';
 import { createDigest, createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
-import { createDataTracker } from './services/data-tracker.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
@@ -147,7 +147,9 @@ export const openSwarm = async ({
     clock,
     log,
   });
+  const dataTracker = await createDataTracker({ clusters, hosts, commands, state, db, clock, log });
   const workload = createWorkloadReader({
+    dataTracker,
     clusters,
     managers,
     commands,
@@ -176,7 +178,7 @@ export const openSwarm = async ({
       isOwnHost: createIsOwnHost({ hosts, setting: config.ownHost }),
     }),
     workload,
-    dataTracker: await createDataTracker({ clusters, state, workload, db, clock, log }),
+    dataTracker,
     registries,
     versions,
     lastKnown,

@@ -13,6 +13,8 @@ export type EngineTask = {
 
 /** Exits immediately on SIGTERM. */
 export const gracefulCommand = ['sh', '-c', 'trap "exit 0" TERM; sleep 86400 & wait'];
+/** Like `gracefulCommand`, after writing to /data. Skep does not report an empty volume as left behind. */
+export const writingCommand = ['sh', '-c', `date >> /data/rows; ${gracefulCommand[2]}`];
 /** Ignores SIGTERM, so it is killed after the grace period (10 seconds by default). */
 export const ignoreSigtermCommand = ['sleep', '100000'];
 

@@ -1,16 +1,19 @@
 // Runs all detectors on the current state of clusters, hosts and the server.
+
 import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
 import type { DataPathFaults } from '../../hosts/preflight/data-path-faults.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import type { DataTracker } from '../../swarm/inventory/tracker.ts';
 import type { NodeChangeHistory } from '../../swarm/nodes/change-history.ts';
-import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { Usage } from '../usage/usage.ts';
+import { addCutOffWriters } from './cut-off-writers.ts';
+import { detectAnonymousData } from './detect-anonymous-data.ts';
 import {
   createServerCertificateDetector,
   detectNodeCertificates,
@@ -96,10 +99,19 @@ export const createFindingCollector = (
       // There is no newer data for a cluster that cannot be read.
       if (cluster.readError) continue;
       await mapInSlices([...cluster.nodes.values()], (node) =>
-        findings.push(...detectNodeProblems(cluster, node, hosts, connectionGraceMs)),
+        findings.push(
+          ...detectNodeProblems(cluster, node, hosts, connectionGraceMs, (diagnosis) =>
+            addCutOffWriters(sources, cluster.id, node, diagnosis),
+          ),
+        ),
       );
-      for (const [id, homes] of dataTracker.list(cluster.id))
-        findings.push(...detectDataProblems(cluster, state.service(cluster.id, id), homes));
+      for (const [id, homes] of dataTracker.listHomes(cluster.id))
+        if (homes.some(({ move }) => move !== null))
+          findings.push(
+            ...detectDataProblems(cluster, state.service(cluster.id, id), homes, state.tasks(cluster.id, id)),
+          );
+      for (const [id, records] of dataTracker.listAnonymousData(cluster.id))
+        findings.push(...detectAnonymousData(state.service(cluster.id, id), records));
       findings.push(
         ...(await detectDrainedNodes(cluster, operations)),
         ...detectTemporaryChanges(cluster, state.services(cluster.id), operations),

@@ -1,12 +1,15 @@
 // Detects tasks that run on another node than the one with their data.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { matchesConstraint } from '../../swarm/nodes/constraints.ts';
+import { type DataHome, findHomeNode } from '../../swarm/inventory/homes.ts';
+import { matchesAllConstraints, matchesConstraint } from '../../swarm/nodes/constraints.ts';
 import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
-import { type DataHome, findHomeNode } from '../../swarm/services/data-homes.ts';
+import type { Task } from '../../swarm/nodes/tasks.ts';
+import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import type { Finding } from './problem.ts';
 
@@ -15,18 +18,70 @@ const swapGraceMs = 30_000;
 
 const listNames = (names: readonly string[]): string => formatNames([...new Set(names)], 3);
 
+/** Docker cannot tie one replica to a node, but it starts a replacement on the node with the fewest replicas. */
+const suggestReplicaReturn = (
+  cluster: Cluster,
+  service: CachedService,
+  home: DataHome,
+  tasks: readonly Task[],
+): NextStep => {
+  const target = findHomeNode(cluster, home);
+  const running = tasks.filter(
+    ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
+  );
+  const container = running.find(({ slot }) => slot === home.slot)?.containerId?.slice(0, 12);
+  const replica = `replica ${home.slot}`;
+  if (target?.status.state !== 'READY')
+    return nextStep(`Start ${home.hostname}, so that ${replica} can return`);
+  if (target.availability !== 'ACTIVE')
+    return nextStep(
+      `Activate ${home.hostname}, so that ${replica} can return`,
+      sh`skep node update --availability active ${target.id}`,
+    );
+  const restartsAlways = toCachedImpactService(service, tasks).restarts === 'ALWAYS';
+  if (!container || !restartsAlways || !matchesAllConstraints(service.constraints, target))
+    return nextStep(
+      `Copy the data to the new node, then accept the move. Find it on ${home.hostname}`,
+      home.kind === 'VOLUME' ? sh`docker volume inspect ${home.source}` : sh`ls ${home.source}`,
+    );
+  const countReplicas = ({ id }: NodeObservation): number =>
+    running.filter(({ nodeId, slot }) => nodeId === id && slot !== home.slot).length;
+  const rivals = [...cluster.nodes.values()].filter(
+    (node) =>
+      node.id !== target.id &&
+      node.availability === 'ACTIVE' &&
+      node.status.state === 'READY' &&
+      matchesAllConstraints(service.constraints, node) &&
+      (service.preferences.length > 0 || countReplicas(node) <= countReplicas(target)),
+  );
+  if (rivals.length > 0)
+    return nextStep(
+      `Pause ${listNames(rivals.map(({ hostname }) => hostname))} until ${replica} is back on ${home.hostname}. This problem then shows the next step`,
+      `skep node update --availability pause ${rivals.map(({ id }) => id).join(' ')}`,
+    );
+  // With the restart condition on-failure, Docker does not replace a task that exits cleanly.
+  const verb = service.restartPolicy?.condition === 'on-failure' ? 'kill' : 'stop';
+  return nextStep(
+    `Stop ${replica} on ${home.move?.hostname}. Docker then starts it on ${home.hostname}`,
+    `docker ${verb} ${container}`,
+  );
+};
+
 /** Ties the service to the nodes with its data: by name if there is one, by a new label if there are several. */
-const suggestWayBack = (cluster: Cluster, service: CachedService, homes: readonly DataHome[]): NextStep => {
+const suggestWayBack = (
+  cluster: Cluster,
+  service: CachedService,
+  homes: readonly DataHome[],
+  tasks: readonly Task[],
+): NextStep => {
   const leftBehind = homes.filter(({ move }) => move !== null);
   const gone = leftBehind.filter((home) => !findHomeNode(cluster, home)).map(({ hostname }) => hostname);
   if (gone.length > 0)
     return nextStep(`Join ${listNames(gone)} to the swarm again, or restore the data from a backup`);
   const targets = [...new Set(homes.flatMap((home) => findHomeNode(cluster, home) ?? []))];
   const [only] = targets.length === 1 ? targets : [];
-  if (!only && leftBehind.some(({ mount }) => mount.includes('.Slot')))
-    return nextStep(
-      'Docker cannot tie one replica to a node. Copy the data to the new node, then accept the move',
-    );
+  const perSlot = leftBehind.find(({ mount }) => mount.includes('.Slot'));
+  if (!only && perSlot) return suggestReplicaReturn(cluster, service, perSlot, tasks);
   const hasUniqueName = ({ id, hostname }: NodeObservation): boolean =>
     ![...cluster.nodes.values()].some((node) => node.id !== id && node.hostname === hostname);
   const toRefs = (nodes: readonly NodeObservation[]): string =>
@@ -70,6 +125,7 @@ export const detectDataProblems = (
   cluster: Cluster,
   service: CachedService | null,
   homes: readonly DataHome[],
+  tasks: readonly Task[],
 ): Finding[] => {
   const leftBehind = homes.filter(({ move }) => move !== null);
   const moves = homes.flatMap(({ move }) => move ?? []);
@@ -89,7 +145,7 @@ export const detectDataProblems = (
       summary,
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
       cause: `${isPast ? 'before Skep watched it, ' : ''}it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}. What it writes now stays on ${places}`,
-      next: suggestWayBack(cluster, service, homes),
+      next: suggestWayBack(cluster, service, homes, tasks),
       alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {
         name: 'acceptDataMove',
         input: { cluster: cluster.id, service: name },

@@ -27,10 +27,13 @@ const getTopicProblemId = (topic: 'host' | 'node', id: string): string =>
 const isEngineUnreachable = ({ report }: Host): boolean =>
   getEngineError(report)?.code === 'ENGINE_UNREACHABLE';
 
+export type Diagnosis = Pick<Finding, 'cause' | 'next' | 'alternative'>;
+
 const diagnoseDownNode = (
   node: ObservedNode,
   host: Host | null,
-): Pick<Finding, 'cause' | 'next' | 'alternative'> => {
+  extendCutOff: (diagnosis: Diagnosis) => Diagnosis,
+): Diagnosis => {
   const { id, hostname, status } = node;
   const startOrRemove = {
     next: nextStep(
@@ -63,11 +66,11 @@ const diagnoseDownNode = (
         sh`skep decommission ${id} && skep swarm join --host ${name} --role manager`,
       ),
     };
-  return {
+  return extendCutOff({
     cause:
       'its engine runs, but the managers do not hear from it. Its tasks may run there and on other nodes, too',
     next: nextStep('Test the ports between the hosts', sh`skep preflight ${name}`),
-  };
+  });
 };
 
 /** Finds the node under which the same host has rejoined. */
@@ -78,12 +81,16 @@ const findSuccessor = (cluster: Cluster, node: ObservedNode): ObservedNode | und
         ({ id, hostId, status }) => id !== node.id && hostId === node.hostId && status.state === 'READY',
       );
 
-/** @param connectionGraceMs how long a lost connection is tolerated. */
+/**
+ * @param connectionGraceMs how long a lost connection is tolerated.
+ * @param extendCutOff adds what is known about the tasks of a node that is down, but still runs them.
+ */
 export const detectNodeProblems = (
   cluster: Cluster,
   node: ObservedNode,
   hosts: Pick<Hosts, 'findByMember'>,
   connectionGraceMs: number,
+  extendCutOff = (diagnosis: Diagnosis): Diagnosis => diagnosis,
 ): Finding[] => {
   const { id, hostname, status } = node;
   if (status.state === 'READY') return [];
@@ -131,7 +138,7 @@ export const detectNodeProblems = (
       kind: 'NODE_DOWN',
       severity: 'ERROR',
       what: `${hostname} is down`,
-      ...diagnoseDownNode(node, host),
+      ...diagnoseDownNode(node, host, extendCutOff),
       graceMs: Math.min(5_000, connectionGraceMs),
       coveredBy: host?.report?.swarm?.localState === 'ERROR' ? getTopicProblemId('host', host.id) : null,
     },

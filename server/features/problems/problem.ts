@@ -28,6 +28,7 @@ export const problemKinds = {
   TASK_LEFT_RUNNING: 'The container of a task still runs, although the task has ended for Docker.',
   UPDATE_PAUSED: 'An update or rollback of a service stopped after a failure.',
   UPDATE_STUCK: 'An update of a service makes no progress.',
+  ANONYMOUS_DATA: 'A task has data in an anonymous volume, which its replacement will not get.',
   DATA_LEFT_BEHIND: 'A task runs on another node than the one with its local volume or bind mount.',
   TEMPORARY_CHANGE_LEFT: 'A service still has a constraint or replica that a drain or maintenance added.',
   REPLICAS_ON_ONE_NODE: 'All replicas of a service run on one node, although others have room.',

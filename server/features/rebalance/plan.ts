@@ -1,4 +1,5 @@
 // Finds the services whose tasks are spread unevenly, and decides which of them can be rebalanced.
+
 import { listTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
@@ -13,7 +14,8 @@ import {
   type ClusterModel,
   type ServiceModel,
 } from '../../swarm/nodes/impact/cluster-model.ts';
-import { findLocalData, formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import { selectAnonymousData } from '../../swarm/nodes/impact/data-risks.ts';
+import { findLocalData, formatAnonymousData, formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import { countFreeSlots } from '../../swarm/nodes/placement.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
 import type { ServicesDeps } from '../../swarm/services/deps.ts';
@@ -71,6 +73,9 @@ const findStorageReason = (model: ClusterModel, service: ServiceModel): string |
     return findLocalData({ service: service.spec, node, slot }, model.state.resources.get(node.id));
   });
   if (data) return `it has local data (${formatLocalData(data)})`;
+  const [anonymous] = selectAnonymousData(model.state.anonymousData, service.spec);
+  if (anonymous) return `it has local data (${formatAnonymousData(anonymous)})`;
+  if (service.spec.clusterVolumes.length > 0) return 'its cluster volume may not be usable on other nodes';
   const holdsData = service.spec.mounts.some((mount) => mount.holdsData);
   const obstacles = model.getObstacles(service);
   for (const position of model.getEligible(service.spec)) {

@@ -2,8 +2,8 @@
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import type { DataTracker } from '../../swarm/inventory/tracker.ts';
 import type { SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
-import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import type { LastKnownDeps } from '../stacks/export/last-known.ts';
 import { readNewestContent } from '../stacks/export/newest-content.ts';
@@ -18,7 +18,7 @@ export const lossKinds = {
   LOCAL_DATA: 'Volumes and bind mounts on the lost managers, which a copy of the swarm’s state lacks too',
 } as const;
 export type Loss = { kind: keyof typeof lossKinds; names: string[] };
-export type LossDeps = LastKnownDeps & { dataTracker: Pick<DataTracker, 'list'> };
+export type LossDeps = LastKnownDeps & { dataTracker: DataTracker };
 
 /** Without environment values, a stack file would be wrong. */
 export const listExportableStacks = async (
@@ -63,10 +63,10 @@ export const listLosses = async (
     NODE_LABEL: [...nodes.values()].flatMap(({ hostname, labels }) =>
       Object.entries(labels).map(([key, value]) => `${key}=${value} on ${hostname}`),
     ),
-    LOCAL_DATA: [...dataTracker.list(clusterId).values()].flat().flatMap(({ nodeId, source, isShared }) => {
-      const node = nodes.get(nodeId);
-      return !hasManager && !isShared && node?.managerStatus ? `${source} on ${node.hostname}` : [];
-    }),
+    LOCAL_DATA: [...nodes.values()]
+      .filter(({ managerStatus }) => !hasManager && managerStatus)
+      .flatMap(({ id }) => dataTracker.listStoredData(id))
+      .map(({ source, hostname }) => `${source} on ${hostname}`),
   };
   return (Object.keys(lossKinds) as Loss['kind'][])
     .map((kind) => ({ kind, names: [...new Set(namesByKind[kind])].sort() }))

@@ -39,7 +39,7 @@ export const canUpdateSafely = (
     getHostClusterId(other) === clusterId &&
     other.report?.swarm?.controlAvailable === true &&
     other.report.allow.includes('UpdateService');
-  const hasLocalData = dataTracker.list(service.clusterId).has(service.id);
+  const hasLocalData = dataTracker.listHomes(service.clusterId).has(service.id);
   return !hasLocalData && service.privileged.length === 0 && hosts.list().some(allowsUpdates);
 };
 

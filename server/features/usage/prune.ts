@@ -10,19 +10,20 @@ import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import type { DataTracker } from '../../swarm/inventory/tracker.ts';
 import type { WorkloadReader } from '../../swarm/nodes/workload.ts';
-import type { DataTracker } from '../../swarm/services/data-tracker.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { checkDiskCommandAllowed } from './disk.ts';
 import { countSkippedItems, limitToItems, type PruneItems } from './prune-items.ts';
+import { selectLocalVolumes, warnOfServiceVolumes } from './prune-volumes.ts';
 import { type NeededResources, readRemovable, selectEndedTasks, selectRemovable } from './removable.ts';
 
 export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
   workload: Pick<WorkloadReader, 'ofNode'>;
   services: Pick<ReadServices, 'all'>;
   state: SwarmState;
-  dataTracker: Pick<DataTracker, 'list'>;
+  dataTracker: DataTracker;
 };
 
 const inputSchema = z.object({
@@ -112,39 +113,19 @@ export const planHostPrune = async (
     return null;
   });
   const { containers, images } = selectRemovable(removable, needed, allImages);
+  const unused = await selectLocalVolumes(deps.commands, host, removable.volumes);
   // Only the containerd image store has this driver. Its shared sizes can leave out the compressed layers.
   const hasContainerdStore = host.report?.engine?.storageDriver === 'overlayfs';
   return {
     host: host.id,
     containers,
     images: hasContainerdStore ? images.map((image) => ({ ...image, includesSharedLayers: true })) : images,
-    volumes: removable.volumes.filter((name) => volumes.includes(name)),
+    volumes: unused.filter((name) => volumes.includes(name)),
     volumeTimes: removable.volumeTimes?.filter(({ name }) => volumes.includes(name)),
-    unusedVolumes: removable.volumes.filter((name) => !volumes.includes(name)),
+    unusedVolumes: unused.filter((name) => !volumes.includes(name)),
     buildCacheBytes: removable.buildCacheBytes,
     note,
   };
-};
-
-/** No container uses these volumes, but a service can still depend on them. */
-const warnOfServiceVolumes = ({ hosts, state, dataTracker }: PruneDeps, plan: HostPrune): Warning[] => {
-  const host = hosts.find(plan.host);
-  const clusterId = host && getHostClusterId(host);
-  if (!host || clusterId === null) return [];
-  const homesByService = dataTracker.list(clusterId);
-  const nodeId = host.report?.swarm?.nodeId;
-  return plan.volumes.flatMap((volume) =>
-    state.services(clusterId).flatMap(({ id, name, mounts }) => {
-      const home = homesByService
-        .get(id)
-        ?.find((found) => found.nodeId === nodeId && found.source === volume);
-      if (!home && !mounts.some(({ type, source }) => type === 'volume' && source === volume)) return [];
-      const message = home?.move
-        ? `${volume} on ${host.name} has the data that ${name} left behind when it moved to ${home.move.hostname}`
-        : `${name} mounts ${volume}, so the one on ${host.name} may have its data`;
-      return [{ code: 'LOCAL_DATA', message: `${message}; it cannot be restored`, target: host.id }];
-    }),
-  );
 };
 
 /** A mistyped name must not pass as a service without ended tasks. */
@@ -255,7 +236,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
       throw new Failure(
         'NOT_FOUND',
         `no unused volume ${missing} on ${found.map(({ name }) => name).join(', ')}`,
-        'skep host df HOST lists the volumes and says which are in use',
+        'skep host df HOST lists the volumes and says which are in use. Prune removes only volumes of the driver local',
       );
     const unconfirmed = listMissingVolumes(hosts);
     if (unconfirmed)
@@ -289,7 +270,12 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
         message: `skipped ${skippedItems} of the listed items: changed, in use or gone since the preview`,
         target: null,
       });
-    return { warnings: [...warnings, ...hosts.flatMap((plan) => warnOfServiceVolumes(deps, plan))] };
+    return {
+      warnings: [
+        ...warnings,
+        ...hosts.flatMap((plan) => warnOfServiceVolumes(deps, deps.hosts.find(plan.host), plan.volumes)),
+      ],
+    };
   },
   execute: (run, plan) =>
     run.forEachTarget(

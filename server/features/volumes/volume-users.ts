@@ -1,5 +1,5 @@
 // Finds the services whose data a volume holds: from its containers, from Swarm's tasks, and from the
-// locations that Skep retains after Docker has deleted those tasks.
+// inventory, which outlasts those tasks.
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
@@ -17,6 +17,9 @@ type FindUsers = (
   containers: readonly Container[],
 ) => { services: VolumeUser[]; containers: string[] };
 
+/** Every manager lists the cluster volumes, wherever they are mounted. */
+const anyNode = '*';
+
 const listVolumeSources = ({ spec }: Task): string[] =>
   ((Object(spec.ContainerSpec).Mounts ?? []) as { Type?: string; Source?: string }[]).flatMap(
     ({ Type, Source }) => (Type?.toLowerCase() === 'volume' && Source ? [Source] : []),
@@ -32,7 +35,6 @@ export const indexVolumeUsers = async (
     const key = `${nodeId} ${volume}`;
     moves.set(key, (moves.get(key) ?? new Map<string, string | null>()).set(serviceId, movedTo));
   };
-  const homes = dataTracker.list(cluster.id);
   const services = new Map(state.services(cluster.id).map((service) => [service.id, service]));
   await mapInSlices([...services.values()], (service) => {
     for (const task of service.mounts.length > 0 ? state.tasks(cluster.id, service.id) : []) {
@@ -41,11 +43,13 @@ export const indexVolumeUsers = async (
       for (const source of listVolumeSources(task))
         add(node.id, expandSource(source, { service, node, slot: task.slot }), service.id, null);
     }
-    for (const { kind, nodeId, source, move } of homes.get(service.id) ?? [])
-      if (kind === 'VOLUME') add(nodeId, source, service.id, move?.hostname ?? null);
+    for (const { type, source } of service.mounts)
+      if (type === 'cluster' && source) add(anyNode, source, service.id, null);
   });
+  for (const { nodeId, source, serviceId, move } of dataTracker.listInCluster(cluster.id))
+    if (serviceId !== null) add(nodeId, source, serviceId, move?.hostname ?? null);
   return (nodeId, volume, containers) => {
-    const known = moves.get(`${nodeId} ${volume}`);
+    const known = moves.get(`${nodeId} ${volume}`) ?? moves.get(`${anyNode} ${volume}`);
     const ids = new Set([
       ...(known?.keys() ?? []),
       ...containers.flatMap(({ serviceId }) => serviceId ?? []),

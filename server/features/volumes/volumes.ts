@@ -1,5 +1,7 @@
 // Lists the volumes on a cluster's nodes. It queries each agent, because Swarm does not track volumes.
+
 import type { ResultOf } from '../../../protocol/results.ts';
+import { isNetworkVolume } from '../../../shared/network-storage.ts';
 import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
@@ -18,6 +20,9 @@ export type Volume = {
   stack: string | null;
   bytes: number | null;
   isUsed: boolean;
+  isShared: boolean;
+  lastService: string | null;
+  anonymousPath: string | null;
   services: VolumeUser[];
   /** The containers that belong to no service of the cluster. */
   containers: string[];
@@ -75,7 +80,10 @@ const restrictToStacks = (volume: Volume, stacks: readonly string[] | null): Vol
   const isVisible = (stack: string | null): boolean => stack !== null && stacks.includes(stack);
   const services = volume.services.filter(({ stack }) => isVisible(stack));
   const stack = isVisible(volume.stack) ? volume.stack : null;
-  return stack === null && services.length === 0 ? null : { ...volume, stack, services, containers: [] };
+  const lastService = services.find(({ name }) => name === volume.lastService)?.name ?? null;
+  return stack === null && services.length === 0
+    ? null
+    : { ...volume, stack, services, lastService, containers: [] };
 };
 
 /** Every node that could not be read is in `gaps`. */
@@ -97,9 +105,20 @@ export const listVolumes = async (
           `node ${node.hostname} has no agent`,
           'add its host: skep host add',
         );
+      const records = new Map(deps.dataTracker.listOnNode(node.id).map((record) => [record.source, record]));
       const volumes = (await readHostVolumes(deps, host)).flatMap(({ containers, bytes, ...reported }) => {
         const users = findUsers(node.id, reported.name, containers);
-        const volume = { ...reported, ...users, node, hostId: host.id, bytes: bytes ?? null };
+        const record = records.get(reported.name);
+        const volume = {
+          ...reported,
+          ...users,
+          node,
+          hostId: host.id,
+          bytes: bytes ?? null,
+          isShared: record?.isShared ?? isNetworkVolume(reported.driver ?? '', {}),
+          lastService: record?.serviceName ?? null,
+          anonymousPath: record?.path ?? null,
+        };
         return restrictToStacks(volume, stacks) ?? [];
       });
       volumesByNode.push(volumes);

@@ -58,7 +58,8 @@ export const createWhatIf = ({
   state,
   services,
   workload,
-}: Pick<Swarm, 'state' | 'services' | 'workload'>) => {
+  dataTracker,
+}: Pick<Swarm, 'dataTracker' | 'state' | 'services' | 'workload'>) => {
   const limit = createConcurrencyLimit(maxConcurrent);
 
   /** Reads the cluster only if the cache is not current. */
@@ -71,13 +72,21 @@ export const createWhatIf = ({
       cached.tasks.filter(({ nodeId }) => lostIds.has(nodeId ?? '')).map(({ serviceId }) => serviceId),
     );
     const affected = cached.services.filter(({ id }) => affectedIds.has(id));
-    return { ...cached, resources: await workload.readResources(cached, affected) };
+    const resources = await workload.readResources(cached, affected);
+    return { ...cached, resources, anonymousData: dataTracker.listAnonymousData(cluster.id) };
   };
 
   return {
     /** @throws Failure if the cluster cannot be read. */
     lose: (cluster: Cluster, nodes: readonly NodeObservation[]): Promise<WhatIfResult> =>
-      limit(async () => analyzeLoss(await buildClusterModel(await readState(cluster, nodes)), nodes)),
+      limit(async () => {
+        const [current] = await Promise.all([
+          readState(cluster, nodes),
+          dataTracker.refresh(cluster.id, nodes, ({ isEmpty }) => isEmpty === null),
+        ]);
+        const anonymousData = dataTracker.listAnonymousData(cluster.id);
+        return analyzeLoss(await buildClusterModel({ ...current, anonymousData }), nodes);
+      }),
     /**
      * Returns the `first` most harmful losses of one node, out of the nodes that are up.
      * @throws Failure if the cluster cannot be read.

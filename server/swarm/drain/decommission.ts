@@ -18,6 +18,8 @@ import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { warnAboutStoredData } from '../inventory/stays-warning.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
 import { hasLeft } from '../membership/cleanup.ts';
 import type { MembershipDeps } from '../membership/join.ts';
 import { awaitDown, leaveHost } from '../membership/leave.ts';
@@ -67,7 +69,7 @@ type RemovalMode = 'DOWN' | 'CUT_OFF' | 'LEAVES' | 'LEFT' | 'FORCED';
 /** The permissions for the individual steps, which the caller needs in addition to the action's own. */
 const stepPermissions = ['node:availability', 'node:demote', 'host:leave'];
 
-export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
+export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dataTracker: DataTracker }) => {
   const { change, guards, hosts, clock } = deps;
 
   const getRemovalMode = ({ id, status }: NodeObservation): RemovalMode => {
@@ -111,6 +113,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     return {
       guards: [...roles.guards, ...guards.validate(operation, state.nodes, drained), ...preview.guards],
       warnings: [
+        ...(await warnAboutStoredData(deps.dataTracker, plan.clusterId, targets)),
         ...roles.warnings,
         ...targets.filter((node) => getRemovalMode(node) === 'DOWN').map(mayStillRunWarning),
         ...forced.map(({ id, hostname }) => ({

@@ -150,6 +150,12 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
       );
     }
     if (denial) return leaveToDrain(impact, [denial.message, denial.hint].filter(Boolean).join('; '));
+    // A new task may have to wait for the old one to release the volume, so a start-first move would never end.
+    if (
+      !isPinned &&
+      state.services.some(({ id, clusterVolumes }) => id === serviceId && clusterVolumes.length > 0)
+    )
+      return leaveToDrain(impact, 'its cluster volume may be usable on only one node at a time');
     // If the tasks may fit, the move is tried, because a failure restores the service.
     if (!isPinned && impact.tasksUnplaced > 0 && impact.isCertain) {
       const reason = `no other node can take them${impact.reason ? ` (${impact.reason})` : ''}`;

@@ -48,6 +48,8 @@ const mergeServiceImpacts = (a: ServiceImpact, b: ServiceImpact): ServiceImpact 
     tasksMoving: a.tasksMoving + b.tasksMoving,
     tasksUnplaced: Math.max(a.tasksUnplaced, b.tasksUnplaced),
     localData: [...a.localData, ...b.localData],
+    droppedData: [...(a.droppedData ?? []), ...(b.droppedData ?? [])],
+    hasTwoWriters: Boolean(a.hasTwoWriters || b.hasTwoWriters),
     reason: worse.reason ?? a.reason ?? b.reason,
     unchecked: [...new Set([...a.unchecked, ...b.unchecked])],
   };

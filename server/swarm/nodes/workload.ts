@@ -1,5 +1,6 @@
 // Reads a cluster's workload live: services and tasks through a manager, standalone containers through their
 // host.
+
 import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import type { Json } from '../../../shared/json.ts';
@@ -8,6 +9,7 @@ import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts'
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
 import { readHostResources } from './impact/read-resources.ts';
 import { type ImpactState, toImpactService, toPartialImpactService } from './impact/state.ts';
 import type { ExplainKills } from './out-of-memory.ts';
@@ -29,10 +31,12 @@ export const createWorkloadReader = ({
   hosts,
   agentConnections,
   explainKills,
+  dataTracker,
   ...deps
 }: ManagerDeps &
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
     explainKills: ExplainKills;
+    dataTracker: DataTracker;
   }) => {
   const ofCluster = async (clusterId: string): Promise<Workload> => {
     const { services, tasks } = await queryManager(
@@ -67,15 +71,20 @@ export const createWorkloadReader = ({
       nodes: readonly NodeObservation[],
       targetIds: readonly string[],
     ): Promise<ImpactState> => {
+      const targets = new Set(targetIds);
       const [{ services: listed, tasks }, specs] = await Promise.all([
         ofCluster(clusterId),
         readSpecs(clusterId).catch(catchFailure),
+        dataTracker.refresh(
+          clusterId,
+          nodes.filter(({ id }) => targets.has(id)),
+          ({ taskId, isExempt }) => taskId !== null && !isExempt,
+        ),
       ]);
       const services = listed.map(
         (service) =>
           (specs instanceof Failure ? null : specs.get(service.id)) ?? toPartialImpactService(service),
       );
-      const targets = new Set(targetIds);
       const affectedIds = new Set(
         tasks.filter(({ nodeId }) => targets.has(nodeId ?? '')).map(({ serviceId }) => serviceId),
       );
@@ -89,6 +98,7 @@ export const createWorkloadReader = ({
         services,
         tasks,
         resources: await readResources({ nodes, tasks }, affected),
+        anonymousData: dataTracker.listAnonymousData(clusterId),
         unchecked,
       };
     },

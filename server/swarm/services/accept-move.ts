@@ -3,13 +3,13 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
 import { formatLocalData } from '../nodes/impact/local-data.ts';
-import type { DataTracker } from './data-tracker.ts';
 import { resolveService, type ServicesDeps } from './deps.ts';
 
 export const acceptDataMoveAction = (deps: ServicesDeps & { dataTracker: DataTracker }) => {
   const listLeftBehind = (clusterId: string, serviceId: string) =>
-    (deps.dataTracker.list(clusterId).get(serviceId) ?? []).filter(({ move }) => move !== null);
+    (deps.dataTracker.listHomes(clusterId).get(serviceId) ?? []).filter(({ move }) => move !== null);
   return defineAction({
     name: 'acceptDataMove',
     permission: 'service:write',

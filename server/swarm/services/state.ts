@@ -17,6 +17,7 @@ export type SwarmState = {
   services(clusterId: string): readonly CachedService[];
   /** Finds a service by id or exact name. Returns null if it is not cached. */
   service(clusterId: string, ref: string): CachedService | null;
+  hasService(clusterId: string, id: string): boolean;
   /**
    * Returns the tasks of all services or of one, including ended tasks while Docker lists them. An unchanged
    * task keeps its object identity.
@@ -134,6 +135,7 @@ export const createSwarmState = (): WritableSwarmState => {
       );
       return known.sorted;
     },
+    hasService: (clusterId, id) => clusters.get(clusterId)?.services?.has(id) ?? false,
     service: (clusterId, ref) => {
       const services = clusters.get(clusterId)?.services;
       const byId = services?.get(ref);

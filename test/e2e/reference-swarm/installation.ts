@@ -85,6 +85,8 @@ export const adoptWithCli = async ({ server, run, pasteOnHosts }: Installation):
 export const setImageTags = (text: string, tag: number): string =>
   text.replaceAll(/(\/(?:nginx|shop|busybox)):\d/g, `$1:${tag}`);
 
+export const dataWarning = /without its data|anonymous volume|two tasks/;
+
 export const deployWithCli = async (
   { swarm, run }: Installation,
   stack: string,
@@ -92,5 +94,6 @@ export const deployWithCli = async (
 ): Promise<void> => {
   const file = join(swarm.workstation.stacksFolder, stack, 'stack.yml');
   writeFileSync(file, setImageTags(readFileSync(file, 'utf8'), tag));
-  await run(`skep stack deploy -c stacks/${stack}/stack.yml ${stack}`);
+  const { out, err } = await run(`skep stack deploy -c stacks/${stack}/stack.yml ${stack}`);
+  expect(out + err).not.toMatch(dataWarning);
 };

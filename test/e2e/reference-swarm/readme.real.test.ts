@@ -4,6 +4,7 @@ import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import {
   adoptWithCli,
+  dataWarning,
   deployWithCli,
   type Installation,
   startInstallation,
@@ -30,6 +31,24 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
       const { out } = await run(`skep service ps --quiet --filter desired-state=running ${service}`);
       await run(`skep exec -i ${at(out.split('\n'), 0)} sh`, `${line}\n`);
     },
+  });
+
+  it('warns about data in an image update only for the database, which can change its node', async () => {
+    const images = {
+      proxy_nginx: 'nginx',
+      shop_app: 'shop',
+      shop_writer: 'shop',
+      shop_db: 'postgres',
+      ops_monitor: 'busybox',
+    };
+    const warned: string[] = [];
+    for (const [service, image] of Object.entries(images)) {
+      const { err } = await run(
+        `skep service update --image 10.88.0.254:5000/${image}:3 --force ${service} --dry-run`,
+      );
+      if (dataWarning.test(err)) warned.push(service);
+    }
+    expect(warned).toEqual(['shop_db']);
   });
 
   it('restarts the database without losing a row, after running the command of the warning', async () => {

@@ -1,13 +1,14 @@
-// Warns before a deployment or rollback that can start a task on another node than the one with its data.
+// Warns before a deployment or rollback that puts data at risk.
+
 import type { Warning } from '../../../operations/operation.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
+import { toImpactService } from '../../../swarm/nodes/impact/state.ts';
 import {
   type LocalDataDeps,
-  type ServiceUpdate,
-  toServiceWithData,
-  warnOfUpdatesLeavingData,
+  warnAboutServiceData,
 } from '../../../swarm/services/plan/local-data-warnings.ts';
+import type { ServiceChange } from '../../../swarm/services/plan/start-warnings.ts';
 import { indexByName } from '../by-name.ts';
 import { createNetworkNameResolver } from '../stack-state.ts';
 import type { StacksDeps } from './checks.ts';
@@ -15,33 +16,45 @@ import { diffServiceSpec } from './compare.ts';
 import type { StackPlan } from './plan-stack.ts';
 import { isServiceStep } from './step.ts';
 
-/** @throws Failure if a read fails. Only the updated services with local data are read. */
+/** @throws Failure if a read fails. Only the changed services with data are read. */
 export const warnOfLeftData = async (
   deps: StacksDeps & LocalDataDeps,
   clusterId: string,
   { steps, current }: StackPlan,
 ): Promise<Warning[]> => {
   const cluster = requireCluster(deps.clusters, clusterId);
-  if (cluster.nodes.size < 2) return [];
   const [live, networkName] = [indexByName(current.services), createNetworkNameResolver(current)];
-  const candidates = await mapInSlices(steps.filter(isServiceStep), ({ name, does, reason, write }) => {
-    const found = live.get(name);
-    if (does !== 'UPDATE' || !write || !found || !toServiceWithData(found.id, found.spec, write.spec))
-      return [];
-    const replacesAll =
-      reason === 'RESUME_UPDATE' || diffServiceSpec(found, write.spec, networkName).restartsTasks;
-    return [{ id: found.id, spec: write.spec, replacesAll }];
-  });
-  const updates = await Promise.all(
-    candidates.flat().map(async ({ id, ...update }): Promise<ServiceUpdate[]> => {
-      const read = await deps.services.one(clusterId, id);
-      return read ? [{ read, ...update }] : [];
-    }),
+  const changing = steps.filter((step) => isServiceStep(step) && step.does !== 'KEEP');
+  await deps.dataTracker.refreshTasks(
+    cluster,
+    changing.flatMap(({ id }) => (id === null ? [] : deps.state.tasks(clusterId, id))),
   );
-  return warnOfUpdatesLeavingData(
+  const anonymousData = deps.dataTracker.listAnonymousData(clusterId);
+  const candidates = await mapInSlices(changing, ({ name, does, reason, write }) => {
+    const [found, spec] = [live.get(name), write?.spec ?? null];
+    const hasData =
+      anonymousData.has(found?.id ?? '') ||
+      (spec !== null && toImpactService('', spec).mounts.some(({ holdsData }) => holdsData));
+    if (!hasData || (spec === null && does !== 'REMOVE')) return [];
+    const replacesAll =
+      !found ||
+      !spec ||
+      reason === 'RESUME_UPDATE' ||
+      diffServiceSpec(found, spec, networkName).restartsTasks;
+    return [{ id: found?.id, spec, replacesAll }];
+  });
+  const changes = await Promise.all(
+    candidates.flat().map(
+      async ({ id, ...change }): Promise<ServiceChange> => ({
+        read: id === undefined ? null : await deps.services.one(clusterId, id),
+        ...change,
+      }),
+    ),
+  );
+  return warnAboutServiceData(
     deps,
     cluster,
-    updates.flat(),
+    changes,
     (constraint) => `To keep it there, add ${constraint} to deploy.placement.constraints in the stack file`,
   );
 };

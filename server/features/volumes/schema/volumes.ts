@@ -35,6 +35,15 @@ const VolumeRef = builder.objectRef<Volume>('Volume').implement({
       description: 'Null: it was not measured, or its driver cannot tell.',
     }),
     inUse: t.exposeBoolean('isUsed', { description: 'A container has it, running or not.' }),
+    isShared: t.exposeBoolean('isShared', { description: 'It is storage that other nodes can mount too.' }),
+    lastService: t.exposeString('lastService', {
+      nullable: true,
+      description: 'The last service that used it, which may have been removed.',
+    }),
+    anonymousPath: t.exposeString('anonymousPath', {
+      nullable: true,
+      description: 'Where an anonymous volume is mounted.',
+    }),
     services: t.expose('services', { type: [VolumeServiceRef] }),
     containers: t.exposeStringList('containers', { description: 'Those that belong to no service.' }),
   }),

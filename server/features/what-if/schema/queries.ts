@@ -1,4 +1,5 @@
 // The queries `whatIf` and `singleFailures`.
+
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { ServiceImpactRef } from '../../../operations/schema/impact.ts';
@@ -8,6 +9,7 @@ import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { getQuorumAdvice, type Quorum } from '../../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { QuorumRef } from '../../../swarm/clusters/schema/quorum.ts';
+import { type DataRecord, formatRecord } from '../../../swarm/inventory/record.ts';
 import { LabelInput } from '../../../swarm/nodes/schema/inputs.ts';
 import { findNodesByLabel } from '../select-nodes.ts';
 import type { FailureRanking, WhatIfResult } from '../what-if.ts';
@@ -22,6 +24,26 @@ const withAdvice = (quorum: Quorum) => ({ quorum, advice: getQuorumAdvice(quorum
 const LostNodeRef = builder.objectRef<NodeObservation>('LostNode').implement({
   description: 'A node that is assumed to fail.',
   fields: (t) => ({ nodeId: t.exposeID('id'), hostname: t.exposeString('hostname') }),
+});
+
+const StoredDataRef = builder.objectRef<DataRecord>('StoredData').implement({
+  description:
+    'A volume or bind-mounted folder that holds data on one machine, whether or not a task uses it.',
+  fields: (t) => ({
+    kind: t.exposeString('kind', { description: 'VOLUME or BIND.' }),
+    source: t.exposeString('source', { description: 'The volume’s name, or the path on the host.' }),
+    nodeId: t.exposeID('nodeId'),
+    hostname: t.exposeString('hostname'),
+    serviceName: t.exposeString('serviceName', {
+      nullable: true,
+      description: 'The last service that used it, which may have been removed.',
+    }),
+    anonymousPath: t.exposeString('path', {
+      nullable: true,
+      description: 'Where an anonymous volume is mounted.',
+    }),
+    summary: t.string({ description: 'Such as `volume dbdata on w1 (db)`.', resolve: formatRecord }),
+  }),
 });
 
 const WhatIfRef = builder.objectRef<WhatIfResult>('WhatIf').implement({
@@ -40,6 +62,12 @@ const WhatIfRef = builder.objectRef<WhatIfResult>('WhatIf').implement({
     services: t.expose('services', {
       type: [ServiceImpactRef],
       description: 'The services that lose a task, the worst fate first.',
+    }),
+    storedData: t.field({
+      type: [StoredDataRef],
+      description: 'The data that stays on these nodes, without empty, shared and disposable volumes.',
+      resolve: ({ lostNodes }, _, { dataTracker }) =>
+        lostNodes.flatMap(({ id }) => dataTracker.listStoredData(id)),
     }),
     unaffectedServices: t.int({
       description: 'How many services have no task on these nodes.',

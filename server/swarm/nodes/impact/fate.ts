@@ -1,8 +1,10 @@
 // Turns the simulated placement of a service's tasks into its fate. All functions are pure.
+
 import type { LocalData, ServiceFate, ServiceImpact } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { computePlacement, explainUnschedulable } from '../explain-placement.ts';
 import type { ClusterModel, ModelTask } from './cluster-model.ts';
+import { assessDataRisks, summarizeDataRisks } from './data-risks.ts';
 import type { Displacement } from './displace.ts';
 import { formatNames } from './format-names.ts';
 import { findLocalData, formatLocalData } from './local-data.ts';
@@ -151,11 +153,17 @@ export const assessService = (
   );
   if (spec.restarts === 'LIMITED' && possible.size > 0 && !isRolling)
     unchecked.push('whether it has restart attempts left');
+  const hasClusterVolume = spec.clusterVolumes.length > 0 && leaving.length > 0;
+  if (hasClusterVolume)
+    unchecked.push(`where the cluster volume ${formatNames(spec.clusterVolumes, maxNamed)} is available`);
+  const [{ fate, isCertain, summary }, risks] = [decide(), assessDataRisks(model, displacement)];
   return {
     serviceId: spec.id,
     name: spec.name,
     mode: spec.mode,
-    ...decide(),
+    fate,
+    isCertain: isCertain && !hasClusterVolume,
+    summary: summary + summarizeDataRisks(risks),
     runningBefore: service.running,
     minRunning,
     tasksStopping: stopping.length,
@@ -169,5 +177,6 @@ export const assessService = (
     isTied: displacement.isTied,
     reason,
     unchecked,
+    ...risks,
   };
 };

@@ -2,14 +2,17 @@
 
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { Json } from '../../../../shared/json.ts';
-import { isNetworkVolume } from '../../../../shared/network-storage.ts';
-import type { Mount } from '../../../../shared/service-spec.ts';
+import { getBoundPath, isNetworkVolume } from '../../../../shared/network-storage.ts';
+import type { Mount, ServiceSpec } from '../../../../shared/service-spec.ts';
 import { canonicalizePath, isEnginePath } from '../../../../shared/spec-policy/host-paths.ts';
-import type { LocalData } from '../../../operations/service-impact.ts';
+import type { AnonymousData, LocalData } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 
 /** A service label: `true`, or a comma-separated list of the sources or targets of mounts. */
 export const disposableLabel = 'skep.disposable-volumes';
+
+/** A service label with the same values, for the mounts to which several tasks may write at once. */
+export const concurrentWritersLabel = 'skep.concurrent-writers';
 
 /** A named volume or a bind mount, as the spec declares it. */
 export type StorageMount = {
@@ -22,6 +25,10 @@ export type StorageMount = {
   isDeclaredShared: boolean;
   /** Whether Docker rejects the task on a node that lacks the source. */
   mustExist: boolean;
+  /** Whether tasks write data to it, and must not do so at the same time. */
+  isExclusive: boolean;
+  /** The host folder to which a volume's options bind it. Option values are secret, so no message may contain it. */
+  device: string | null;
 };
 
 /** Which of the services' volumes, bind sources and images a host has. */
@@ -45,31 +52,37 @@ const isEngineFile = (path: string): boolean =>
 /** Each task gets a new volume, as with an anonymous one. */
 const perTaskTemplate = /\{\{[^}]*\.Task\.(?:ID|Name)\b/;
 
-const isDisposable = (label: string | undefined, { Source, Target }: Json): boolean => {
+/** @param label the value of `disposableLabel` or `concurrentWritersLabel`. */
+export const isSelectedByLabel = (label: string | undefined, { Source, Target }: Json): boolean => {
   if (label === undefined) return false;
   if (/^\s*(?:true|yes|1|all|)\s*$/i.test(label)) return true;
   return label.split(/[\s,]+/).some((name) => name === Source || name === Target);
 };
 
 /**
- * Leaves out tmpfs, anonymous volumes and cluster volumes, which tie no task to a node.
+ * Leaves out tmpfs, anonymous volumes and cluster volumes.
  * @param mounts the `Mounts` of a ContainerSpec.
- * @param disposable the value of the service's `disposableLabel`.
+ * @param labels the labels of the service.
  */
-export const classifyMounts = (mounts: readonly Mount[], disposable: string | undefined): StorageMount[] =>
+export const classifyMounts = (mounts: readonly Mount[], labels: ServiceSpec['Labels']): StorageMount[] =>
   mounts.flatMap((mount): StorageMount[] => {
     const source = typeof mount.Source === 'string' ? mount.Source : '';
     // The engine's default type is bind.
     const type = String(mount.Type || 'bind').toLowerCase();
     if (source === '' || perTaskTemplate.test(source)) return [];
-    const isPersistent = !isDisposable(disposable, mount);
+    const isPersistent = !isSelectedByLabel(labels?.[disposableLabel], mount);
+    const isExclusive =
+      isPersistent && mount.ReadOnly !== true && !isSelectedByLabel(labels?.[concurrentWritersLabel], mount);
     if (type === 'bind') {
       const isEngine = isEngineFile(source);
+      const holdsData = isPersistent && mount.ReadOnly !== true && !isEngine && !isSystemPath(source);
       return [
         {
           kind: 'BIND',
           source,
-          holdsData: isPersistent && mount.ReadOnly !== true && !isEngine && !isSystemPath(source),
+          holdsData,
+          isExclusive: isExclusive && holdsData,
+          device: null,
           isDeclaredShared: false,
           mustExist: !isEngine && mount.BindOptions?.CreateMountpoint !== true,
         },
@@ -79,7 +92,18 @@ export const classifyMounts = (mounts: readonly Mount[], disposable: string | un
     const options = mount.VolumeOptions?.DriverConfig?.Options ?? {};
     if (type !== 'volume' || options.type === 'tmpfs') return [];
     const isDeclaredShared = isNetworkVolume(driver, options);
-    return [{ kind: 'VOLUME', source, holdsData: isPersistent, isDeclaredShared, mustExist: false }];
+    const device = getBoundPath(options);
+    return [
+      {
+        kind: 'VOLUME',
+        source,
+        holdsData: isPersistent,
+        isDeclaredShared,
+        mustExist: false,
+        isExclusive,
+        device,
+      },
+    ];
   });
 
 /** Whether the spec alone shows that the service has local data. `findLocalData` also uses host reports. */
@@ -105,14 +129,15 @@ export const expandSource = (source: string, { service, node, slot }: TemplateCo
   return source.replace(/\{\{\s*\.([\w.]+)\s*\}\}/g, (text, name: string) => values.get(name) ?? text);
 };
 
-/** Whether the mount is network storage on a host. Without a report, the spec decides. */
+/** Whether the mount is network storage on a host. For a volume that the host lacks, the spec decides. */
 export const isSharedOn = (
-  { kind, isDeclaredShared }: StorageMount,
+  { kind, isDeclaredShared, device }: StorageMount,
   source: string,
   resources: HostResources | undefined,
 ): boolean =>
   kind === 'VOLUME'
-    ? (resources?.volumes.get(source)?.isShared ?? isDeclaredShared)
+    ? (resources?.volumes.get(source)?.isShared ??
+      (isDeclaredShared || resources?.paths.get(device ?? '') === 'SHARED'))
     : resources?.paths.get(source) === 'SHARED';
 
 /** Returns the data that a task has only on its node. */
@@ -127,6 +152,12 @@ export const findLocalData = (
     return [{ kind: mount.kind, source, nodeId: context.node.id, hostname: context.node.hostname }];
   });
 
+export const formatMount = ({ kind, source }: Pick<LocalData, 'kind' | 'source'>): string =>
+  `${kind === 'VOLUME' ? 'volume' : 'bind mount'} ${source}`;
+
 /** Returns a text such as `volume dbdata on w1`. */
-export const formatLocalData = ({ kind, source, hostname }: LocalData): string =>
-  `${kind === 'VOLUME' ? 'volume' : 'bind mount'} ${source} on ${hostname}`;
+export const formatLocalData = (data: LocalData): string => `${formatMount(data)} on ${data.hostname}`;
+
+/** Returns a text such as `anonymous volume at /data on w1`. */
+export const formatAnonymousData = ({ source, path, hostname }: AnonymousData): string =>
+  `anonymous volume ${path === null ? source.slice(0, 12) : `at ${path}`} on ${hostname}`;

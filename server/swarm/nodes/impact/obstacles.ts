@@ -48,11 +48,15 @@ const createMountCheck = (
   const check: Check = (node, resources) => {
     const source = expandSource(mount.source, { service, node, slot: place.slot });
     const subject = mount.kind === 'BIND' ? `the bind source ${source}` : `the volume ${source}`;
-    const path = resources?.paths.get(source);
+    // The engine creates a missing volume with the mount's options, so its folder decides.
+    const device = resources?.volumes.has(source) ? null : mount.device;
+    const path = resources?.paths.get(device ?? source);
     // A volume that is declared as network storage may be an older local one of the same name, on either node.
-    const isUnknown = mount.kind === 'BIND' ? !path : !atSource;
+    const isUnknown = mount.kind === 'BIND' || device !== null ? !path : !atSource;
     if (!resources || isUnknown || source.includes('{{')) return { kind: 'UNKNOWN', subject };
     if (mount.mustExist && path === 'MISSING') return { kind: 'MISSING', subject };
+    if (device !== null && path === 'MISSING')
+      return { kind: 'MISSING', subject: `the folder of ${subject}` };
     return needsShared && !isSharedOn(mount, source, resources)
       ? { kind: 'OTHER_DATA', subject, data }
       : null;

@@ -7,7 +7,7 @@ import { mapInSlices, startInSlices } from '../../../platform/time-slices.ts';
 import type { ManagerDeps } from '../../clusters/managers/query-manager.ts';
 import { expandSource, type HostResources, type StorageMount } from './local-data.ts';
 import { needsImageCheck } from './obstacles.ts';
-import type { ImpactService, ImpactState } from './state.ts';
+import type { ImpactService, ImpactState, ImpactTask } from './state.ts';
 
 export type ResourceDeps = Pick<HostDeps, 'hosts'> & Pick<ManagerDeps, 'commands'>;
 
@@ -36,7 +36,7 @@ export const readNodeResources = async (
  */
 export const readHostResources = async (
   deps: ResourceDeps,
-  { nodes, tasks }: Pick<ImpactState, 'nodes' | 'tasks'>,
+  { nodes, tasks }: Pick<ImpactState, 'nodes'> & { tasks: readonly Pick<ImpactTask, 'serviceId' | 'slot'>[] },
   services: readonly ImpactService[],
 ): Promise<Map<string, HostResources>> => {
   const images = [...new Set(services.map(({ image }) => image).filter(needsImageCheck))];
@@ -55,8 +55,9 @@ export const readHostResources = async (
   ).flat();
   const resources = new Map<string, HostResources>();
   if (images.length + mountQueries.length === 0) return resources;
+  const devices = mountQueries.flatMap(({ mount }) => mount.device ?? []);
   await startInSlices(nodes, async (node) => {
-    const sources = { VOLUME: new Set<string>(), BIND: new Set<string>() };
+    const sources = { VOLUME: new Set<string>(), BIND: new Set(devices) };
     for (const { service, mount, slots } of mountQueries)
       for (const slot of slots) sources[mount.kind].add(expandSource(mount.source, { service, node, slot }));
     const body = { volumes: [...sources.VOLUME], paths: [...sources.BIND], images };

@@ -2,7 +2,7 @@
 
 import type { WorkloadService } from '../../../../protocol/results/workload.ts';
 import type { RestartPolicy, ServiceSpec } from '../../../../shared/service-spec.ts';
-import type { ServiceImpact } from '../../../operations/service-impact.ts';
+import type { AnonymousData, ServiceImpact } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import type { PlacedTask } from '../placement.ts';
 import { getTaskRequirements, type TaskRequirements } from '../task-requirements.ts';
@@ -15,6 +15,10 @@ export type ImpactService = TaskRequirements & {
   /** Null if the spec could not be read. */
   image: string | null;
   mounts: readonly StorageMount[];
+  /** The sources of its CSI mounts. Their topology and sharing limit where and when a task starts. */
+  clusterVolumes: readonly string[];
+  /** The value of its `disposableLabel`. */
+  disposable?: string | undefined;
   hasPreferences: boolean;
   /** LIMITED: Docker stops replacing a task after a number of attempts, which it does not reveal. */
   restarts: 'ALWAYS' | 'LIMITED' | 'NEVER';
@@ -32,6 +36,8 @@ export type ImpactState = {
   tasks: readonly ImpactTask[];
   /** By node id. A node is missing if its agent did not report. */
   resources: ReadonlyMap<string, HostResources>;
+  /** The anonymous volumes of running tasks that may hold data, by service id. */
+  anonymousData?: ReadonlyMap<string, readonly AnonymousData[]>;
   /** What could not be read for the whole cluster. */
   unchecked: readonly string[];
 };
@@ -54,14 +60,18 @@ export const toImpactService = (id: string, spec: ServiceSpec): ImpactService =>
     protocol: String(port.Protocol ?? 'tcp'),
     mode: String(port.PublishMode ?? 'ingress'),
   }));
-  const disposable = spec.Labels?.[disposableLabel];
+  const mounts = template.ContainerSpec?.Mounts ?? [];
   return {
     ...getTaskRequirements(template, ports),
     id,
     name: String(spec.Name),
     mode: toMode(Object.entries(spec.Mode ?? {}).flatMap(([key, value]) => (value == null ? [] : [key]))),
     image: template.ContainerSpec?.Image ?? null,
-    mounts: classifyMounts(template.ContainerSpec?.Mounts ?? [], disposable),
+    mounts: classifyMounts(mounts, spec.Labels),
+    clusterVolumes: mounts.flatMap(({ Type, Source }) =>
+      Type?.toLowerCase() === 'cluster' && Source ? [Source] : [],
+    ),
+    disposable: spec.Labels?.[disposableLabel],
     hasPreferences: (template.Placement?.Preferences ?? []).length > 0,
     restarts: getRestarts(template.RestartPolicy ?? {}),
     isStartFirst: spec.UpdateConfig?.Order === 'start-first',
@@ -75,6 +85,7 @@ export const toPartialImpactService = ({ modes, ...service }: WorkloadService): 
   mode: toMode(modes),
   image: null,
   mounts: [],
+  clusterVolumes: [],
   hasPreferences: false,
   restarts: 'ALWAYS',
   isStartFirst: false,

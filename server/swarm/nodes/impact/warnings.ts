@@ -1,4 +1,5 @@
 // Expresses an impact analysis as the effect of an operation, with advice. All functions are pure.
+
 import type { Warning } from '../../../operations/operation.ts';
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import {
@@ -9,6 +10,7 @@ import {
   type TaskEffect,
   warnIfAny,
 } from '../../../operations/task-effect.ts';
+import { warnAboutDataRisks } from './data-risks.ts';
 import type { DrainOptions } from './displace.ts';
 import { formatNames } from './format-names.ts';
 import type { ImpactAnalysis } from './impact.ts';
@@ -16,21 +18,33 @@ import { disposableLabel, formatLocalData } from './local-data.ts';
 import { isGlobal } from './state.ts';
 
 /** @param advice what to do about it, without the hint at the label. */
+export const warnAboutMissedData = (
+  {
+    serviceId,
+    name,
+    isCertain,
+    localData,
+  }: Pick<ServiceImpact, 'name' | 'isCertain' | 'localData'> & { serviceId: string | null },
+  advice: string,
+): Warning => ({
+  code: 'LOCAL_DATA',
+  message: `${name} ${isCertain ? 'starts' : 'may start'} on another node without its data: ${formatNames([...new Set(localData.map(formatLocalData))], 3)}. ${advice}. If the data is disposable, add the service label ${disposableLabel}=true`,
+  target: serviceId,
+});
+
+/** Returns all warnings about data. `advice` applies to data that is left behind. */
 export const warnAboutLocalData = (
   { services }: Pick<ImpactAnalysis, 'services'>,
   advice: string | ((service: ServiceImpact) => string),
 ): Warning[] => {
   const leaving = services.filter(({ fate }) => fate === 'LEAVES_DATA');
-  const formatHint = (service: ServiceImpact): string =>
-    `${typeof advice === 'string' ? advice : advice(service)}. If the data is disposable, add the service label ${disposableLabel}=true`;
   const rest = leaving.slice(maxDetailed);
   return [
-    ...leaving.slice(0, maxDetailed).map((service) => ({
-      code: 'LOCAL_DATA',
-      message: `${service.name} ${service.isCertain ? 'starts' : 'may start'} on another node without its data: ${formatNames(service.localData.map(formatLocalData), 3)}. ${formatHint(service)}`,
-      target: service.serviceId,
-    })),
+    ...leaving
+      .slice(0, maxDetailed)
+      .map((service) => warnAboutMissedData(service, typeof advice === 'string' ? advice : advice(service))),
     ...warnIfAny('LOCAL_DATA', rest, `${formatNames(getNames(rest))} also leave data behind`),
+    ...warnAboutDataRisks(services),
   ];
 };
 
@@ -42,12 +56,13 @@ export const toDrainEffect = (
   const pinned = getNames(withGap.filter(({ serviceId }) => pinnedServiceIds?.has(serviceId)));
   const moving = getNames(withGap.filter(({ serviceId }) => !pinnedServiceIds?.has(serviceId)));
   const stopping = getNames(analysis.services.filter((item) => isGlobal(item) && item.minRunning === 0));
-  // With start-first, two tasks would share the local data at the next update.
+  // With start-first, two tasks would write to the same data at the next update.
   const [stateless] = getNames(
     withGap.filter(
       (item) =>
         moving.includes(item.name) &&
         item.localData.length === 0 &&
+        !item.exclusiveMounts?.length &&
         !isUnplaceable(item) &&
         !plainServiceIds?.has(item.serviceId),
     ),

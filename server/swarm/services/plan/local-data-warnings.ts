@@ -1,29 +1,42 @@
-// Warns before an update that can start a task on another node than the one with its data.
+// Warns before a change of services that puts their data at risk.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../../shared/json.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { LocalData, ServiceImpact } from '../../../operations/service-impact.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
+import { type DataHome, findHomeNode } from '../../inventory/homes.ts';
+import type { DataTracker } from '../../inventory/tracker.ts';
 import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import { buildClusterModel } from '../../nodes/impact/cluster-model.ts';
+import {
+  selectAnonymousData,
+  warnAboutDataRisks,
+  warnAboutDroppedData,
+} from '../../nodes/impact/data-risks.ts';
 import { formatNames } from '../../nodes/impact/format-names.ts';
 import { analyzeChange } from '../../nodes/impact/impact.ts';
 import { formatLocalData } from '../../nodes/impact/local-data.ts';
 import { type ImpactService, isGlobal, toImpactService } from '../../nodes/impact/state.ts';
 import { warnAboutLocalData } from '../../nodes/impact/warnings.ts';
 import type { WorkloadReader } from '../../nodes/workload.ts';
-import { type DataHome, findHomeNode } from '../data-homes.ts';
-import type { DataTracker } from '../data-tracker.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import type { ServiceRead } from '../read.ts';
 import type { SwarmState } from '../state.ts';
+import {
+  type FormatAdvice,
+  getReplicas,
+  moveDataAdvice,
+  type ServiceChange,
+  warnAboutStarts,
+} from './start-warnings.ts';
 
 export type LocalDataDeps = {
   state: SwarmState;
   workload: Pick<WorkloadReader, 'readResources'>;
-  dataTracker: Pick<DataTracker, 'list'>;
+  dataTracker: DataTracker;
 };
 
 /** Docker replaces every task if this part of the spec changes, and otherwise only those that no longer fit. */
@@ -32,8 +45,7 @@ const getTaskSettings = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
   return [template, Object(EndpointSpec).Ports ?? []];
 };
 
-/** `spec` is the ServiceSpec afterwards. Unless `replacesAll`, only tasks that no longer fit their node stop. */
-export type ServiceUpdate = { read: ServiceRead; spec: Json; replacesAll: boolean };
+const getPlacement = (spec?: ServiceSpec | null): unknown => spec?.TaskTemplate?.Placement;
 
 /** Returns the updated service with only the mounts that hold data, or null if it cannot leave any behind. */
 export const toServiceWithData = (id: string, before: Json, after: Json): ImpactService | null => {
@@ -70,15 +82,27 @@ const warnOfReturn = (
   };
 };
 
-/** @param formatAdvice says how to keep a service on its node with a constraint. */
-export const warnOfUpdatesLeavingData = async (
+const mayReplaceTasks = ({ read, spec, replacesAll }: ServiceChange): boolean =>
+  getReplicas(spec) > 0 &&
+  (replacesAll || !isDeepStrictEqual(getPlacement(read?.stored.spec), getPlacement(spec)));
+
+const removesTasks = ({ read, spec }: ServiceChange): boolean =>
+  getReplicas(spec) < getReplicas(read?.stored.spec ?? null);
+
+const warnAboutReplacements = async (
   { state, workload, dataTracker }: LocalDataDeps,
   cluster: Cluster,
-  allUpdates: readonly ServiceUpdate[],
-  formatAdvice: (constraint: string) => string,
+  changes: readonly ServiceChange[],
+  formatAdvice: FormatAdvice,
 ): Promise<Warning[]> => {
-  const updates = allUpdates.flatMap(({ read, spec, replacesAll }) => {
-    const service = toServiceWithData(read.service.id, read.stored.spec, spec);
+  const anonymousData = dataTracker.listAnonymousData(cluster.id);
+  const updates = changes.flatMap((change) => {
+    const { read, spec, replacesAll } = change;
+    if (!read || !spec || !mayReplaceTasks(change)) return [];
+    const { id } = read.service;
+    const service =
+      toServiceWithData(id, read.stored.spec, spec) ??
+      (anonymousData.has(id) ? { ...toImpactService(id, spec), mounts: [], image: null } : null);
     return service ? [{ read, service, replacesAll }] : [];
   });
   if (updates.length === 0) return [];
@@ -95,45 +119,88 @@ export const warnOfUpdatesLeavingData = async (
     { nodes: cached.nodes.filter(({ id }) => nodeIds.has(id)), tasks },
     updates.map(({ service }) => service),
   );
-  const model = await buildClusterModel({ ...cached, services, tasks, resources });
+  const model = await buildClusterModel({ ...cached, services, tasks, resources, anonymousData });
   const impacts: ServiceImpact[] = [];
   const returns: Warning[] = [];
   for (const { service, replacesAll } of updates) {
     const analysis = await analyzeChange(model, { kind: 'REPLACE', service, replacesAll });
     const warning =
       analysis.services.some(({ fate }) => fate === 'LEAVES_DATA') &&
-      warnOfReturn(cluster, service, dataTracker.list(cluster.id).get(service.id) ?? []);
-    if (warning) returns.push(warning);
+      warnOfReturn(cluster, service, dataTracker.listHomes(cluster.id).get(service.id) ?? []);
+    if (warning) returns.push(warning, ...warnAboutDataRisks(analysis.services));
     else impacts.push(...analysis.services);
   }
   const departures = warnAboutLocalData(
     { services: impacts },
-    ({ tasksStopping, isCertain, localData: [data] }) =>
+    ({ name, tasksStopping, isCertain, localData: [data] }) =>
       tasksStopping === 1 && !isCertain && data
-        ? formatAdvice(`node.hostname==${data.hostname}`)
-        : 'Limit it to the nodes with its data, or move the data first',
+        ? formatAdvice(`node.hostname==${data.hostname}`, name)
+        : moveDataAdvice,
   );
   return [...departures, ...returns];
 };
 
+/** Docker deletes the anonymous volumes of a task together with the task. */
+const warnAboutRemovals = (
+  { dataTracker }: LocalDataDeps,
+  cluster: Cluster,
+  changes: readonly ServiceChange[],
+): Warning[] => {
+  const anonymousData = dataTracker.listAnonymousData(cluster.id);
+  return changes.filter(removesTasks).flatMap(({ read, spec, replacesAll }) => {
+    const removesAll = getReplicas(spec) === 0;
+    if (!read || (replacesAll && !removesAll)) return [];
+    const { id: serviceId, name } = read.service;
+    const droppedData = selectAnonymousData(
+      anonymousData,
+      toImpactService(serviceId, spec ?? read.stored.spec),
+    );
+    return droppedData.length > 0 ? [warnAboutDroppedData({ serviceId, name, droppedData }, removesAll)] : [];
+  });
+};
+
+const formatCommandAdvice: FormatAdvice = (constraint, name) =>
+  name === null
+    ? `To start it there, add: ${sh`--constraint ${constraint}`}`
+    : `To keep it there, run: ${sh`skep service update --constraint-add ${constraint} ${name}`}`;
+
+/** Returns the warnings LOCAL_DATA, ANONYMOUS_DATA and TWO_WRITERS. */
+export const warnAboutServiceData = async (
+  deps: LocalDataDeps,
+  cluster: Cluster,
+  changes: readonly ServiceChange[],
+  formatAdvice = formatCommandAdvice,
+): Promise<Warning[]> => {
+  const stopping = changes.filter((change) => mayReplaceTasks(change) || removesTasks(change));
+  const [starts] = await Promise.all([
+    warnAboutStarts(deps.dataTracker, cluster, changes, formatAdvice),
+    deps.dataTracker.refreshTasks(
+      cluster,
+      stopping.flatMap(({ read }) => read?.tasks ?? []),
+    ),
+  ]);
+  return [
+    ...starts,
+    ...(await warnAboutReplacements(deps, cluster, changes, formatAdvice)),
+    ...warnAboutRemovals(deps, cluster, changes),
+  ];
+};
+
 /**
- * @param spec the ServiceSpec after the update.
+ * Like `warnAboutServiceData`, for one service.
  * @param restarts whether the update replaces the tasks for a reason that `spec` does not show.
  */
 export const warnOfLocalData = (
   deps: LocalDataDeps,
   cluster: Cluster,
-  read: ServiceRead,
-  spec: Json,
+  read: ServiceRead | null,
+  spec: Json | null,
   restarts: boolean,
 ): Promise<Warning[]> => {
   const replacesAll =
-    restarts || !isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec));
-  return warnOfUpdatesLeavingData(
-    deps,
-    cluster,
-    [{ read, spec, replacesAll }],
-    (constraint) =>
-      `To keep it there, run: ${sh`skep service update --constraint-add ${constraint} ${read.service.name}`}`,
-  );
+    restarts ||
+    !read ||
+    !spec ||
+    !isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec));
+  return warnAboutServiceData(deps, cluster, [{ read, spec, replacesAll }]);
 };

@@ -145,7 +145,15 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         plan.allowances = await validateRestore(deps, { ...subject, target, current }, actor);
       }
       const changeWarnings = current ? await warnOfChanges(deps, plan, current, target) : [];
-      const dataWarnings = current ? await warnOfLocalData(deps, cluster, current, target.spec, false) : [];
+      // Docker's own rollback replaces tasks in the order of the rollback policy.
+      const UpdateConfig = target.spec[plan.method === 'NATIVE' ? 'RollbackConfig' : 'UpdateConfig'];
+      const dataWarnings = await warnOfLocalData(
+        deps,
+        cluster,
+        current,
+        { ...target.spec, UpdateConfig },
+        false,
+      );
       return {
         effect: { analysis: null, warnings: dataWarnings },
         warnings: [

@@ -6,7 +6,7 @@ import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, listTasks, removeServices } from '../../../support/services.ts';
+import { createService, listTasks, removeServices, writingCommand } from '../../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -64,6 +64,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     manager = at(system.members, 0).host;
     await createService(manager, {
       name: 'db',
+      command: writingCommand,
       container: { Mounts: [{ Type: 'volume', Source: 'dbdata', Target: '/data' }] },
       template: { Placement: { Constraints: ['node.role==worker'] } },
     });
@@ -214,6 +215,7 @@ describe(`a service with local data (${enginesLabel})`, () => {
     );
     await createService(manager, {
       name: 'pair',
+      command: writingCommand,
       replicas: 2,
       container: { Mounts: [{ Type: 'volume', Source: 'pair', Target: '/data' }] },
       template: { Placement: { Constraints: ['node.role==worker'] } },
@@ -229,4 +231,27 @@ describe(`a service with local data (${enginesLabel})`, () => {
     await until(isSpread, 'each worker has a replica again', 60_000);
     await problemEnds();
   });
+
+  // A real host cannot mount NFS here, and its agent would be cut off too.
+  it.skipIf(engines.kind === 'real')(
+    'names the task on a cut-off node that still writes to shared storage',
+    async () => {
+      await removeServices(manager);
+      await until(async () => (await listTasks(manager)).length === 0, 'no task is left');
+      const VolumeOptions = { DriverConfig: { Options: { type: 'nfs' } } };
+      await createService(manager, {
+        name: 'db',
+        container: { Mounts: [{ Type: 'volume', Source: 'nfs', Target: '/data', VolumeOptions }] },
+        template: { Placement: { Constraints: ['node.role==worker'] } },
+      });
+      const { host } = (await until(findRunningHost, 'db runs')) === home.host.hostname ? home : other;
+      const { Id } = at(await callDocker<{ Id: string }[]>(host, 'GET', '/containers/json'), 0);
+      await host.cut();
+      const { nextStep } = await until(async () => {
+        const { problems } = await system.graphql('{ problems { cause nextStep { command } } }');
+        return problems.find(({ cause }: any) => cause.includes('same storage: db (volume nfs)'));
+      }, 'the writer is named');
+      expect(nextStep.command).toBe(`docker stop ${Id.slice(0, 12)}`);
+    },
+  );
 });

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines } from '../../../support/engines.ts';
-import { createService, listTasks } from '../../../support/services.ts';
+import { createService, listTasks, writingCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -41,6 +41,7 @@ it('reports an earlier move as a note, and the next one as an error', async () =
   await system.server.stop();
   await createService(manager, {
     name: 'db',
+    command: writingCommand,
     container: { Mounts: [{ Type: 'volume', Source: 'dbdata', Target: '/data' }] },
     template: { Placement: toPlacement(0) },
   });

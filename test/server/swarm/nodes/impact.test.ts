@@ -1,10 +1,13 @@
 // The impact analysis on constructed clusters. impact.long.real.test.ts compares it with real engines.
+
 import { describe, expect, it } from 'vitest';
+import { getCurrentQuorum } from '../../../../server/swarm/clusters/health/quorum.ts';
 import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe/observation.ts';
 import type { ClusterChange } from '../../../../server/swarm/nodes/impact/displace.ts';
 import { computeImpact } from '../../../../server/swarm/nodes/impact/impact.ts';
 import { type HostResources, hasLocalData } from '../../../../server/swarm/nodes/impact/local-data.ts';
 import { toImpactService } from '../../../../server/swarm/nodes/impact/state.ts';
+import { toDrainEffect } from '../../../../server/swarm/nodes/impact/warnings.ts';
 
 const createNode = (id: string, isManager: boolean) =>
   nodeObservationSchema.parse({
@@ -200,6 +203,54 @@ describe('local data', () => {
       fate: 'UNPLACEABLE',
       isTied: true,
       localData: [{ source: 'v1', hostname: 'a' }],
+    });
+  });
+});
+
+describe('shared storage', () => {
+  const graceful = { kind: 'DRAIN', nodeIds: ['a'], graceful: true } as const;
+  const reported = { a: {}, b: {}, c: {} };
+  const startFirst = { UpdateConfig: { Order: 'start-first', Parallelism: 1 } };
+  const formatWarnings = async (db: Deployed): Promise<string> => {
+    const services = Object.values(await analyze({ db }, reported, graceful));
+    const quorum = { before: getCurrentQuorum(nodes), after: getCurrentQuorum(nodes) };
+    return JSON.stringify(toDrainEffect({ services, quorum, unchecked: [] }, graceful).warnings);
+  };
+
+  it('recommends start-first only if the volume is read-only', async () => {
+    expect(await formatWarnings({ on: 'a', template: mounting(nfsVolume) })).not.toContain('start-first');
+    const template = mounting({ ...nfsVolume, ReadOnly: true });
+    expect(await formatWarnings({ on: 'a', template })).toContain('--update-order start-first');
+  });
+
+  it('warns of two writers only for a single replica that would overlap on one volume', async () => {
+    const db = { on: 'a', template: mounting(nfsVolume), spec: startFirst };
+    expect(await formatWarnings(db)).toContain('TWO_WRITERS');
+    const allowed = { ...startFirst, Labels: { 'skep.concurrent-writers': '/data' } };
+    for (const harmless of [{ on: 'ab' }, { spec: {} }, { spec: allowed }, { template: mounting(volume) }])
+      expect(await formatWarnings({ ...db, ...harmless })).not.toContain('TWO_WRITERS');
+  });
+
+  it.each([
+    ['SHARED', 'INTERRUPTED'],
+    ['LOCAL', 'LEAVES_DATA'],
+    ['MISSING', 'UNPLACEABLE'],
+  ])('assesses a volume that is bound to a folder which is %s on the other nodes', async (state, fate) => {
+    const Options = { type: 'none', o: 'bind', device: '/mnt/nfs/app' };
+    const db = { on: 'a', template: mounting({ ...volume, VolumeOptions: { DriverConfig: { Options } } }) };
+    const other = { paths: { [Options.device]: state } };
+    const impacts = await analyze(
+      { db },
+      { a: { volumes: { data: { isShared: true } } }, b: other, c: other },
+    );
+    expect(impacts).toMatchObject({ db: { fate, unchecked: [] } });
+    expect(JSON.stringify(impacts)).not.toContain(Options.device);
+  });
+
+  it('lists a cluster volume as unchecked', async () => {
+    const db = { on: 'a', template: mounting({ Type: 'cluster', Source: 'csi' }), spec: startFirst };
+    expect(await analyze({ db }, reported, graceful)).toMatchObject({
+      db: { isCertain: false, unchecked: ['where the cluster volume csi is available'] },
     });
   });
 });

@@ -6,7 +6,7 @@ import { expandSource, type HostResources, isSharedOn } from '../nodes/impact/lo
 import type { ImpactService } from '../nodes/impact/state.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 
-/** A volume or bind source on the node where a slot of a service has used it. It is stored as JSON. */
+/** A volume or bind source on the node where a slot of a service has used it. */
 export type DataHome = LocalData & {
   slot: number | null;
   /** The mount's source in the spec, before templates are expanded. */
@@ -34,7 +34,7 @@ const isRunning = ({ state, desiredState }: Task): boolean =>
   state === 'RUNNING' && desiredState === 'RUNNING';
 
 /** Returns null if the host did not report the source. A socket or device counts as shared: it holds no data. */
-export const getReportedSharing = (
+const getReportedSharing = (
   { kind, source }: Pick<LocalData, 'kind' | 'source'>,
   resources: HostResources | undefined,
 ): boolean | null => {

@@ -1,0 +1,47 @@
+// Keeps the records of the inventory with their hosts when nodes, clusters and services end.
+import { getHostClusterId, getHostNodeId } from '../../hosts/host.ts';
+import type { Hosts } from '../../hosts/registry.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
+import type { Clusters } from '../clusters/registry.ts';
+import type { SwarmState } from '../services/state.ts';
+import type { Inventory } from './inventory.ts';
+import type { DataRecord } from './record.ts';
+
+type Deps = { hosts: Hosts; clusters: Clusters; state: SwarmState; inventory: Inventory };
+
+/** The limit of records without a service on one node. The oldest are dropped. */
+export const maxUnusedRecords = 1_000;
+
+/** A service counts as existing until its cluster has been read. */
+export const hasService = (state: SwarmState, { clusterId, serviceId }: DataRecord): boolean =>
+  serviceId !== null && (state.readAt(clusterId).services === null || state.hasService(clusterId, serviceId));
+
+/** Returns null if Skep knows neither the record's machine nor its service any longer. */
+const followHost = ({ hosts, clusters, state }: Deps, record: DataRecord): DataRecord | null => {
+  const known = hosts.find(record.hostId ?? '');
+  const host = known?.revokedAt === null ? known : hosts.findByMember(record.nodeId);
+  const cluster = clusters.find(record.clusterId);
+  const isInUse = cluster != null && !cluster.dissolvedAt && hasService(state, record);
+  const updated = { ...record, move: isInUse ? record.move : null };
+  if (host?.revokedAt !== null) return isInUse || cluster?.nodes.has(record.nodeId) ? updated : null;
+  const joined = clusters.find(getHostClusterId(host) ?? '');
+  const node = joined?.nodes.get(getHostNodeId(host) ?? '');
+  // The problem of a service that runs without its data must not end because the host joins another cluster.
+  const isStillMissed = updated.move !== null && joined?.id !== record.clusterId && !cluster?.readError;
+  if (!joined || !node || isStillMissed) return { ...updated, hostId: host.id };
+  return { ...updated, hostId: host.id, clusterId: joined.id, nodeId: node.id, hostname: node.hostname };
+};
+
+export const followHosts = async (deps: Deps): Promise<void> => {
+  const [saved, removed]: [DataRecord[], DataRecord[]] = [[], []];
+  const unusedByNode = new Map<string, number>();
+  const followedFields = ['hostId', 'clusterId', 'nodeId', 'hostname', 'move'] as const;
+  await mapInSlices(deps.inventory.listAll().reverse(), (record) => {
+    const unused = hasService(deps.state, record) ? 0 : (unusedByNode.get(record.nodeId) ?? 0) + 1;
+    if (unused > 0) unusedByNode.set(record.nodeId, unused);
+    const updated = unused > maxUnusedRecords ? null : followHost(deps, record);
+    if (updated === null) removed.push(record);
+    else if (followedFields.some((field) => updated[field] !== record[field])) saved.push(updated);
+  });
+  await deps.inventory.apply({ saved: saved.reverse(), removed });
+};

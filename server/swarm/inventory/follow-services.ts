@@ -1,0 +1,170 @@
+// Records in the inventory where the replicas of each service have their data. Docker forgets that with a slot's old
+// tasks.
+import type { Clock } from '../../../shared/clock.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
+import type { Cluster } from '../clusters/cluster.ts';
+import type { HostResources } from '../nodes/impact/local-data.ts';
+import { type ResourceDeps, readHostResources } from '../nodes/impact/read-resources.ts';
+import type { Task } from '../nodes/tasks.ts';
+import { toCachedImpactService, toImpactTasks } from '../services/impact-state.ts';
+import type { CachedService, SwarmState } from '../services/state.ts';
+import { hasService } from './follow-hosts.ts';
+import {
+  type DataHome,
+  findHomesInHistory,
+  type HomeContext,
+  isSamePlace,
+  listCurrentPlaces,
+  updateHomes,
+} from './homes.ts';
+import type { Inventory, InventoryChange } from './inventory.ts';
+import { createRecord, type DataRecord } from './record.ts';
+
+type Deps = ResourceDeps & { state: SwarmState; inventory: Inventory; clock: Clock };
+
+/** `records` are the service's own homes, or those of a removed service of the same name. */
+type Examination = { service: CachedService; context: HomeContext; records: readonly DataRecord[] };
+
+/** The interval for checking whether data that was left behind still exists. */
+export const recheckMs = 30_000;
+
+const isMissing = ({ kind, source }: DataHome, resources: HostResources | undefined): boolean =>
+  kind === 'VOLUME' ? resources?.volumes.has(source) === false : resources?.paths.get(source) === 'MISSING';
+
+const markAsPast = (home: DataHome): DataHome =>
+  home.move ? { ...home, move: { ...home.move, isPast: true } } : home;
+
+/** Queries only the hosts of new places, of inherited homes and of data that was left behind. */
+const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examination[]) => {
+  const nodeIds = new Set<string>();
+  const queried = items.filter(({ service, context, records }) => {
+    const unknown = [
+      ...listCurrentPlaces(context).filter(
+        (place) => !records.some((home) => home.isShared !== null && isSamePlace(home, place, nodes)),
+      ),
+      ...records.filter(({ move, serviceId }) => move !== null || serviceId !== service.id),
+    ];
+    for (const { nodeId } of unknown) nodeIds.add(nodeId);
+    return unknown.length > 0;
+  });
+  return readHostResources(
+    deps,
+    {
+      nodes: [...nodeIds].flatMap((id) => nodes.get(id) ?? []),
+      tasks: queried.flatMap(({ service, context, records }) => [
+        ...toImpactTasks(context.tasks),
+        ...records.map(({ slot }) => ({ serviceId: service.id, slot })),
+      ]),
+    },
+    queried.map(({ context }) => ({ ...context.service, image: null })),
+  );
+};
+
+const computeHomes = ({ service, context, records }: Examination, now: Date): DataHome[] => {
+  if (records.length === 0)
+    return updateHomes(context, findHomesInHistory(context, now), now).map(markAsPast);
+  const hasNoData = (record: DataRecord): boolean =>
+    (record.serviceId !== service.id || (record.move !== null && record.isShared !== null)) &&
+    (record.isEmpty === true || isMissing(record, context.resources.get(record.nodeId)));
+  return updateHomes(
+    context,
+    records.filter((record) => !hasNoData(record)),
+    now,
+  );
+};
+
+const computeChange = (inventory: Inventory, item: Examination, now: Date): InventoryChange => {
+  const { service, context, records } = item;
+  const user = { clusterId: service.clusterId, serviceId: service.id, serviceName: service.name };
+  // Only tasks have the mounts' options, so a service that is scaled to zero keeps its homes as they are.
+  if (context.tasks.length === 0) return { saved: records.map((home) => ({ ...home, ...user, move: null })) };
+  const findMount = ({ mount }: DataHome) => context.service.mounts.find(({ source }) => source === mount);
+  const places = listCurrentPlaces(context);
+  const homes = computeHomes(item, now).map((home) => {
+    const isHere = ({ nodeId, source }: DataHome): boolean =>
+      nodeId === home.nodeId && source === home.source;
+    const previous = records.find(isHere);
+    return createRecord({
+      ...previous,
+      ...home,
+      ...user,
+      isExempt: home.isShared === null && findMount(home)?.isDeclaredShared === true,
+      ...(previous?.isEmpty && places.some(isHere) && { isEmpty: null }),
+    });
+  });
+  const former = records.filter(({ id }) => !homes.some((home) => home.id === id));
+  const superseded = homes.flatMap(({ nodeId, source }) =>
+    inventory.listOnNode(nodeId).filter((other) => other.role === 'OTHER' && other.source === source),
+  );
+  const retired = former.map(
+    (home): DataRecord => ({
+      ...home,
+      role: 'OTHER',
+      move: null,
+      isExempt: findMount(home)?.holdsData === false,
+    }),
+  );
+  return {
+    saved: [...homes, ...retired],
+    removed: [...superseded, ...former.filter(({ isShared }) => isShared !== false)],
+  };
+};
+
+export const createServiceFollower = (deps: Deps) => {
+  const { state, inventory, clock } = deps;
+  const examined = new WeakMap<CachedService, { tasks: readonly Task[]; atMs: number }>();
+
+  const examineCluster = async (cluster: Cluster): Promise<void> => {
+    const stored = inventory.listHomes(cluster.id);
+    const [now, atMs] = [clock.now(), clock.monotonicMs()];
+    const isDue = (service: CachedService): boolean => {
+      if (service.mode !== 'REPLICATED' || (service.mounts.length === 0 && !stored.has(service.id)))
+        return false;
+      const [last, tasks] = [examined.get(service), state.tasks(cluster.id, service.id)];
+      if (tasks.length === 0 && service.replicas !== 0) return false;
+      if (last?.tasks !== tasks) return true;
+      return (
+        atMs - last.atMs >= recheckMs && (stored.get(service.id) ?? []).some(({ move }) => move !== null)
+      );
+    };
+    const due = state.services(cluster.id).filter(isDue);
+    if (due.length === 0) return;
+    const orphans = [...stored.values()].flat().filter((home) => !hasService(state, home));
+    const items = await mapInSlices(due, (service): Examination => {
+      const tasks = state.tasks(cluster.id, service.id);
+      const spec = toCachedImpactService(service, tasks);
+      return {
+        service,
+        context: { service: spec, tasks, nodes: cluster.nodes, resources: new Map() },
+        records: stored.get(service.id) ?? orphans.filter(({ serviceName }) => serviceName === service.name),
+      };
+    });
+    const resources = await readResources(deps, cluster, items);
+    const changes = await mapInSlices(items, (item) =>
+      computeChange(inventory, { ...item, context: { ...item.context, resources } }, now),
+    );
+    await inventory.apply({
+      saved: changes.flatMap(({ saved = [] }) => saved),
+      removed: changes.flatMap(({ removed = [] }) => removed),
+    });
+    for (const { service, context } of items) examined.set(service, { tasks: context.tasks, atMs });
+  };
+
+  /** Makes the places of the service's running tasks its homes. The data that they left stays in the inventory. */
+  const acceptMove = async (clusterId: string, serviceId: string): Promise<void> => {
+    const saved = (inventory.listHomes(clusterId).get(serviceId) ?? []).flatMap((home): DataRecord[] => {
+      if (!home.move) return [];
+      const { kind, slot, mount, serviceName } = home;
+      const { nodeId, hostname, source } = home.move;
+      return [
+        { ...home, role: 'OTHER', move: null },
+        createRecord({ clusterId, serviceId, serviceName, kind, slot, mount, nodeId, hostname, source }),
+      ];
+    });
+    await inventory.apply({ saved });
+    const service = state.service(clusterId, serviceId);
+    if (service) examined.delete(service);
+  };
+
+  return { examineCluster, acceptMove };
+};

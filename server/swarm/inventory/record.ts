@@ -1,0 +1,58 @@
+// A record in the inventory of data: a volume or folder on a host, and a service that used it.
+import { uuidv7 } from '../../platform/ids.ts';
+import { formatAnonymousData, formatLocalData } from '../nodes/impact/local-data.ts';
+import type { DataHome } from './homes.ts';
+
+/** It is stored as JSON. A volume that several services use has a record for each. */
+export type DataRecord = DataHome & {
+  id: string;
+  clusterId: string;
+  /** The host outlives the ids of its node and cluster. Null if the node has no agent. */
+  hostId: string | null;
+  /** The service may have been removed. Null if Skep has seen no service use the volume. */
+  serviceId: string | null;
+  serviceName: string | null;
+  /**
+   * HOME: a replica expects its data here. ANONYMOUS: the volume belongs to one task. OTHER: any other volume, such as
+   * the old one after an accepted move.
+   */
+  role: 'HOME' | 'ANONYMOUS' | 'OTHER';
+  /** Null until it is measured. */
+  isEmpty: boolean | null;
+  /** Whether the service declares it as disposable, or as network storage on a host that did not report it. */
+  isExempt: boolean;
+  /** Where an anonymous volume is mounted. Agents up to 0.2.0 do not report it. */
+  path: string | null;
+  /** The running task that has an anonymous volume. */
+  taskId: string | null;
+};
+
+type Identity = Pick<DataRecord, 'clusterId' | 'kind' | 'source' | 'nodeId' | 'hostname'>;
+
+/** The defaults also complete the records that were migrated from 0.2.0. */
+export const createRecord = (fields: Identity & Partial<DataRecord>): DataRecord => ({
+  id: uuidv7(),
+  hostId: null,
+  serviceId: null,
+  serviceName: null,
+  role: 'HOME',
+  slot: null,
+  mount: fields.source,
+  move: null,
+  isShared: null,
+  isEmpty: null,
+  isExempt: false,
+  path: null,
+  taskId: null,
+  ...fields,
+});
+
+/** Whether data may be lost together with the host. */
+export const holdsLocalData = ({ isShared, isEmpty, isExempt }: DataRecord): boolean =>
+  !isShared && !isEmpty && !isExempt;
+
+/** Returns a text such as `volume dbdata on w1 (db)`. */
+export const formatRecord = (record: DataRecord): string => {
+  const place = record.role === 'ANONYMOUS' ? formatAnonymousData(record) : formatLocalData(record);
+  return record.serviceName === null ? place : `${place} (${record.serviceName})`;
+};

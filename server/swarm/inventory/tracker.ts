@@ -1,0 +1,137 @@
+// Keeps the inventory of data current, and answers questions about it.
+import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
+import type { Platform } from '../../platform/platform.ts';
+import { startInSlices } from '../../platform/time-slices.ts';
+import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
+import type { Cluster } from '../clusters/cluster.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { Clusters } from '../clusters/registry.ts';
+import type { ResourceDeps } from '../nodes/impact/read-resources.ts';
+import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import type { SwarmState } from '../services/state.ts';
+import { followHosts, hasService } from './follow-hosts.ts';
+import { createServiceFollower, recheckMs } from './follow-services.ts';
+import { type InventoryChange, loadInventory } from './inventory.ts';
+import { type DataRecord, holdsLocalData } from './record.ts';
+import { createHostScanner, type RecordFilter } from './scan-hosts.ts';
+
+export type DataTracker = Awaited<ReturnType<typeof createDataTracker>>;
+
+const minIntervalMs = 200;
+/** After this time, a preview uses the records as they are, and the scan continues in the background. */
+const refreshTimeoutMs = 3_000;
+
+export const createDataTracker = async (
+  options: ResourceDeps & Pick<Platform, 'db' | 'clock' | 'log'> & { clusters: Clusters; state: SwarmState },
+) => {
+  const { clusters, state, db, clock, log } = options;
+  const inventory = await loadInventory(db);
+  const stopping = new AbortController();
+  const limit = createConcurrencyLimit(1);
+  const exclusively = (work: () => Promise<void>): Promise<void> =>
+    limit(async () => (stopping.signal.aborted ? undefined : work()));
+  const update = (compute: () => InventoryChange) => exclusively(() => inventory.apply(compute()));
+  const deps = { ...options, inventory, update };
+  const [follower, scanner] = [createServiceFollower(deps), createHostScanner(deps)];
+  const { wake, wait } = createLatchedWakeSignal(clock);
+  const unsubscribe = state.onChange(wake);
+  clusters.onForgotten(wake);
+
+  const listReadableClusters = (): Cluster[] =>
+    clusters.list().filter(({ id, readError }) => !readError && state.readAt(id).tasks !== null);
+  const logError = (err: unknown): void => {
+    if (!stopping.signal.aborted) log.error({ err }, 'the inventory of data was not updated');
+  };
+  const followChanges = async (): Promise<void> => {
+    while (!stopping.signal.aborted) {
+      await exclusively(async () => {
+        await followHosts(deps);
+        for (const cluster of listReadableClusters()) await follower.examineCluster(cluster);
+      }).catch(logError);
+      await clock.delay(minIntervalMs, stopping.signal);
+      await wait(recheckMs, stopping.signal);
+    }
+  };
+  const scanPeriodically = async (): Promise<void> => {
+    while (!stopping.signal.aborted) {
+      await scanner.scanDueNodes(listReadableClusters()).catch(logError);
+      await clock.delay(recheckMs, stopping.signal);
+    }
+  };
+
+  /** Reads the volumes of these nodes now. */
+  const refresh = async (
+    clusterId: string,
+    nodes: readonly NodeObservation[],
+    shouldMeasure: RecordFilter,
+  ): Promise<void> => {
+    if (nodes.length === 0) return;
+    const scan = async (): Promise<void> => {
+      // A host that has just joined brings its records with it.
+      if (nodes.some(({ id }) => !scanner.knowsNode(id)))
+        await exclusively(() => followHosts(deps)).catch(ignoreFailure);
+      await startInSlices(nodes, (node) => scanner.scanNode(clusterId, node, shouldMeasure));
+    };
+    const finished = new AbortController();
+    const timeout = clock.delay(clock.workTimeoutMs(refreshTimeoutMs), finished.signal);
+    await Promise.race([scan(), timeout]).finally(() => finished.abort());
+  };
+
+  /** Returns one record for each volume or folder: that of the last service that used it. */
+  const listOnNode = (nodeId: string): DataRecord[] => {
+    const getRank = (record: DataRecord): number =>
+      Number(record.serviceId !== null) + Number(hasService(state, record)) + Number(record.move !== null);
+    const ranked = inventory.listOnNode(nodeId).sort((a, b) => getRank(a) - getRank(b));
+    return [...new Map(ranked.map((record) => [record.source, record])).values()];
+  };
+
+  return {
+    listHomes: inventory.listHomes,
+    listInCluster: inventory.listInCluster,
+    listOnNode,
+    /** Returns the data that only this node has, that of services first. */
+    listStoredData: (nodeId: string): DataRecord[] =>
+      listOnNode(nodeId)
+        .filter(holdsLocalData)
+        .sort((a, b) => Number(!a.serviceId) - Number(!b.serviceId) || (a.source < b.source ? -1 : 1)),
+    /** Returns the anonymous volumes of running tasks by service id, without the empty ones. */
+    listAnonymousData: (clusterId: string): Map<string, DataRecord[]> => {
+      const byService = new Map<string, DataRecord[]>();
+      for (const record of inventory.listInCluster(clusterId)) {
+        const { serviceId, taskId, isEmpty } = record;
+        if (serviceId === null || taskId === null || isEmpty) continue;
+        const task = state.tasks(clusterId, serviceId).find(({ id }) => id === taskId);
+        if (!task || hasNotEnded(task))
+          byService.set(serviceId, [...(byService.get(serviceId) ?? []), record]);
+      }
+      return byService;
+    },
+    refresh,
+    /** Reads only the nodes on which these tasks may have anonymous data that the inventory lacks. */
+    refreshTasks: (cluster: Cluster, tasks: readonly Task[]): Promise<void> => {
+      const running = tasks.filter((task) => task.state === 'RUNNING');
+      const taskIds = new Set<string | null>(running.map(({ id }) => id));
+      const mayBeEmpty: RecordFilter = ({ taskId, isEmpty }) => taskIds.has(taskId) && isEmpty !== false;
+      const outdated = [
+        ...running.filter((task) => !scanner.isScanned(task)),
+        ...inventory.listInCluster(cluster.id).filter(mayBeEmpty),
+      ];
+      const nodes = new Set(outdated.flatMap(({ nodeId }) => cluster.nodes.get(nodeId ?? '') ?? []));
+      return refresh(cluster.id, [...nodes], mayBeEmpty);
+    },
+    acceptMove: (cluster: Cluster, serviceId: string): Promise<void> =>
+      limit(() => follower.acceptMove(cluster.id, serviceId)).then(wake),
+    onChange: inventory.onChange,
+    start: (): void => {
+      void followChanges();
+      void scanPeriodically();
+    },
+    /** Waits for the write in progress, but not for the responses to a scan. */
+    stop: async (): Promise<void> => {
+      unsubscribe();
+      stopping.abort();
+      await limit(async () => undefined);
+    },
+  };
+};

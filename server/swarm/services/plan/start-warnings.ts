@@ -1,0 +1,87 @@
+// Warns before a service gets new tasks, or a new mount, whose data is already on certain nodes.
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../../shared/json.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import { findMissedData, type MountStart } from '../../inventory/find-missed-data.ts';
+import type { DataTracker } from '../../inventory/tracker.ts';
+import { createEligibilityTest } from '../../nodes/impact/cluster-model.ts';
+import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
+import { warnAboutMissedData } from '../../nodes/impact/warnings.ts';
+import { toImpactTasks } from '../impact-state.ts';
+import type { ServiceRead } from '../read.ts';
+
+/**
+ * `read` is null for a new service. `spec` is the ServiceSpec afterwards, or null for a removal. Unless `replacesAll`,
+ * only tasks that no longer fit their node stop.
+ */
+export type ServiceChange = { read: ServiceRead | null; spec: Json | null; replacesAll: boolean };
+
+/** Says how to keep a service on its node. `name` is null if the service does not exist yet. */
+export type FormatAdvice = (constraint: string, name: string | null) => string;
+
+export const moveDataAdvice = 'Limit it to the nodes with its data, or move the data first';
+
+/** A job and a global service count as one replica. */
+export const getReplicas = (spec: ServiceSpec | null): number =>
+  spec === null ? 0 : (spec.Mode?.Replicated?.Replicas ?? 1);
+
+const listMountStarts = ({ read, spec, replacesAll }: ServiceChange): MountStart[] => {
+  if (spec === null) return [];
+  const service = toImpactService(read?.service.id ?? '', spec);
+  const current = read && toImpactService(service.id, read.stored.spec);
+  const replicas = getReplicas(spec);
+  const startsTasks =
+    replacesAll ||
+    replicas > getReplicas(read?.stored.spec ?? null) ||
+    !isDeepStrictEqual(current?.constraints, service.constraints);
+  if (!startsTasks || isGlobal(service)) return [];
+  const placed = toImpactTasks(read?.tasks ?? []).filter(
+    ({ nodeId, isEnding }) => nodeId !== null && !isEnding,
+  );
+  return service.mounts
+    .filter(({ holdsData }) => holdsData)
+    .map((mount) => {
+      const isMounted = current?.mounts.some(({ source }) => source === mount.source);
+      return { service, mount, replicas, tasks: isMounted ? placed : [] };
+    })
+    .filter(({ tasks }) => tasks.length < replicas);
+};
+
+export const warnAboutStarts = async (
+  dataTracker: DataTracker,
+  cluster: Cluster,
+  changes: readonly ServiceChange[],
+  formatAdvice: FormatAdvice,
+): Promise<Warning[]> => {
+  const startsByService = await mapInSlices(changes, listMountStarts);
+  const prefixes = startsByService.flat().map(({ mount }) => mount.source.split('{{')[0] ?? '');
+  if (prefixes.length === 0) return [];
+  const nodes = [...cluster.nodes.values()];
+  await dataTracker.refresh(cluster.id, nodes, ({ source }) =>
+    prefixes.some((prefix) => source.startsWith(prefix)),
+  );
+  const active = nodes.filter(
+    ({ availability, status }) => availability === 'ACTIVE' && status.state === 'READY',
+  );
+  const records = dataTracker.listInCluster(cluster.id);
+  const warnings = await mapInSlices(startsByService, (starts): Warning[] => {
+    if (!starts[0]) return [];
+    const { service, replicas } = starts[0];
+    const candidates = active.filter(createEligibilityTest(service));
+    const missed = starts.flatMap((start) => findMissedData(start, candidates, records));
+    if (missed.length === 0) return [];
+    const localData = missed.map(({ record }) => record);
+    const home = candidates.find(({ id }) => localData.every(({ nodeId }) => nodeId === id));
+    const serviceId = service.id || null;
+    const advice =
+      home && replicas === 1
+        ? formatAdvice(`node.hostname==${home.hostname}`, serviceId && service.name)
+        : moveDataAdvice;
+    const isCertain = missed.some((item) => item.isCertain);
+    return [warnAboutMissedData({ serviceId, name: service.name, isCertain, localData }, advice)];
+  });
+  return warnings.flat();
+};
