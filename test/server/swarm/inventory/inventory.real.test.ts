@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
-import { callDocker, docker } from '../../../support/docker.ts';
+import { callDocker } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createService, writingCommand } from '../../../support/services.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
@@ -55,8 +55,8 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
     skep = createAdminCli(system);
     await system.formSwarm();
     [manager, worker] = [at(system.members, 0).host, at(system.members, 1).host];
-    await docker(worker, 'create', '--name', 'base', 'bb:1', 'true');
-    await docker(worker, 'commit', '--change', 'VOLUME /pg/data', 'base', 'pg:1');
+    await callDocker(worker, 'POST', '/containers/create?name=base', { Image: 'bb:1', Cmd: ['true'] });
+    await callDocker(worker, 'POST', '/commit?container=base&repo=pg&tag=1', { Volumes: { '/pg/data': {} } });
     const startFirst = { update_config: { order: 'start-first', monitor: '1s' } };
     await Promise.all([
       deployShop(worker),
@@ -143,7 +143,7 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
   });
 
   it('follows the host into a new swarm, and reports a start away from the data', async () => {
-    for (const host of [worker, manager]) await docker(host, 'swarm', 'leave', '--force');
+    for (const host of [worker, manager]) await callDocker(host, 'POST', '/swarm/leave?force=true');
     await until(
       () => run(`swarm init --host ${worker.hostname} --name second --dry-run`),
       'the worker has left',
@@ -183,8 +183,11 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
       );
     await run(`drain ${worker.hostname}`);
     await run(await waitForArguments('skep'));
-    await docker(manager, ...(await waitForArguments('docker')).split(' '));
-    await until(async () => (await docker(worker, 'ps')).includes('pair.'), 'the replica is back');
+    await callDocker(manager, 'POST', `/containers/${await waitForArguments('docker stop')}/stop`);
+    await until(
+      async () => JSON.stringify(await callDocker(worker, 'GET', '/containers/json')).includes('pair.'),
+      'the replica is back',
+    );
     await until(async () => !(await findProblem()), 'the problem ends');
   });
 });
