@@ -21,7 +21,6 @@ import { createClusterReader } from './clusters/observe/read.ts';
 import { createListCluster } from './clusters/observe/read-from-host.ts';
 import { type ClusterWatcher, createClusterWatcher } from './clusters/observe/watch.ts';
 import { createClusters } from './clusters/registry.ts';
-import { createDataTracker } from './inventory/tracker.ts';
 import { createLastKnown } from './last-known/last-known.ts';
 import { loadTimedTasks } from './last-known/rows.ts';
 import { createNodeUpdater } from './nodes/change.ts';
@@ -38,6 +37,7 @@ import { createPublishObjects } from './objects/publish.ts';
 import { createDigest, createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
+import { createDataTracker } from './services/inventory/tracker.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
 import { createReadChanges } from './services/read-changes.ts';
@@ -149,7 +149,7 @@ export const openSwarm = async ({
   });
   const dataTracker = await createDataTracker({ clusters, hosts, commands, state, db, clock, log });
   const workload = createWorkloadReader({
-    dataTracker,
+    readAnonymousData: dataTracker.readAnonymousData,
     clusters,
     managers,
     commands,

@@ -78,7 +78,6 @@ import type { ClusterDiscovery } from '../swarm/clusters/observe/discover.ts';
 import { removeTemporaryChangesAction } from '../swarm/drain/clean-up.ts';
 import { decommissionNodesAction } from '../swarm/drain/decommission.ts';
 import { drainNodesAction } from '../swarm/drain/drain.ts';
-import type { DataTracker } from '../swarm/inventory/tracker.ts';
 import { dissolveClusterAction } from '../swarm/membership/dissolve.ts';
 import type { MembershipDeps } from '../swarm/membership/join.ts';
 import { joinHostsAction } from '../swarm/membership/join.ts';
@@ -99,6 +98,7 @@ import { removeSecretOrConfigAction } from '../swarm/secrets/remove.ts';
 import { acceptDataMoveAction } from '../swarm/services/accept-move.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
 import type { ServicesDeps } from '../swarm/services/deps.ts';
+import type { DataTracker } from '../swarm/services/inventory/tracker.ts';
 import {
   removeRegistryCredentialsAction,
   saveRegistryCredentialsAction,

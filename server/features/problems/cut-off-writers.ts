@@ -2,9 +2,9 @@
 import { nextStep } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import type { DataTracker } from '../../swarm/inventory/tracker.ts';
 import { formatMount } from '../../swarm/nodes/impact/local-data.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { Diagnosis } from './detect-hosts.ts';
 

@@ -2,12 +2,12 @@
 import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
-import type { DataRecord } from '../../swarm/inventory/record.ts';
 import {
   disposableLabel,
   formatAnonymousData,
   isSelectedByLabel,
 } from '../../swarm/nodes/impact/local-data.ts';
+import type { DataRecord } from '../../swarm/services/inventory/record.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import type { Finding } from './problem.ts';
 

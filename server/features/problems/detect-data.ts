@@ -4,12 +4,12 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { type DataHome, findHomeNode } from '../../swarm/inventory/homes.ts';
 import { matchesAllConstraints, matchesConstraint } from '../../swarm/nodes/constraints.ts';
 import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';
+import { type DataHome, findHomeNode } from '../../swarm/services/inventory/homes.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import type { Finding } from './problem.ts';
 

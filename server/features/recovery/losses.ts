@@ -2,8 +2,8 @@
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
-import type { DataTracker } from '../../swarm/inventory/tracker.ts';
 import type { SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
 import type { LastKnownDeps } from '../stacks/export/last-known.ts';
 import { readNewestContent } from '../stacks/export/newest-content.ts';

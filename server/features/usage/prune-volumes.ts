@@ -2,8 +2,8 @@
 import type { Commands } from '../../hosts/agents/commands.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { holdsLocalData } from '../../swarm/inventory/record.ts';
-import type { DataTracker } from '../../swarm/inventory/tracker.ts';
+import { holdsLocalData } from '../../swarm/services/inventory/record.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 
 /** Agents up to 0.2.0 also report the volumes of plugins and of the cluster as unused, which other hosts may use. */

@@ -18,8 +18,6 @@ import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { warnAboutStoredData } from '../inventory/stays-warning.ts';
-import type { DataTracker } from '../inventory/tracker.ts';
 import { hasLeft } from '../membership/cleanup.ts';
 import type { MembershipDeps } from '../membership/join.ts';
 import { awaitDown, leaveHost } from '../membership/leave.ts';
@@ -35,6 +33,8 @@ import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
+import { warnAboutStoredData } from '../services/inventory/stays-warning.ts';
+import type { DataTracker } from '../services/inventory/tracker.ts';
 import { releaseServiceLocks } from '../services/write-temporary.ts';
 import {
   createTaskProgress,

@@ -9,7 +9,6 @@ import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts'
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import type { DataTracker } from '../inventory/tracker.ts';
 import { readHostResources } from './impact/read-resources.ts';
 import { type ImpactState, toImpactService, toPartialImpactService } from './impact/state.ts';
 import type { ExplainKills } from './out-of-memory.ts';
@@ -31,12 +30,15 @@ export const createWorkloadReader = ({
   hosts,
   agentConnections,
   explainKills,
-  dataTracker,
+  readAnonymousData,
   ...deps
 }: ManagerDeps &
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
     explainKills: ExplainKills;
-    dataTracker: DataTracker;
+    readAnonymousData(
+      clusterId: string,
+      nodes: readonly NodeObservation[],
+    ): Promise<NonNullable<ImpactState['anonymousData']>>;
   }) => {
   const ofCluster = async (clusterId: string): Promise<Workload> => {
     const { services, tasks } = await queryManager(
@@ -72,13 +74,12 @@ export const createWorkloadReader = ({
       targetIds: readonly string[],
     ): Promise<ImpactState> => {
       const targets = new Set(targetIds);
-      const [{ services: listed, tasks }, specs] = await Promise.all([
+      const [{ services: listed, tasks }, specs, anonymousData] = await Promise.all([
         ofCluster(clusterId),
         readSpecs(clusterId).catch(catchFailure),
-        dataTracker.refresh(
+        readAnonymousData(
           clusterId,
           nodes.filter(({ id }) => targets.has(id)),
-          ({ taskId, isExempt }) => taskId !== null && !isExempt,
         ),
       ]);
       const services = listed.map(
@@ -98,7 +99,7 @@ export const createWorkloadReader = ({
         services,
         tasks,
         resources: await readResources({ nodes, tasks }, affected),
-        anonymousData: dataTracker.listAnonymousData(clusterId),
+        anonymousData,
         unchecked,
       };
     },

@@ -3,9 +3,9 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
-import type { DataTracker } from '../inventory/tracker.ts';
 import { formatLocalData } from '../nodes/impact/local-data.ts';
 import { resolveService, type ServicesDeps } from './deps.ts';
+import type { DataTracker } from './inventory/tracker.ts';
 
 export const acceptDataMoveAction = (deps: ServicesDeps & { dataTracker: DataTracker }) => {
   const listLeftBehind = (clusterId: string, serviceId: string) =>

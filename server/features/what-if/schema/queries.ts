@@ -9,8 +9,8 @@ import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { getQuorumAdvice, type Quorum } from '../../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../../swarm/clusters/observe/observation.ts';
 import { QuorumRef } from '../../../swarm/clusters/schema/quorum.ts';
-import { type DataRecord, formatRecord } from '../../../swarm/inventory/record.ts';
 import { LabelInput } from '../../../swarm/nodes/schema/inputs.ts';
+import { type DataRecord, formatRecord } from '../../../swarm/services/inventory/record.ts';
 import { findNodesByLabel } from '../select-nodes.ts';
 import type { FailureRanking, WhatIfResult } from '../what-if.ts';
 

@@ -7,8 +7,6 @@ import { sh } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { LocalData, ServiceImpact } from '../../../operations/service-impact.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
-import { type DataHome, findHomeNode } from '../../inventory/homes.ts';
-import type { DataTracker } from '../../inventory/tracker.ts';
 import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import { buildClusterModel } from '../../nodes/impact/cluster-model.ts';
 import {
@@ -23,6 +21,8 @@ import { type ImpactService, isGlobal, toImpactService } from '../../nodes/impac
 import { warnAboutLocalData } from '../../nodes/impact/warnings.ts';
 import type { WorkloadReader } from '../../nodes/workload.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
+import { type DataHome, findHomeNode } from '../inventory/homes.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
 import type { ServiceRead } from '../read.ts';
 import type { SwarmState } from '../state.ts';
 import {

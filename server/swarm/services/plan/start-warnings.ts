@@ -5,12 +5,12 @@ import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
-import { findMissedData, type MountStart } from '../../inventory/find-missed-data.ts';
-import type { DataTracker } from '../../inventory/tracker.ts';
 import { createEligibilityTest } from '../../nodes/impact/cluster-model.ts';
 import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
 import { warnAboutMissedData } from '../../nodes/impact/warnings.ts';
 import { toImpactTasks } from '../impact-state.ts';
+import { findMissedData, type MountStart } from '../inventory/find-missed-data.ts';
+import type { DataTracker } from '../inventory/tracker.ts';
 import type { ServiceRead } from '../read.ts';
 
 /**

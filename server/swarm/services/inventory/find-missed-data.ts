@@ -1,7 +1,7 @@
 // Finds the data from which new tasks may start away, if no running task leads to it. All functions are pure.
-import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { expandSource, type StorageMount } from '../nodes/impact/local-data.ts';
-import type { ImpactService, ImpactTask } from '../nodes/impact/state.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import { expandSource, type StorageMount } from '../../nodes/impact/local-data.ts';
+import type { ImpactService, ImpactTask } from '../../nodes/impact/state.ts';
 import { type DataRecord, holdsLocalData } from './record.ts';
 
 export type MountStart = {

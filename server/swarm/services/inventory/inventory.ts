@@ -1,6 +1,6 @@
 // Stores the inventory of data, and indexes it by node and by service.
 import { isDeepStrictEqual } from 'node:util';
-import type { Database } from '../../platform/database/database.ts';
+import type { Database } from '../../../platform/database/database.ts';
 import { createRecord, type DataRecord } from './record.ts';
 
 export type Inventory = Awaited<ReturnType<typeof loadInventory>>;

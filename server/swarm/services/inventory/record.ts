@@ -1,6 +1,6 @@
 // A record in the inventory of data: a volume or folder on a host, and a service that used it.
-import { uuidv7 } from '../../platform/ids.ts';
-import { formatAnonymousData, formatLocalData } from '../nodes/impact/local-data.ts';
+import { uuidv7 } from '../../../platform/ids.ts';
+import { formatAnonymousData, formatLocalData } from '../../nodes/impact/local-data.ts';
 import type { DataHome } from './homes.ts';
 
 /** It is stored as JSON. A volume that several services use has a record for each. */

@@ -1,8 +1,8 @@
 // Merges the volumes that a host reports into its records of the inventory.
-import type { ResultOf } from '../../../protocol/results.ts';
-import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { disposableLabel, isSelectedByLabel } from '../nodes/impact/local-data.ts';
-import type { SwarmState } from '../services/state.ts';
+import type { ResultOf } from '../../../../protocol/results.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import { disposableLabel, isSelectedByLabel } from '../../nodes/impact/local-data.ts';
+import type { SwarmState } from '../state.ts';
 import { hasService, maxUnusedRecords } from './follow-hosts.ts';
 import type { InventoryChange } from './inventory.ts';
 import { createRecord, type DataRecord } from './record.ts';

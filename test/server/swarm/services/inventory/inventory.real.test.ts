@@ -3,14 +3,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { LabHost } from '../../../../lab/host.ts';
-import { at } from '../../../support/at.ts';
-import { callDocker } from '../../../support/docker.ts';
-import { engines, enginesLabel } from '../../../support/engines.ts';
-import { createService, writingCommand } from '../../../support/services.ts';
-import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
-import { type System, startSystem } from '../../../support/system.ts';
-import { until } from '../../../support/until.ts';
+import type { LabHost } from '../../../../../lab/host.ts';
+import { at } from '../../../../support/at.ts';
+import { callDocker } from '../../../../support/docker.ts';
+import { engines, enginesLabel } from '../../../../support/engines.ts';
+import { createService, writingCommand } from '../../../../support/services.ts';
+import { type CliRunner, createAdminCli } from '../../../../support/skep.ts';
+import { type System, startSystem } from '../../../../support/system.ts';
+import { until } from '../../../../support/until.ts';
 
 describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel})`, () => {
   let system: System;
@@ -47,6 +47,8 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
       { db: toService('echo row >> /rows/all', host, { volumes: ['rows:/rows', 'unused:/unused'] }) },
       flags,
     );
+  const hasContainer = async (service: string, all = false): Promise<boolean> =>
+    JSON.stringify(await callDocker(worker, 'GET', `/containers/json?all=${all}`)).includes(`/${service}.`);
   const shopData = (): string => `volume shop_rows on ${worker.hostname}`;
 
   beforeAll(async () => {
@@ -112,6 +114,7 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
 
   it('names the data of a service with 0 replicas, but not its empty volume', async () => {
     await run(`service update --replicas 0 --constraint-rm node.hostname==${worker.hostname} shop_db`);
+    await until(async () => !(await hasContainer('shop_db', true)), 'its container is removed');
     for (const line of [
       `decommission ${worker.hostname} --dry-run`,
       `cluster what-if --lose ${worker.hostname}`,
@@ -184,10 +187,7 @@ describe.skipIf(engines.kind !== 'real')(`the inventory of data (${enginesLabel}
     await run(`drain ${worker.hostname}`);
     await run(await waitForArguments('skep'));
     await callDocker(manager, 'POST', `/containers/${await waitForArguments('docker stop')}/stop`);
-    await until(
-      async () => JSON.stringify(await callDocker(worker, 'GET', '/containers/json')).includes('pair.'),
-      'the replica is back',
-    );
+    await until(() => hasContainer('pair'), 'the replica is back');
     await until(async () => !(await findProblem()), 'the problem ends');
   });
 });

@@ -1,13 +1,13 @@
 // Records in the inventory where the replicas of each service have their data. Docker forgets that with a slot's old
 // tasks.
-import type { Clock } from '../../../shared/clock.ts';
-import { mapInSlices } from '../../platform/time-slices.ts';
-import type { Cluster } from '../clusters/cluster.ts';
-import type { HostResources } from '../nodes/impact/local-data.ts';
-import { type ResourceDeps, readHostResources } from '../nodes/impact/read-resources.ts';
-import type { Task } from '../nodes/tasks.ts';
-import { toCachedImpactService, toImpactTasks } from '../services/impact-state.ts';
-import type { CachedService, SwarmState } from '../services/state.ts';
+import type { Clock } from '../../../../shared/clock.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import type { HostResources } from '../../nodes/impact/local-data.ts';
+import { type ResourceDeps, readHostResources } from '../../nodes/impact/read-resources.ts';
+import type { Task } from '../../nodes/tasks.ts';
+import { toCachedImpactService, toImpactTasks } from '../impact-state.ts';
+import type { CachedService, SwarmState } from '../state.ts';
 import { hasService } from './follow-hosts.ts';
 import {
   type DataHome,

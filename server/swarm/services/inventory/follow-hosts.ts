@@ -1,9 +1,9 @@
 // Keeps the records of the inventory with their hosts when nodes, clusters and services end.
-import { getHostClusterId, getHostNodeId } from '../../hosts/host.ts';
-import type { Hosts } from '../../hosts/registry.ts';
-import { mapInSlices } from '../../platform/time-slices.ts';
-import type { Clusters } from '../clusters/registry.ts';
-import type { SwarmState } from '../services/state.ts';
+import { getHostClusterId, getHostNodeId } from '../../../hosts/host.ts';
+import type { Hosts } from '../../../hosts/registry.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Clusters } from '../../clusters/registry.ts';
+import type { SwarmState } from '../state.ts';
 import type { Inventory } from './inventory.ts';
 import type { DataRecord } from './record.ts';
 

@@ -1,9 +1,9 @@
 // Which data new tasks may miss, on constructed inventories.
 import { expect, it } from 'vitest';
-import { findMissedData } from '../../../../server/swarm/inventory/find-missed-data.ts';
-import { createRecord, type DataRecord } from '../../../../server/swarm/inventory/record.ts';
-import { toImpactService } from '../../../../server/swarm/nodes/impact/state.ts';
-import { at } from '../../../support/at.ts';
+import { toImpactService } from '../../../../../server/swarm/nodes/impact/state.ts';
+import { findMissedData } from '../../../../../server/swarm/services/inventory/find-missed-data.ts';
+import { createRecord, type DataRecord } from '../../../../../server/swarm/services/inventory/record.ts';
+import { at } from '../../../../support/at.ts';
 
 /** Each letter of `nodes` and `running` is a node. */
 type Start = { nodes?: string; running?: string; replicas?: number; source?: string };

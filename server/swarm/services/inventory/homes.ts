@@ -1,10 +1,10 @@
 // Decides on which nodes a service's local data is, and whether its tasks have moved away from it. All
 // functions are pure.
-import type { LocalData } from '../../operations/service-impact.ts';
-import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { expandSource, type HostResources, isSharedOn } from '../nodes/impact/local-data.ts';
-import type { ImpactService } from '../nodes/impact/state.ts';
-import { hasNotEnded, type Task } from '../nodes/tasks.ts';
+import type { LocalData } from '../../../operations/service-impact.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import { expandSource, type HostResources, isSharedOn } from '../../nodes/impact/local-data.ts';
+import type { ImpactService } from '../../nodes/impact/state.ts';
+import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
 
 /** A volume or bind source on the node where a slot of a service has used it. */
 export type DataHome = LocalData & {

@@ -1,7 +1,7 @@
 // Names the data that stays on machines that leave the cluster.
-import type { Warning } from '../../operations/operation.ts';
-import { formatNames } from '../../platform/format-names.ts';
-import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { formatRecord } from './record.ts';
 import type { DataTracker } from './tracker.ts';
 

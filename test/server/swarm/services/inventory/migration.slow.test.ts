@@ -2,20 +2,20 @@
 import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { startPostgres } from '../../../../lab/postgres.ts';
-import { applyMigrations } from '../../../../server/platform/database/apply-migrations.ts';
+import { startPostgres } from '../../../../../lab/postgres.ts';
+import { applyMigrations } from '../../../../../server/platform/database/apply-migrations.ts';
 import {
   createDatabase,
   createDatabaseFromStore,
   type Database,
-} from '../../../../server/platform/database/database.ts';
-import { openSqlite } from '../../../../server/platform/database/open-sqlite.ts';
-import { connectToPrimary } from '../../../../server/platform/database/postgres/connect.ts';
-import { migratePostgres } from '../../../../server/platform/database/postgres/migrations.ts';
-import { openPostgres } from '../../../../server/platform/database/postgres/open.ts';
-import { loadInventory } from '../../../../server/swarm/inventory/inventory.ts';
-import { readReleaseInfo } from '../../../support/releases.ts';
-import { createTemporaryFolder, MIGRATIONS } from '../../platform/temporary-database.ts';
+} from '../../../../../server/platform/database/database.ts';
+import { openSqlite } from '../../../../../server/platform/database/open-sqlite.ts';
+import { connectToPrimary } from '../../../../../server/platform/database/postgres/connect.ts';
+import { migratePostgres } from '../../../../../server/platform/database/postgres/migrations.ts';
+import { openPostgres } from '../../../../../server/platform/database/postgres/open.ts';
+import { loadInventory } from '../../../../../server/swarm/services/inventory/inventory.ts';
+import { readReleaseInfo } from '../../../../support/releases.ts';
+import { createTemporaryFolder, MIGRATIONS } from '../../../platform/temporary-database.ts';
 
 const place = { nodeId: 'n1', hostname: 'w1', slot: 1 };
 const move = { nodeId: 'n2', hostname: 'w2', source: 'rows', at: '2026-01-01T00:00:00.000Z' };

@@ -1,14 +1,14 @@
 // Reads the volumes of hosts into the inventory, and measures which of them are empty.
-import type { Host } from '../../hosts/host.ts';
-import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
-import { Failure } from '../../platform/failure.ts';
-import type { Platform } from '../../platform/platform.ts';
-import { mapInSlices } from '../../platform/time-slices.ts';
-import type { Cluster } from '../clusters/cluster.ts';
-import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { type ResourceDeps, readNodeResources } from '../nodes/impact/read-resources.ts';
-import type { Task } from '../nodes/tasks.ts';
-import type { SwarmState } from '../services/state.ts';
+import type { Host } from '../../../hosts/host.ts';
+import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
+import { Failure } from '../../../platform/failure.ts';
+import type { Platform } from '../../../platform/platform.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import { type ResourceDeps, readNodeResources } from '../../nodes/impact/read-resources.ts';
+import type { Task } from '../../nodes/tasks.ts';
+import type { SwarmState } from '../state.ts';
 import type { Inventory, InventoryChange } from './inventory.ts';
 import { isAnonymousVolume, isMounted, mergeScan } from './merge-scan.ts';
 import type { DataRecord } from './record.ts';

@@ -1,15 +1,15 @@
 // Keeps the inventory of data current, and answers questions about it.
-import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
-import { ignoreFailure } from '../../platform/failure.ts';
-import type { Platform } from '../../platform/platform.ts';
-import { startInSlices } from '../../platform/time-slices.ts';
-import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
-import type { Cluster } from '../clusters/cluster.ts';
-import type { NodeObservation } from '../clusters/observe/observation.ts';
-import type { Clusters } from '../clusters/registry.ts';
-import type { ResourceDeps } from '../nodes/impact/read-resources.ts';
-import { hasNotEnded, type Task } from '../nodes/tasks.ts';
-import type { SwarmState } from '../services/state.ts';
+import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
+import { ignoreFailure } from '../../../platform/failure.ts';
+import type { Platform } from '../../../platform/platform.ts';
+import { startInSlices } from '../../../platform/time-slices.ts';
+import { createLatchedWakeSignal } from '../../../platform/wake-signal.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import type { Clusters } from '../../clusters/registry.ts';
+import type { ResourceDeps } from '../../nodes/impact/read-resources.ts';
+import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
+import type { SwarmState } from '../state.ts';
 import { followHosts, hasService } from './follow-hosts.ts';
 import { createServiceFollower, recheckMs } from './follow-services.ts';
 import { type InventoryChange, loadInventory } from './inventory.ts';
@@ -86,6 +86,18 @@ export const createDataTracker = async (
     return [...new Map(ranked.map((record) => [record.source, record])).values()];
   };
 
+  /** Returns the anonymous volumes of running tasks by service id, without the empty ones. */
+  const listAnonymousData = (clusterId: string): Map<string, DataRecord[]> => {
+    const byService = new Map<string, DataRecord[]>();
+    for (const record of inventory.listInCluster(clusterId)) {
+      const { serviceId, taskId, isEmpty } = record;
+      if (serviceId === null || taskId === null || isEmpty) continue;
+      const task = state.tasks(clusterId, serviceId).find(({ id }) => id === taskId);
+      if (!task || hasNotEnded(task)) byService.set(serviceId, [...(byService.get(serviceId) ?? []), record]);
+    }
+    return byService;
+  };
+
   return {
     listHomes: inventory.listHomes,
     listInCluster: inventory.listInCluster,
@@ -95,17 +107,11 @@ export const createDataTracker = async (
       listOnNode(nodeId)
         .filter(holdsLocalData)
         .sort((a, b) => Number(!a.serviceId) - Number(!b.serviceId) || (a.source < b.source ? -1 : 1)),
-    /** Returns the anonymous volumes of running tasks by service id, without the empty ones. */
-    listAnonymousData: (clusterId: string): Map<string, DataRecord[]> => {
-      const byService = new Map<string, DataRecord[]>();
-      for (const record of inventory.listInCluster(clusterId)) {
-        const { serviceId, taskId, isEmpty } = record;
-        if (serviceId === null || taskId === null || isEmpty) continue;
-        const task = state.tasks(clusterId, serviceId).find(({ id }) => id === taskId);
-        if (!task || hasNotEnded(task))
-          byService.set(serviceId, [...(byService.get(serviceId) ?? []), record]);
-      }
-      return byService;
+    listAnonymousData,
+    /** Like `listAnonymousData`, after reading these nodes. */
+    readAnonymousData: async (clusterId: string, nodes: readonly NodeObservation[]) => {
+      await refresh(clusterId, nodes, ({ taskId, isExempt }) => taskId !== null && !isExempt);
+      return listAnonymousData(clusterId);
     },
     refresh,
     /** Reads only the nodes on which these tasks may have anonymous data that the inventory lacks. */
