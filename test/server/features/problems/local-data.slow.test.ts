@@ -232,6 +232,20 @@ describe(`a service with local data (${enginesLabel})`, () => {
     await problemEnds();
   });
 
+  // The real engines have no CSI plugin.
+  it.skipIf(engines.kind === 'real')('is drained the plain way if it has a cluster volume', async () => {
+    await removeServices(manager);
+    await until(async () => (await listTasks(manager)).length === 0, 'no task is left');
+    await createService(manager, {
+      name: 'db',
+      container: { Mounts: [{ Type: 'cluster', Source: 'csi', Target: '/data' }] },
+      template: { Placement: { Constraints: ['node.role==worker'] } },
+      updateConfig: { Order: 'start-first' },
+    });
+    const { err } = await skep(`drain ${await until(findRunningHost, 'db runs')} --graceful --dry-run`);
+    expect(err).toContain('stop before they are replaced: its cluster volume');
+  });
+
   // A real host cannot mount NFS here, and its agent would be cut off too.
   it.skipIf(engines.kind === 'real')(
     'names the task on a cut-off node that still writes to shared storage',
