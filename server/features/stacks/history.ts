@@ -9,6 +9,7 @@ import {
   isGoodVersion,
   type Version,
   type VersionContent,
+  type VersionService,
   type VersionSubject,
 } from '../../swarm/versions/version.ts';
 import { indexByName } from './by-name.ts';
@@ -150,3 +151,20 @@ export const findDriftFromFile = async (
   history.versions[0]?.cause === 'OBSERVED'
     ? findDrift(truncateHistory(history, findLastWritten(history)), current)
     : drift;
+
+export type LastGoodServices = {
+  services: ReadonlyMap<string, VersionService>;
+  /** When the next version began, if there is one. */
+  replacedAt: Date | null;
+};
+
+/** @param fallback stands in if no good version can be read. */
+export const readLastGoodServices = async (
+  history: StackHistory,
+  fallback: VersionContent = emptyContent,
+): Promise<LastGoodServices> => {
+  const version = findLastGood(history);
+  const next = version && history.versions.findLast(({ number }) => number > version.number);
+  const { services } = (await history.read(version)) ?? fallback;
+  return { services: indexByName(services), replacedAt: next?.createdAt ?? null };
+};

@@ -109,7 +109,7 @@ export const startDeploymentLab = async (engines: EngineKind): Promise<Deploymen
     privateImage: `${registry.name}/${registry.repository}`,
     // A busy real engine may take a second to report that a task has ended.
     monitorSeconds: 3,
-    deadlineSeconds: 120 * (engines.kind === 'simulated' ? engines.speed : 1),
+    deadlineSeconds: 120 * (engines.kind === 'simulated' ? (engines.speed ?? 1) : 1),
     credentials: [
       { registry: registry.name, auth: Buffer.from(JSON.stringify(login)).toString('base64url') },
     ],

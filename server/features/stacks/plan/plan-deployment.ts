@@ -16,6 +16,7 @@ import {
   findDriftFromFile,
   findLastGood,
   findLastWritten,
+  readLastGoodServices,
   readStackHistory,
   type StackHistory,
 } from '../history.ts';
@@ -89,9 +90,13 @@ export const planDeployment = async (
     readStackHistory(deps.versions, clusterId, stack.name),
   ]);
   if (deps.versions.isEnabled) assertBaseVersion(history, options.baseVersion);
-  const readLastGoodServices = async () =>
-    indexByName((await history.read(findLastGood(history)))?.services ?? []);
-  const plan = await planStack(deps, clusterId, stack, { ...options, readLastGoodServices }, state);
+  const plan = await planStack(
+    deps,
+    clusterId,
+    stack,
+    { ...options, readLastGoodServices: () => readLastGoodServices(history) },
+    state,
+  );
   const { current } = plan;
   await refuseMissingImages(deps, clusterId, plan, missingImages);
 

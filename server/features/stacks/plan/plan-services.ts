@@ -19,6 +19,7 @@ import {
 } from '../../../swarm/services/rollout/rollout-status.ts';
 import { getSpecImage } from '../../../swarm/versions/content.ts';
 import { indexByName } from '../by-name.ts';
+import type { LastGoodServices } from '../history.ts';
 import {
   createNetworkNameResolver,
   type DeployedService,
@@ -41,7 +42,7 @@ export type ServicePlanOptions = {
   /** The services that a rollback neither restores nor removes. */
   leftAlone?: ReadonlySet<string>;
   /** Returns the services of the last good version, whose tasks an unfinished update has left running. */
-  readLastGoodServices?: () => Promise<ReadonlyMap<string, { spec: ServiceSpec }>>;
+  readLastGoodServices?: () => Promise<LastGoodServices>;
 };
 
 const hasUnfinishedUpdate = ({ updateState }: DeployedService): boolean =>
@@ -122,10 +123,16 @@ export const planServices = async (
     const running = read.tasks.filter((task) => task.state === 'RUNNING' && task.desiredState === 'RUNNING');
     const upToDate = running.filter(({ id }) => read.upToDate.has(id)).length;
     if (!restartsTasks) return running.length - upToDate;
-    const earlier = lastGood?.get(found.name)?.spec ?? found.previous;
-    const keepsEarlierTasks =
-      earlier && !diffServiceSpec({ spec: earlier }, desired, networkName).restartsTasks;
-    return keepsEarlierTasks ? upToDate : running.length;
+    const keepsTasksOf = (spec: ServiceSpec | null): boolean =>
+      spec !== null && !diffServiceSpec({ spec }, desired, networkName).restartsTasks;
+    const keepsLastGood = keepsTasksOf(lastGood?.services.get(found.name)?.spec ?? found.previous);
+    const keepsPrevious = keepsTasksOf(found.previous);
+    // A version that failed elsewhere in the stack may have replaced the tasks of this service.
+    const replacedAtMs = lastGood?.replacedAt?.getTime() ?? Number.POSITIVE_INFINITY;
+    return running.filter(
+      ({ id, createdAt }) =>
+        read.upToDate.has(id) || !(Date.parse(createdAt) < replacedAtMs ? keepsLastGood : keepsPrevious),
+    ).length;
   };
 
   const chooseReason = (found: DeployedService, isChanged: boolean, write: StepWrite): StepReason | null => {

@@ -3,9 +3,8 @@ import type { Guard, Operation, Warning } from '../../../operations/operation.ts
 import type { Database } from '../../../platform/database/database.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { isGoodVersion, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
-import { indexByName } from '../by-name.ts';
 import type { RollbackPlan } from '../deployment.ts';
-import { findLastGood, type StackHistory } from '../history.ts';
+import { readLastGoodServices, type StackHistory } from '../history.ts';
 import { findMissingPermissions, getCallerRights, type StacksDeps } from '../plan/checks.ts';
 import type { ClusterState, StackPlan } from '../plan/plan-stack.ts';
 import { isServiceStep } from '../plan/step.ts';
@@ -129,7 +128,6 @@ export const planTarget = (
     credentials,
     trustsReferences: plan.isDefaultTarget ?? true,
     removable: added.filter((step) => findMissingPermissions([step], rights.hasPermission).length === 0),
-    readLastGoodServices: async () =>
-      indexByName(((await history.read(findLastGood(history))) ?? target.content).services),
+    readLastGoodServices: () => readLastGoodServices(history, target.content),
   });
 };

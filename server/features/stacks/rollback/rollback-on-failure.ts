@@ -120,7 +120,10 @@ export const rollBackFailedDeployment = async (
       credentials: run.secrets.credentials ?? null,
       trustsReferences: true,
       removable: listCreatedObjects(plan.done, state.objects),
-      readLastGoodServices: async () => indexByName(target.content.services),
+      readLastGoodServices: async () => ({
+        services: indexByName(target.content.services),
+        replacedAt: null,
+      }),
     });
     const planned = withoutForeignChanges(run, plan, complete, target);
     const refusal = findPlanRefusal(deps, run.operation.actor, clusterId, planned);

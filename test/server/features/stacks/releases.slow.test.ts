@@ -105,6 +105,27 @@ describe.concurrent(`the target of a rollback, on ${enginesLabel}`, () => {
     expect(await lab.listReleases('scaled_web')).toEqual(['2']);
   });
 
+  it('is planned with the restart of a task that a failed version started', async () => {
+    const worker = (release: string) => service(release, { deploy: { replicas: 4 } });
+    await lab.deploy('between', { worker: worker('1') });
+    await lab.tryDeploy('between', { worker: worker('2'), web: crashingService('2') });
+    await waitForUpdate('between_worker', 'completed');
+    await lab.changeWithDocker('between_worker', (spec) => {
+      Object.assign(spec.TaskTemplate.ContainerSpec, { Command: ['false'], Env: ['V=broken'] });
+      spec.TaskTemplate.RestartPolicy = { Condition: 'none' };
+      spec.UpdateConfig = { Parallelism: 1, Delay: 300e9, FailureAction: 'pause', Monitor: 300e9 };
+    });
+    await waitForTask('between_worker', 'failed');
+    await waitForUpdate('between_worker', 'paused');
+    // Swarm may replace a second task as it pauses.
+    expect(
+      (await lab.plan('between', { worker: worker('1') })).step.between_worker.restarts,
+    ).toBeGreaterThanOrEqual(2);
+    expect(
+      (await lab.plan('between', { worker: worker('2') })).step.between_worker.restarts,
+    ).toBeLessThanOrEqual(1);
+  });
+
   it('is an outside release that ran, which still counts as a change outside the file', async () => {
     await lab.deploy('shepherd', { web: service('1') });
     await releaseWithDocker('shepherd_web', '2');
