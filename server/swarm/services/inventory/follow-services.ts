@@ -13,6 +13,8 @@ import {
   type DataHome,
   findHomesInHistory,
   type HomeContext,
+  hasRun,
+  isNewPlace,
   isSamePlace,
   listCurrentPlaces,
   updateHomes,
@@ -22,8 +24,14 @@ import { createRecord, type DataRecord } from './record.ts';
 
 type Deps = ResourceDeps & { state: SwarmState; inventory: Inventory; clock: Clock };
 
-/** `records` are the service's own homes, or those of a removed service of the same name. */
-type Examination = { service: CachedService; context: HomeContext; records: readonly DataRecord[] };
+type Examination = {
+  service: CachedService;
+  context: HomeContext;
+  /** The service's own homes, or those of a removed service of the same name. */
+  records: readonly DataRecord[];
+  /** The tasks that have started since the last examination. They may already have stopped. */
+  newTasks: readonly Task[];
+};
 
 /** The interval for checking whether data that was left behind still exists. */
 export const recheckMs = 30_000;
@@ -60,17 +68,16 @@ const readResources = (deps: Deps, { nodes }: Cluster, items: readonly Examinati
   );
 };
 
-const computeHomes = ({ service, context, records }: Examination, now: Date): DataHome[] => {
+const computeHomes = ({ service, context, records, newTasks }: Examination, now: Date): DataHome[] => {
   if (records.length === 0)
     return updateHomes(context, findHomesInHistory(context, now), now).map(markAsPast);
   const hasNoData = (record: DataRecord): boolean =>
     (record.serviceId !== service.id || (record.move !== null && record.isShared !== null)) &&
     (record.isEmpty === true || isMissing(record, context.resources.get(record.nodeId)));
-  return updateHomes(
-    context,
-    records.filter((record) => !hasNoData(record)),
-    now,
+  const missed = findHomesInHistory({ ...context, tasks: newTasks }, now).filter((place) =>
+    isNewPlace(place, records, context.nodes),
   );
+  return updateHomes(context, [...missed, ...records.filter((record) => !hasNoData(record))], now);
 };
 
 const computeChange = (inventory: Inventory, item: Examination, now: Date): InventoryChange => {
@@ -113,6 +120,8 @@ const computeChange = (inventory: Inventory, item: Examination, now: Date): Inve
 export const createServiceFollower = (deps: Deps) => {
   const { state, inventory, clock } = deps;
   const examined = new WeakMap<CachedService, { tasks: readonly Task[]; atMs: number }>();
+  /** By service id. Unlike `examined`, it outlasts an update of the service. */
+  const started = new Map<string, { clusterId: string; taskIds: ReadonlySet<string> }>();
 
   const examineCluster = async (cluster: Cluster): Promise<void> => {
     const stored = inventory.listHomes(cluster.id);
@@ -136,6 +145,7 @@ export const createServiceFollower = (deps: Deps) => {
       return {
         service,
         context: { service: spec, tasks, nodes: cluster.nodes, resources: new Map() },
+        newTasks: tasks.filter(({ id }) => started.get(service.id)?.taskIds.has(id) === false),
         records: stored.get(service.id) ?? orphans.filter(({ serviceName }) => serviceName === service.name),
       };
     });
@@ -147,7 +157,14 @@ export const createServiceFollower = (deps: Deps) => {
       saved: changes.flatMap(({ saved = [] }) => saved),
       removed: changes.flatMap(({ removed = [] }) => removed),
     });
-    for (const { service, context } of items) examined.set(service, { tasks: context.tasks, atMs });
+    for (const { service, context } of items) {
+      examined.set(service, { tasks: context.tasks, atMs });
+      started.set(service.id, {
+        clusterId: cluster.id,
+        taskIds: new Set(context.tasks.filter(hasRun).map(({ id }) => id)),
+      });
+    }
+    for (const [id, { clusterId }] of started) if (!state.hasService(clusterId, id)) started.delete(id);
   };
 
   /** Makes the places of the service's running tasks its homes. The data that they left stays in the inventory. */

@@ -33,6 +33,9 @@ const maxHistoryMs = 24 * 3_600_000;
 const isRunning = ({ state, desiredState }: Task): boolean =>
   state === 'RUNNING' && desiredState === 'RUNNING';
 
+export const hasRun = ({ containerId, state }: Task): boolean =>
+  containerId !== null && ['RUNNING', 'SHUTDOWN'].includes(state);
+
 /** Returns null if the host did not report the source. A socket or device counts as shared: it holds no data. */
 const getReportedSharing = (
   { kind, source }: Pick<LocalData, 'kind' | 'source'>,
@@ -70,6 +73,16 @@ export const isSamePlace = (home: DataHome, place: DataHome, nodes: HomeContext[
   (home.nodeId === place.nodeId ||
     (home.hostname === place.hostname && nodes.get(home.nodeId)?.status.state !== 'READY'));
 
+/** Whether neither the place nor its slot has a home yet. */
+export const isNewPlace = (
+  place: DataHome,
+  homes: readonly DataHome[],
+  nodes: HomeContext['nodes'],
+): boolean =>
+  !homes.some(
+    (home) => isSamePlace(home, place, nodes) || (home.slot === place.slot && home.mount === place.mount),
+  );
+
 /** A host that has joined again is another node with the same name. */
 export const findHomeNode = (
   { nodes }: Pick<HomeContext, 'nodes'>,
@@ -87,11 +100,11 @@ const dedupe = (homes: readonly DataHome[]): DataHome[] => [
   ...new Map(homes.map((home) => [`${home.nodeId} ${home.source}`, home])).values(),
 ];
 
-/** For a service without stored homes: where each slot first ran, according to Docker's recent tasks. */
+/** Returns where each slot first ran, according to Docker's recent tasks. */
 export const findHomesInHistory = (context: HomeContext, now: Date): DataHome[] => {
   const homes = new Map<string, DataHome>();
   const recent = context.tasks
-    .filter(({ containerId, state }) => containerId !== null && ['RUNNING', 'SHUTDOWN'].includes(state))
+    .filter(hasRun)
     .filter((task) => isRunning(task) || now.getTime() - Date.parse(task.updatedAt) < maxHistoryMs)
     .sort((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt));
   for (const place of recent.flatMap((task) => listPlaces(context, task)))
@@ -124,9 +137,5 @@ export const updateHomes = (context: HomeContext, homes: readonly DataHome[], no
     const at = home.move?.at ?? now.toISOString();
     return [{ ...home, move: { nodeId, hostname, source, at, ...(isPast && { isPast }) } }];
   });
-  const isNew = (place: DataHome): boolean =>
-    !updated.some(
-      (home) => isSamePlace(home, place, nodes) || (home.slot === place.slot && home.mount === place.mount),
-    );
-  return dedupe([...updated, ...places.filter(isNew)]);
+  return dedupe([...updated, ...places.filter((place) => isNewPlace(place, updated, nodes))]);
 };
