@@ -252,7 +252,6 @@ describe(`a service with local data (${enginesLabel})`, () => {
     async () => {
       await removeServices(manager);
       await until(async () => (await listTasks(manager)).length === 0, 'no task is left');
-      await perform('updateCluster', { cluster, taskHistoryLimit: 5 });
       const VolumeOptions = { DriverConfig: { Options: { type: 'nfs' } } };
       await createService(manager, {
         name: 'db',
@@ -261,15 +260,17 @@ describe(`a service with local data (${enginesLabel})`, () => {
       });
       const { host } = (await until(findRunningHost, 'db runs')) === home.host.hostname ? home : other;
       const { Id } = at(await callDocker<{ Id: string }[]>(host, 'GET', '/containers/json'), 0);
-      await host.cut();
-      const { nextStep } = await until(async () => {
-        const { problems } = await system.graphql('{ problems { cause nextStep { command } } }');
-        return (
-          problems.find(({ cause }: any) => cause.includes('same storage: db (volume nfs)')) ??
-          expect.fail(JSON.stringify(problems))
-        );
-      }, 'the writer is named');
-      expect(nextStep.command).toBe(`docker stop ${Id.slice(0, 12)}`);
+      await system.whileHolding('taskShutdown', async () => {
+        await host.cut();
+        const { nextStep } = await until(async () => {
+          const { problems } = await system.graphql('{ problems { cause nextStep { command } } }');
+          return (
+            problems.find(({ cause }: any) => cause.includes('same storage: db (volume nfs)')) ??
+            expect.fail(JSON.stringify(problems))
+          );
+        }, 'the writer is named');
+        expect(nextStep.command).toBe(`docker stop ${Id.slice(0, 12)}`);
+      });
     },
   );
 });
