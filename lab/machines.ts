@@ -55,7 +55,7 @@ export const startMachines = async ({
   count,
   prefix,
   hostnamePrefix = prefix,
-  subnet = '10.88.0',
+  subnet,
   onProgress,
 }: {
   engines: EngineKind;
@@ -69,7 +69,13 @@ export const startMachines = async ({
   if (engines.kind === 'real') {
     const dir = getLabFolder();
     await prepareEngine({ dir, version: engines.version, ...(onProgress ? { onProgress } : {}) });
-    const lab = createLab({ dir, prefix, hostnamePrefix, subnet, ...(onProgress ? { onProgress } : {}) });
+    const lab = createLab({
+      dir,
+      prefix,
+      hostnamePrefix,
+      subnet: subnet ?? '10.88.0',
+      ...(onProgress ? { onProgress } : {}),
+    });
     const addHost: Machines['addHost'] = async (version = engines.version) => {
       const host = await lab.addHost({ version });
       hosts.push(host);
@@ -101,7 +107,7 @@ export const startMachines = async ({
     const hostname = `${hostnamePrefix}${index}`;
     const host = await world.addEngine({
       hostname,
-      address: `10.99.${Math.floor(index / 250)}.${(index % 250) + 1}`,
+      address: `${subnet ?? `10.99.${Math.floor(index / 250)}`}.${(index % 250) + 1}`,
       socketPath: join(folder, `${hostname}.sock`),
       version: toSimulatedVersion(version),
     });

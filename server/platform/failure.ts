@@ -122,8 +122,11 @@ export const failureCodes = {
   UPDATE_PAUSED: 'The update or rollback failed, and Docker paused it.',
   DEMOTION_PUT_OFF: 'Docker delays the demotion until a majority would remain.',
   PROMOTION_STUCK: 'The engine joined through a former manager. Promote the node at that address.',
-  HOOK_FAILED: 'The maintenance hook failed or timed out. The node stays in drain.',
+  HOOK_FAILED:
+    'The maintenance hook failed or timed out. The node stays in drain, unless it was the return hook.',
   DELIVERY_FAILED: 'The webhook’s receiver did not accept the message.',
+  PUBLISHED_PORT_UNREACHABLE:
+    'A published port of the node connected before its maintenance, but not afterwards.',
   NOT_BACK: 'The host did not come back in time. The node stays in drain.',
   NOT_BEGUN: 'An earlier target failed or time ran out, so this one did not begin.',
   OUTCOME_UNKNOWN: 'The change may have happened. Check before you repeat it.',

@@ -59,6 +59,7 @@ import {
 import type { Enrolments } from '../hosts/enrolments.ts';
 import type { MemberLinkDeps } from '../hosts/preflight/member-links.ts';
 import { preflightAction } from '../hosts/preflight/preflight.ts';
+import type { PublishedPortDeps } from '../hosts/preflight/published-port-findings.ts';
 import { type UpdateAgentsDeps, updateAgentsAction } from '../hosts/update-agents.ts';
 import type { AnyAction } from '../operations/action.ts';
 import { cancelOperationAction } from '../operations/cancel.ts';
@@ -113,6 +114,7 @@ import { updateServiceAction } from '../swarm/services/update.ts';
 
 export type ActionDeps = AccountDeps &
   MemberLinkDeps &
+  PublishedPortDeps &
   MembershipDeps &
   ServicesDeps &
   StacksDeps &

@@ -12,6 +12,7 @@ import { readOverlayMtu } from '../swarm/networks/mtu.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../swarm/networks/network.ts';
 import { createFindNodeChanges } from '../swarm/nodes/observed-changes.ts';
 import type { Swarm } from '../swarm/open.ts';
+import { listServedPorts } from '../swarm/services/published-ports.ts';
 import { type ActionDeps, createActions } from './actions.ts';
 import type { Agents } from './agents.ts';
 import type { AuditArchive, AuditLog } from './audit.ts';
@@ -110,6 +111,7 @@ export const wireOperations = ({
     isNodeDown: (host) =>
       clusters.find(getHostClusterId(host) ?? '')?.nodes.get(host.membership?.nodeId ?? '')?.status.state ===
       'DOWN',
+    listServedPorts: (clusterId, nodeId) => listServedPorts(swarm.state, clusterId, nodeId),
     overlayMtuOf: (clusterId) => readOverlayMtu({ clusters, managers, commands }, clusterId),
     networksOf: async (clusterId) =>
       (await readNetworks({ clusters, managers, commands }, clusterId, true).catch(emptyNetworksOnFailure))

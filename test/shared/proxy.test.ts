@@ -121,6 +121,7 @@ describe('requests of the server', () => {
     ]);
     const hooks = createMaintenanceHooks({ addresses, timeoutSeconds: 20 });
     const call = {
+      event: 'DRAINED' as const,
       operation: 'o',
       cluster: 'c',
       node: { id: 'n', hostname: 'web-1', role: 'WORKER' },

@@ -7,7 +7,7 @@ import { engines } from './engines.ts';
 import { readOperation, startOperation, waitForOperation } from './operations.ts';
 import { createPerform } from './perform.ts';
 import { type EngineTask, gracefulCommand, listTasks, removeServices } from './services.ts';
-import { startSystem } from './system.ts';
+import { type System, startSystem } from './system.ts';
 import { until } from './until.ts';
 
 export type DrainFixture = Awaited<ReturnType<typeof startDrainFixture>>;
@@ -28,10 +28,14 @@ export const localVolume = { Mounts: [{ Type: 'volume', Source: 'data', Target: 
 /** The first `managers` nodes are managers, and the last of them answers the test's own calls. */
 export const startDrainFixture = async ({
   managers = 1,
+  formSwarm = (system) => system.formSwarm({ managers }),
   ...options
-}: Partial<Parameters<typeof startSystem>[0]> & { managers?: number } = {}) => {
+}: Partial<Parameters<typeof startSystem>[0]> & {
+  managers?: number;
+  formSwarm?: (system: System) => Promise<string>;
+} = {}) => {
   const system = await startSystem({ engines, hosts: 3, ...options });
-  const cluster = await system.formSwarm({ managers });
+  const cluster = await formSwarm(system);
   await Promise.all(system.members.map(({ host }) => host.importImage?.()));
   let manager = at(system.members, managers - 1).host;
   const nodes = await createEngineApi(manager).nodes();

@@ -60,6 +60,7 @@ const isInProcessServer = (server: ServerProcess): server is InProcessServer => 
  * @param agentEntry the agent's program; by default the one built from this checkout.
  * @param syncClocks if false, server and agents run in real time although simulated engines are faster.
  * @param prefix the hostname prefix of simulated engines; by default one that is unique to this process.
+ * @param subnet the first three octets of the hosts' addresses.
  * @param resolveAgentUrl returns the URL that an agent connects to instead of the server's, such as a fault
  * proxy.
  */
@@ -75,6 +76,7 @@ export const startSystem = async ({
   agentEntry,
   syncClocks = true,
   prefix,
+  subnet,
   resolveAgentUrl = async (url) => url,
 }: {
   engines: EngineKind;
@@ -88,6 +90,7 @@ export const startSystem = async ({
   agentEntry?: string;
   syncClocks?: boolean;
   prefix?: string;
+  subnet?: string;
   resolveAgentUrl?: (agentUrl: string, host: LabHost) => Promise<string>;
 }): Promise<System> => {
   const letter = String.fromCharCode(97 + (systemCount % 26));
@@ -96,6 +99,7 @@ export const startSystem = async ({
   const machines = await startMachines({
     engines,
     count: hosts,
+    ...(subnet === undefined ? {} : { subnet }),
     prefix: prefix ?? createProcessPrefix(`s${letter}`),
   });
   const clockEnv = syncClocks ? machines.clockEnv : {};

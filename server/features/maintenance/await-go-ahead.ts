@@ -3,6 +3,7 @@
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
+import { callHook } from './call-hook.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintainedNode, MaintenancePlan, NodeMaintenance } from './plan.ts';
 import { explainQuorumLoss } from './rules.ts';
@@ -64,35 +65,6 @@ const waitForSpareQuorum = async (
   return !run.cancel.aborted;
 };
 
-const callHook = async (
-  deps: MaintenanceDeps,
-  run: Run,
-  plan: MaintenancePlan,
-  nodeId: string,
-  name: string,
-): Promise<string | null> => {
-  const { clusterId, hook } = plan;
-  if (hook === null) throw new Error('a plan with HOOK has no hook');
-  const host = deps.hosts.findByMember(nodeId);
-  const cluster = deps.clusters.find(clusterId);
-  const role = cluster?.nodes.get(nodeId)?.role ?? 'UNKNOWN';
-  const call = {
-    operation: run.operation.id,
-    cluster: clusterId,
-    node: { id: nodeId, hostname: name, role },
-    host: host && { id: host.id, name: host.name },
-  };
-  const signal = AbortSignal.any([run.signal, run.cancel]);
-  try {
-    const status = await deps.hooks.call(hook, `${run.operation.id}:${nodeId}`, call, signal);
-    return `hook ${hook} answered ${status}`;
-  } catch (error) {
-    run.signal.throwIfAborted();
-    if (run.cancel.aborted) return null;
-    throw error;
-  }
-};
-
 /** A node that was activated meanwhile is not safe to restart, so it must not be reported as drained. */
 const describeWait = (
   { clusters }: MaintenanceDeps,
@@ -132,7 +104,7 @@ export const awaitGoAhead = (
       if (plan.proceed === 'HOOK') {
         if (!(await waitForSpareQuorum(deps, run, plan, nodeId, updateStep))) return null;
         updateStep(`hook ${plan.hook} was called for ${name}`);
-        return callHook(deps, run, plan, nodeId, name);
+        return callHook(deps, run, plan, { nodeId, name }, 'DRAINED');
       }
       const result = await waitFor<string>(
         run,

@@ -4,8 +4,11 @@ import { ProxyError } from '../../../shared/proxy.ts';
 import { Failure } from '../../platform/failure.ts';
 import { fetchWithProxy } from '../../platform/proxy-fetch.ts';
 
+export type HookEvent = 'DRAINED' | 'RETURNED';
+
 /** The request body of a hook. */
 export type HookPayload = {
+  event: HookEvent;
   operation: string;
   cluster: string;
   node: { id: string; hostname: string; role: string };
@@ -39,11 +42,17 @@ export const createMaintenanceHooks = ({
   ): Promise<number> => {
     const address = addresses.get(name);
     const hookFailure = (reason: string): Failure =>
-      new Failure(
-        'HOOK_FAILED',
-        `hook ${name} ${reason}; ${call.node.hostname} stays in drain`,
-        `check the hook, then run: skep node update --availability active ${call.node.hostname}; or start the maintenance again`,
-      );
+      call.event === 'RETURNED'
+        ? new Failure(
+            'HOOK_FAILED',
+            `hook ${name} ${reason}; ${call.node.hostname} is back, but may get no traffic`,
+            'check the hook, then start the maintenance again for the remaining nodes',
+          )
+        : new Failure(
+            'HOOK_FAILED',
+            `hook ${name} ${reason}; ${call.node.hostname} stays in drain`,
+            `check the hook, then run: skep node update --availability active ${call.node.hostname}; or start the maintenance again`,
+          );
     if (address === undefined) throw hookFailure('is no longer in the server’s configuration');
     const timeout = AbortSignal.timeout(timeoutSeconds * 1_000);
     const response = await fetchWithProxy(address, {

@@ -12,9 +12,16 @@ import { awaitEmpty, restoreAvailability } from '../../swarm/nodes/empty.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
+import { recordOpenPorts } from './await-ports.ts';
 import { waitForRecovery } from './await-recovery.ts';
 import { waitForServices } from './await-services.ts';
 import type { MaintenanceDeps } from './deps.ts';
+import {
+  hasTrafficSteps,
+  restoreTraffic,
+  waitForLoadBalancer,
+  warnOfMissedReturnHook,
+} from './load-balancer.ts';
 import type { MaintainedNode, MaintenancePhase, MaintenancePlan } from './plan.ts';
 
 /** @returns a description of the state that a cancelled graceful drain has restored, or else null. */
@@ -46,7 +53,8 @@ const drain = (
  * Runs one node's maintenance from its current phase.
  * @param onDrained is called once the node is in drain, and may be called again.
  * @throws Failure DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, or the failure of a node update, after which the node
- * stays drained. After REPLACEMENT_FAILED, WORKLOAD_INCOMPLETE and LOCAL_DATA it has its earlier availability.
+ * stays drained. After REPLACEMENT_FAILED, WORKLOAD_INCOMPLETE, LOCAL_DATA, PUBLISHED_PORT_UNREACHABLE and a
+ * failed return hook it has its earlier availability.
  */
 export const maintainNode = async (
   deps: MaintenanceDeps,
@@ -65,10 +73,25 @@ export const maintainNode = async (
     revertDrain(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier: work.earlier });
   const skipAsCancelled = (state: string): void => skipTarget(target, `cancelled; ${state}`);
 
+  const restoreWorkload = async (): Promise<void> => {
+    if (work.earlier === 'DRAIN') return run.skip('activate', nodeId, `${target.name} was already in drain`);
+    if (work.phase === 'ACTIVATE') {
+      await run.step('activate', nodeId, () =>
+        restoreAvailability(deps, run, clusterId, nodeId, work.earlier),
+      );
+      if (!plan.baselines?.[nodeId]?.length) return;
+      work.activatedAt = deps.clock.now().toISOString();
+      await enterPhase('WORKLOAD');
+    }
+    await waitForServices(deps, run, plan, node);
+  };
+
   const runPhases = async (): Promise<void> => {
+    if (work.phase === 'DRAIN') await recordOpenPorts(deps, run, plan, node);
     await run.persist();
     if (work.phase === 'DRAIN') {
       const restored = await drain(deps, run, plan, node, onDrained);
+      await waitForLoadBalancer(run, plan, node, 'remove');
       if (restored || run.cancel.aborted) return skipAsCancelled(restored ?? (await revert()));
       work.bootId = deps.hosts.findByMember(nodeId)?.report?.bootId ?? null;
       await enterPhase('GO_AHEAD');
@@ -84,19 +107,16 @@ export const maintainNode = async (
       if (!(await waitForRecovery(deps, run, plan, node))) return skipAsCancelled(await revert());
       await enterPhase('ACTIVATE');
     }
-    if (work.earlier === 'DRAIN') return run.skip('activate', nodeId, `${target.name} was already in drain`);
-    if (work.phase === 'ACTIVATE') {
-      await run.step('activate', nodeId, () =>
-        restoreAvailability(deps, run, clusterId, nodeId, work.earlier),
-      );
-      if (!plan.baselines?.[nodeId]?.length) return;
-      work.activatedAt = deps.clock.now().toISOString();
-      await enterPhase('WORKLOAD');
+    if (work.phase !== 'TRAFFIC') {
+      await restoreWorkload();
+      if (!hasTrafficSteps(plan, node)) return;
+      await enterPhase('TRAFFIC');
     }
-    await waitForServices(deps, run, plan, node);
+    await restoreTraffic(deps, run, plan, node);
   };
 
   const failure = await runPhases().catch(catchFailure);
+  warnOfMissedReturnHook(run, plan, node);
   const unpinFailure = plan.graceful && (await removePins(deps, run, plan, nodeId).catch(catchFailure));
   if (failure || unpinFailure) throw failure || unpinFailure;
 };

@@ -2,6 +2,7 @@
 // server restart.
 
 import * as z from 'zod';
+import type { ProbedPort } from '../../hosts/preflight/published-ports.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { Availability } from '../../swarm/clusters/observe/observation.ts';
@@ -92,6 +93,9 @@ export type NodeMaintenance = {
   activatedAt?: string;
   /** Who ended that wait early. */
   waitEndedBy?: string;
+  /** The published ports that connected before the drain. */
+  openPorts?: ProbedPort[];
+  hasReturnHookSucceeded?: boolean;
 };
 
 /** A node whose maintenance has started. */

@@ -40,6 +40,7 @@ import {
   withSwarmDataPath,
 } from './participants.ts';
 import type { ProbeEnd, ProbePorts, ProbeReport } from './probe-ports.ts';
+import { checkPublishedPorts, type PublishedPortDeps } from './published-port-findings.ts';
 import {
   aboutHost,
   type Finding,
@@ -75,6 +76,7 @@ type PreflightInput = z.infer<typeof inputSchema>;
 
 type Deps = Pick<HostDeps, 'hosts' | 'agentConnections'> &
   DataPathDeps &
+  PublishedPortDeps &
   MemberLinkDeps & {
     probePorts: ProbePorts;
     scopeOf: GetClusterScope;
@@ -176,6 +178,10 @@ const runPreflight = async (
     ...checkBlockedPorts(ends, probed.links),
     ...listDataPathFindings(dataPaths),
     ...checkGuessedAddresses(dataPaths),
+    ...(await checkPublishedPorts(
+      deps,
+      participants.flatMap(({ host, isNamed }) => (isNamed ? host : [])),
+    )),
     ...checkTakenPorts(ends, probed.links),
     ...checkUntestedPorts(ends, probed.links),
     ...reportUnprobedHosts(participants, probed.observations),

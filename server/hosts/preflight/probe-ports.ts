@@ -117,7 +117,7 @@ const sendErrors = new Map<string | null, LinkResult>([
 ]);
 
 /** Combines the target's state and the probe's outcome into a result. */
-const interpretOutcome = (state: PointState, { outcome, detail }: ProbeOutcome): LinkResult => {
+export const interpretOutcome = (state: PointState, { outcome, detail }: ProbeOutcome): LinkResult => {
   if (outcome === 'REFUSED')
     return {
       result: 'CLOSED',

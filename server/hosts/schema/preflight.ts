@@ -25,7 +25,7 @@ const PreflightRole = builder.enumType('PreflightRole', {
 payloadMutation('preflight', {
   permission: 'host:preflight',
   description:
-    'Checks whether hosts can form or join a swarm. Agents test the ports between each pair of hosts in both directions, and report engine versions, clocks, addresses and MTUs. They open 2377, 7946 and the data path port for at most ten seconds and answer only this check. Between members of a swarm, they test the data path port and its MTU; a fault stays in `problems` until a later check clears it. Changes nothing on the hosts. A dry run only says whether the check can run. Codes: HOST_OFFLINE.',
+    'Checks whether hosts can form or join a swarm. Agents test the ports between each pair of hosts in both directions, and report engine versions, clocks, addresses and MTUs. They open 2377, 7946 and the data path port for at most ten seconds and answer only this check. Between members of a swarm, they test the data path port and its MTU; a fault stays in `problems` until a later check clears it. They also connect to the published TCP ports of the named members. Changes nothing on the hosts. A dry run only says whether the check can run. Codes: HOST_OFFLINE.',
   fields: (t) => ({
     cluster: t.id({ description: 'Also check each host against the connected hosts of this cluster.' }),
     hosts: t.field({ type: [PreflightHostInput], required: true, description: 'At most 200.' }),

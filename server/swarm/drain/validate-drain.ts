@@ -30,6 +30,22 @@ const warnAboutJobs = async (
   return (await Promise.all(warnings)).flat();
 };
 
+/** Without a health check, Swarm takes a task for ready as soon as its container has started. */
+const warnAboutHealthChecks = (
+  { state }: BaselineDeps,
+  clusterId: string,
+  movedIds: readonly string[],
+): Warning[] => {
+  const names = state
+    .services(clusterId)
+    .filter(({ id, healthCheck }) => healthCheck === null && movedIds.includes(id))
+    .filter(({ ports, networks }) => ports.length + networks.length > 0)
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const message = `no health check is set for ${formatNames(names)}; unless the image has one, a new task gets requests before it listens, also with start-first`;
+  return [{ code: 'NO_HEALTH_CHECK', message, target: null }];
+};
+
 export const validateDrain = async (
   deps: GracefulDeps,
   request: MovesRequest,
@@ -44,7 +60,12 @@ export const validateDrain = async (
   return {
     effect: {
       ...effect,
-      warnings: [...effect.warnings, ...(moves?.warnings ?? []), ...(await warnAboutJobs(deps, request))],
+      warnings: [
+        ...effect.warnings,
+        ...(moves?.warnings ?? []),
+        ...warnAboutHealthChecks(deps, clusterId, moves?.moved ?? []),
+        ...(await warnAboutJobs(deps, request)),
+      ],
     },
     guards: moves?.guards ?? [],
   };
