@@ -19,12 +19,12 @@ const getDistPath = (name: string): string => fileURLToPath(new URL(`../dist/${n
 export const getServerNodeFlags = (): string[] => process.env.SKEP_TEST_SERVER_FLAGS?.split(' ') ?? [];
 
 /** Spawns a child process and appends every line of its output to a log file. */
-const spawnWithLog = (
+export const spawnWithLog = (
   command: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv,
   logPath: string,
-  onLine: (line: string) => void,
+  onLine?: (line: string) => void,
 ): ChildProcess => {
   mkdirSync(dirname(logPath), { recursive: true });
   // Lines are written synchronously, because a test that has received a line through `onLine` expects to find
@@ -35,7 +35,7 @@ const spawnWithLog = (
     if (!stream) continue;
     createInterface({ input: stream }).on('line', (line) => {
       writeSync(log, `${line}\n`);
-      onLine(line);
+      onLine?.(line);
     });
   }
   child.once('close', () => closeSync(log));
@@ -181,9 +181,12 @@ export type AgentProcess = {
   end(): Promise<void>;
 };
 
+/** What an agent needs of its host. */
+export type AgentHost = Pick<LabHost, 'hostname' | 'address' | 'socketPath' | 'netns' | 'files'>;
+
 type AgentOptions = {
   dir: string;
-  host: LabHost;
+  host: AgentHost;
   server: string;
   /** The one-time enrolment secret, which is needed only on the first start. */
   enrolment?: string;
@@ -209,7 +212,7 @@ export const createAgentEnv = ({
   ...env,
 });
 
-export const getAgentPaths = (dir: string, host: LabHost): { stateDir: string; logPath: string } => ({
+export const getAgentPaths = (dir: string, host: AgentHost): { stateDir: string; logPath: string } => ({
   stateDir: join(dir, `agent-${host.hostname}`),
   logPath: join(dir, `agent-${host.hostname}.log`),
 });
@@ -226,7 +229,7 @@ export const startAgent = async ({
     const nodeCommand = [process.execPath, entry];
     const [command = '', ...args] =
       host.netns === undefined ? nodeCommand : ['nsenter', `--net=${host.netns}`, ...nodeCommand];
-    child = spawnWithLog(command, args, createAgentEnv(options), logPath, () => undefined);
+    child = spawnWithLog(command, args, createAgentEnv(options), logPath);
   };
   await start();
   const getChild = (): ChildProcess => {

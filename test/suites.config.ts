@@ -25,6 +25,8 @@ const realFiles = 'test/**/*.real.test.ts';
 const longRealFiles = 'test/**/*.long.real.test.ts';
 const contractFiles = 'test/lab/contract/*.test.ts';
 const mainJob = 'test/e2e/main-job.real.test.ts';
+/** It needs qemu, HAProxy and a free core, so no other suite includes it. */
+const meshFile = 'test/e2e/mesh/load-balancer.long.real.test.ts';
 const oldestVersion = '20.10';
 
 const containerdStore = {
@@ -65,7 +67,7 @@ const realSuite = (
 
 /**
  * `npm test` runs the suite `quick`, of which `unit` is a part. CI adds `slow`, `real`, and `promises`, which has the cases
- * of long files that check a promise. The weekly workflow adds `long` and `long-real`. `npm run test:all` runs `all`.
+ * of long files that check a promise. The weekly workflow adds `long`, `long-real` and `mesh`. `npm run test:all` runs `all`.
  */
 export const suiteProjects: readonly SuiteProject[] = [
   {
@@ -111,15 +113,23 @@ export const suiteProjects: readonly SuiteProject[] = [
   ...realSuite,
 
   { name: 'long:simulated', engines: 'simulated', include: [longFiles] },
-  { name: 'long-real:oldest', engines: oldestVersion, include: [longRealFiles], maxWorkers: 1 },
+  {
+    name: 'long-real:oldest',
+    engines: oldestVersion,
+    include: [longRealFiles],
+    exclude: [meshFile],
+    maxWorkers: 1,
+  },
+  { name: 'mesh:newest', engines: 'newest', include: [meshFile] },
 
   { name: 'all:simulated', engines: 'simulated', include: [allFiles], exclude: [realFiles] },
-  { name: 'all:oldest', engines: oldestVersion, include: [allFiles] },
+  { name: 'all:oldest', engines: oldestVersion, include: [allFiles], exclude: [meshFile] },
   { name: 'all:stable', engines: stableVersion, include: [contractFiles, mainJob] },
   {
     name: 'all:newest',
     engines: 'newest',
     include: [realFiles, contractFiles, 'test/server/swarm/networks/*.test.ts'],
+    exclude: [meshFile],
   },
   { name: 'all:containerd', ...containerdStore },
 ];

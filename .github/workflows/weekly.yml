@@ -17,6 +17,7 @@ jobs:
         command:
           - bash .ci/run --long
           - bash .ci/run --long-real
+          - bash .ci/run --mesh
           - SKEP_TEST_REPETITIONS=all bash .ci/run
           - bash .ci/run --unit && npm run test:postgres
           - bash .ci/run --unit && npm run promises

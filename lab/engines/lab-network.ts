@@ -12,12 +12,12 @@ export interface LabSwitch {
 }
 
 /**
- * Runs a shell script of `ip` commands from an engine root in a named network namespace. The machine's /run
- * is bind-mounted into the root for that process only, because `ip` looks up other namespaces by name in
- * /run/netns.
+ * Runs a shell script of `ip` commands from an engine root in a named network namespace. The machine's /run and /dev
+ * are bind-mounted into the root for that process only, because `ip` needs /run/netns and /dev/net/tun.
  */
 function runInNetns(netnsName: string, root: string, script: string): Promise<string> {
-  const enterScript = 'mount --rbind /run "$1/run"; exec chroot "$1" sh -euc "$2"';
+  const enterScript =
+    'mount --rbind /run "$1/run"; mount --rbind /dev "$1/dev"; exec chroot "$1" sh -euc "$2"';
   const program = ['unshare', '--mount', 'sh', '-euc', enterScript, 'in-network', root, script];
   return runCommand('nsenter', [`--net=${getNetnsPath(netnsName)}`, ...program]);
 }
@@ -56,6 +56,15 @@ export async function attachHost(
     host.netnsName,
     lab.root,
     `ip link set lo up; ip addr add ${host.address}/24 dev eth0; ip link set eth0 up`,
+  );
+}
+
+/** Adds a port to the bridge that a virtual machine in its namespace can open. */
+export async function addTapDevice(lab: LabSwitch, name: string): Promise<void> {
+  await runInNetns(
+    lab.netnsName,
+    lab.root,
+    `ip tuntap add ${name} mode tap; ip link set ${name} master br0 up`,
   );
 }
 

@@ -7,7 +7,7 @@ import { ensureBusyboxArchive } from './busybox-image.ts';
 import { createLabHost, type LabHost } from './host.ts';
 import { getImageStoreFlags } from './image-store.ts';
 import { claimPrefix, claimsFolder, removeLab } from './lab-claims.ts';
-import { addSwitch } from './lab-network.ts';
+import { addSwitch, addTapDevice } from './lab-network.ts';
 import { detectStorageDriver, raiseWatcherLimit, type StorageDriver } from './machine-limits.ts';
 import { getNetnsPath } from './net-namespaces.ts';
 import { type ForwardedPort, forwardIntoNetns, listenInNetns } from './netns-sockets.ts';
@@ -75,6 +75,8 @@ export interface Lab {
   forward(port: number): Promise<ForwardedPort>;
   /** Adds a host and resolves when its engine responds. Hosts can be added concurrently. */
   addHost(hostOptions?: AddHostOptions): Promise<LabHost>;
+  /** Adds a TAP device for a virtual machine that runs in `netns`. The engine root provides `ip`. */
+  addTapDevice(name: string, root: string): Promise<void>;
   /** Removes every process, namespace, mount, control group and folder of the lab. */
   down(): Promise<void>;
 }
@@ -198,6 +200,11 @@ export function createLab(options: LabOptions): Lab {
       const forget = () => pendingHosts.delete(added);
       added.then(forget, forget);
       return added;
+    },
+    async addTapDevice(name, root) {
+      opening ??= open(root);
+      await opening;
+      await addTapDevice({ netnsName: switchName, root }, name);
     },
     async down() {
       await Promise.allSettled(pendingHosts);

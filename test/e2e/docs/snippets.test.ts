@@ -30,7 +30,7 @@ const schemaText = read('schema.graphql');
 const source = ['server', 'agent', 'cli', 'lab', 'demo'].flatMap((folder) => filesIn(folder, '.ts'));
 
 describe('snippets', () => {
-  // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by nginx.long.test.ts; text is a drawing.
+  // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by nginx.long.test.ts, haproxy by mesh/load-balancer.long.real.test.ts; text is a drawing.
   it('are in a language that is checked', () => {
     expect([...new Set(snippets.map(({ language }) => language))].sort()).toEqual(
       expect.arrayContaining(['bash', 'graphql']),
@@ -38,7 +38,7 @@ describe('snippets', () => {
     expect(
       snippets.filter(
         ({ language }) =>
-          !['bash', 'js', 'python', 'ts', 'json', 'graphql', 'sh', 'ini', 'nginx', 'text', 'yaml'].includes(
+          !['bash', 'js', 'python', 'ts', 'json', 'graphql', 'sh', 'ini', 'nginx', 'haproxy', 'text', 'yaml'].includes(
             language,
           ),
       ),
@@ -155,6 +155,7 @@ describe('names in the documents', () => {
         'test/support/postgres-setup.ts',
         'test/support/random.ts',
         'test/support/repetitions.ts',
+        'test/support/system.ts',
         'packages/install/agent.sh',
         ...filesIn('docs/examples', ''),
       ].flatMap((path) => read(path).match(/\bSKEP_\w+/g) ?? []),
