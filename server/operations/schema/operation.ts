@@ -33,11 +33,6 @@ const StepRef = builder.objectRef<Step>('OperationStep').implement({
   fields: (t) => ({
     name: t.exposeString('name'),
     target: t.exposeID('target', { nullable: true, description: 'Id of the target. Null: all targets.' }),
-    requiresConfirmation: t.boolean({
-      description:
-        'Data would be left behind or replaced, or a service would stop although that was not requested. Interactive clients ask after a dry run; the server does not wait for an answer.',
-      resolve: requiresConfirmation,
-    }),
     state: t.exposeString('state', {
       description: 'RUNNING, SUCCEEDED, FAILED or SKIPPED (see `detail`).',
     }),
@@ -80,6 +75,11 @@ export const WarningRef = builder.objectRef<Warning>('Warning').implement({
     }),
     message: t.string({ resolve: ({ message }, _, context) => filterEngineMessage(context, message) }),
     target: t.exposeID('target', { nullable: true, description: 'Id of the target. Null: all targets.' }),
+    requiresConfirmation: t.boolean({
+      description:
+        'Data would be left behind or replaced, or a service would stop although that was not requested. Interactive clients ask after a dry run; the server does not wait for an answer.',
+      resolve: requiresConfirmation,
+    }),
   }),
 });
 
