@@ -1,0 +1,162 @@
+// Every action that stops, moves or starts tasks predicts that before the change.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { LabHost } from '../../../../lab/host.ts';
+import { requiresConfirmation } from '../../../../shared/confirmation.ts';
+import { at } from '../../../support/at.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
+import { createPerform, type Perform } from '../../../support/perform.ts';
+import { createService, listTasks, removeServices } from '../../../support/services.ts';
+import { type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+let system: System;
+let perform: Perform;
+let cluster: string;
+let clusterName: string;
+let engine: LabHost;
+let manager: string;
+let workers: string[];
+let nodes: Record<string, any>;
+
+beforeAll(async () => {
+  system = await startSystem({ engines, hosts: 3 });
+  perform = createPerform(system.server.url, system.server.adminKey);
+  for (const { host } of system.members) await host.importImage?.();
+  cluster = await system.formSwarm();
+  clusterName = (await queryCluster('name')).name;
+  engine = at(system.members, 0).host;
+  manager = engine.hostname;
+  workers = system.members.slice(1).map(({ host }) => host.hostname);
+  nodes = await createEngineApi(engine).nodes();
+});
+afterAll(() => system?.stop());
+afterEach(async () => {
+  await removeServices(engine);
+  await perform('demoteNodes', { cluster, nodes: workers, ...overrides });
+  await perform('setNodeAvailability', { cluster, nodes: workers, availability: 'ACTIVE' });
+  await until(async () => (await listTasks(engine)).length === 0, 'no task is left');
+});
+
+const overrides = { override: ['NO_FAULT_TOLERANCE'], reason: 'test' };
+const constrained = (...Constraints: string[]) => ({ template: { Placement: { Constraints } } });
+const onWorkers = constrained('node.role==worker');
+const withVolume = (Source: string) => ({ container: { Mounts: [{ Type: 'volume', Source, Target: '/data' }] } });
+
+const queryCluster = async (fields: string) =>
+  (await system.graphql(`query($id: ID!) { cluster(id: $id) { ${fields} } }`, { id: cluster })).cluster;
+
+/** @returns the hostname of the node that runs its first task. */
+const startService = async (options: Parameters<typeof createService>[1]): Promise<string> => {
+  const id = await createService(engine, options);
+  const { NodeID } = await until(async () => {
+    const tasks = (await listTasks(engine)).filter(({ ServiceID }) => ServiceID === id);
+    return tasks.every(({ Status }) => Status.State === 'running') ? tasks[0] : null;
+  }, `${options.name} runs`);
+  return Object.keys(nodes).find((hostname) => nodes[hostname].ID === NodeID) ?? '';
+};
+
+/** Returns the fates by service name, and the codes and messages of the warnings on which clients ask. */
+const preview = async (mutation: string, input: object) => {
+  const operation = 'failure { message } warnings { code message } impact { services { name fate } }';
+  const fields = mutation === 'undoOperation' ? `operation { ${operation} }` : operation;
+  const type = `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input`;
+  const { result } = await system.graphql(`mutation($input: ${type}!) { result: ${mutation}(input: $input) { ${fields} } }`, {
+    input: { ...input, dryRun: true },
+  });
+  const { failure, warnings, impact } = result.operation ?? result;
+  expect(failure).toBeNull();
+  const questions: { code: string; message: string }[] = warnings.filter(requiresConfirmation);
+  return {
+    fates: Object.fromEntries((impact?.services ?? []).map(({ name, fate }: any) => [name, fate])),
+    codes: questions.map(({ code }) => code).sort(),
+    text: questions.map(({ message }) => message).join('\n'),
+  };
+};
+const harmless = { fates: {}, codes: [], text: '' };
+const stopping = (name: string) => ({ fates: { [name]: 'UNPLACEABLE' }, codes: ['SERVICE_STOPS'] });
+const previewFleet = (entries: readonly object[]) =>
+  preview('applyFleet', { document: JSON.stringify({ skepFleet: 1, cluster: clusterName, nodes: entries }), ...overrides });
+
+describe(`the effect of node changes (${enginesLabel})`, () => {
+  it('names a database that a promotion stops or moves, and does not refuse', async () => {
+    const home = await startService({ name: 'db', ...onWorkers, ...withVolume('promoted') });
+    const promote = (selected: string[]) => preview('promoteNodes', { cluster, nodes: selected, ...overrides });
+    expect(await promote([home])).toMatchObject({ fates: { db: 'LEAVES_DATA' }, codes: ['LOCAL_DATA'] });
+    expect(await promote(workers.filter((name) => name !== home))).toEqual(harmless);
+    expect(await promote(workers)).toMatchObject({ fates: { db: 'UNPLACEABLE' }, codes: ['LOCAL_DATA', 'SERVICE_STOPS'] });
+    expect(await perform('promoteNodes', { cluster, nodes: workers })).toMatchObject({
+      state: 'SUCCEEDED',
+      impact: { managersAfter: 3, unplaceable: ['db'] },
+    });
+  });
+
+  it('names a service that a demotion stops, also in an undo and a decommission', async () => {
+    const { id } = await perform('promoteNodes', { cluster, nodes: workers });
+    await startService({ name: 'proxy', ...constrained('node.role==manager', `node.hostname!=${manager}`) });
+    for (const mutation of ['demoteNodes', 'decommissionNodes'])
+      expect(await preview(mutation, { cluster, nodes: workers, ...overrides })).toMatchObject(stopping('proxy'));
+    expect(await preview('undoOperation', { id, ...overrides })).toMatchObject(stopping('proxy'));
+  });
+
+  it('follows a fleet document through a promotion and the later demotion', async () => {
+    await startService({ name: 'db', ...constrained('node.role==manager'), ...withVolume('fleet') });
+    const entries = [{ host: manager, role: 'worker' }, { host: workers[0], role: 'manager' }];
+    expect(await previewFleet(entries)).toMatchObject({ fates: { db: 'LEAVES_DATA' }, codes: ['LOCAL_DATA'] });
+  });
+
+  it('analyzes the label changes of a fleet document together', async () => {
+    await perform('updateNodeLabels', { cluster, nodes: workers, set: [{ key: 'tier', value: 'web' }] });
+    await startService({ name: 'web', replicas: 2, ...constrained('node.labels.tier==web') });
+    const removals = workers.map((host) => ({ host, labels: { tier: null } }));
+    expect(await previewFleet(removals)).toMatchObject(stopping('web'));
+    expect((await previewFleet([...removals, { host: manager, labels: { tier: 'web' } }])).codes).toEqual([]);
+  });
+
+  it('names a service that stops when its node leaves, but not one that waits for a maintenance', async () => {
+    const home = await startService({ name: 'web', ...constrained(`node.hostname==${workers[0]}`) });
+    expect(await preview('leaveSwarm', { hosts: [home] })).toMatchObject(stopping('web'));
+    expect(await preview('removeNodes', { cluster, nodes: [home], force: true })).toMatchObject(stopping('web'));
+    expect((await preview('rollMaintenance', { cluster, nodes: [home] })).codes).toEqual([]);
+  });
+
+  it('counts what a running job reserves', async () => {
+    const NanoCPUs = 0.6 * nodes[manager].Description.Resources.NanoCPUs;
+    const template = { ...onWorkers.template, Resources: { Reservations: { NanoCPUs } } };
+    await startService({ name: 'job', template, mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } } });
+    const home = await startService({ name: 'web', template });
+    expect((await preview('drainNodes', { cluster, nodes: [home] })).fates).toEqual({ web: 'UNPLACEABLE' });
+  });
+});
+
+describe(`the effect of service changes (${enginesLabel})`, () => {
+  it('is predicted for scaling, creation and removal, without a question about what was requested', async () => {
+    await startService({ name: 'web', replicas: 2, template: { Placement: { MaxReplicas: 1 } } });
+    for (const [replicas, web] of [[0, 'INTERRUPTED'], [1, 'DEGRADED'], [3, 'UNAFFECTED'], [4, 'UNPLACEABLE']])
+      expect(await preview('scaleService', { cluster, services: [{ service: 'web', replicas }] })).toEqual({ ...harmless, fates: { web } });
+    const input = { cluster, name: 'api', image: 'bb:1', resolveImage: false, constraints: ['node.labels.gpu==1'] };
+    expect(await preview('createService', input)).toEqual({ ...harmless, fates: { api: 'UNPLACEABLE' } });
+    expect(await preview('removeService', { cluster, service: 'web' })).toEqual({ ...harmless, fates: { web: 'INTERRUPTED' } });
+  });
+
+  it('asks about an update that leaves no task, and not about an ordinary one', async () => {
+    await startService({ name: 'web' });
+    const update = (options: object) => preview('updateService', { cluster, service: 'web', ...options });
+    const constraints = ['node.labels.gpu==1'];
+    expect(await update({ constraints })).toMatchObject(stopping('web'));
+    expect((await update({ constraints, updateConfig: { order: 'START_FIRST' } })).codes).toEqual([]);
+    expect(await update({ forceUpdate: true })).toEqual({ ...harmless, fates: { web: 'INTERRUPTED' } });
+    expect(await update({ labels: [{ key: 'team', value: 'a' }] })).toEqual(harmless);
+  });
+
+  it('asks about a deployment that leaves no task', async () => {
+    const toInput = (constraints: string[]) => {
+      const web = { image: 'bb:1', command: 'sleep 1000', deploy: { endpoint_mode: 'dnsrr', placement: { constraints } } };
+      const files = [{ name: 'stack.yml', content: JSON.stringify({ services: { web } }) }];
+      return { cluster, name: 'shop', files, resolveImage: 'NEVER' };
+    };
+    expect((await perform('deployStack', toInput([]))).state).toBe('SUCCEEDED');
+    expect(await preview('deployStack', toInput([]))).toEqual(harmless);
+    expect(await preview('deployStack', toInput(['node.labels.gpu==1']))).toMatchObject(stopping('shop_web'));
+  });
+});
