@@ -44,6 +44,8 @@ export type ServiceImpact = {
   hasTwoWriters?: boolean;
   /** Whether its constraints allow no node other than the affected ones. */
   isTied: boolean;
+  /** Whether the change can leave it without any task, although that was not requested. Earlier versions omit it. */
+  staysDown?: boolean;
   /** Why replacements cannot run. */
   reason: string | null;
   summary: string;

@@ -9,9 +9,13 @@ export type TaskAnalysis = { services: ServiceImpact[]; unchecked: string[] };
 export type TaskEffect = {
   /** Null if the services were not analyzed. */
   analysis: TaskAnalysis | null;
-  /** What the analysis does not show. These replace derived warnings of the same code and target. */
+  /** The warnings that need more than the analysis: data, and advice that fits the action. */
   warnings: readonly Warning[];
   standaloneContainers?: number | null;
+  /** The operation itself brings the stopped tasks back, as a maintenance does. */
+  isTemporary?: boolean;
+  /** The operation waits for the new tasks and reports their failure, so what is unchecked needs no warning. */
+  isVerified?: boolean;
 };
 
 /** The effect of a request that leaves every running task alone. */
@@ -34,8 +38,8 @@ export const maxDetailed = 10;
 
 export const getNames = (services: readonly ServiceImpact[]): string[] =>
   services.map(({ name }) => name).sort();
-export const hasGap = ({ mode, minRunning }: ServiceImpact): boolean =>
-  !mode.startsWith('GLOBAL') && minRunning === 0;
+export const hasGap = ({ mode, minRunning, tasksStopping }: ServiceImpact): boolean =>
+  !mode.startsWith('GLOBAL') && tasksStopping > 0 && minRunning === 0;
 export const isUnplaceable = ({ tasksUnplaced }: ServiceImpact): boolean => tasksUnplaced > 0;
 
 export const warnIfAny = (code: string, items: readonly unknown[], message: string): Warning[] =>
@@ -53,10 +57,11 @@ const warnAboutUnplaceable = ({ services }: TaskAnalysis): Warning[] => {
   const condition = unplaceable.some(({ isCertain }) => isCertain)
     ? ''
     : ', depending on the nodes that Docker chooses';
+  const place = unplaceable.some(({ tasksMoving }) => tasksMoving > 0) ? ' elsewhere' : '';
   return warnIfAny(
     'UNPLACEABLE',
     unplaceable,
-    `not all tasks of ${formatNames(getNames(unplaceable))} can start elsewhere${condition}. ${reasons.join('; ')}`,
+    `not all tasks of ${formatNames(getNames(unplaceable))} can start${place}${condition}. ${reasons.join('; ')}`,
   );
 };
 
@@ -65,11 +70,36 @@ const warnAboutUnchecked = (analysis: TaskAnalysis): Warning[] => {
   return warnIfAny('PREVIEW_INCOMPLETE', unchecked, `Skep could not check ${formatNames(unchecked, 5)}`);
 };
 
-export const listEffectWarnings = ({ analysis, warnings }: TaskEffect): Warning[] => {
-  const derived = analysis ? [...warnAboutUnplaceable(analysis), ...warnAboutUnchecked(analysis)] : [];
-  const isReplaced = ({ code, target }: Warning): boolean =>
-    warnings.some((other) => other.code === code && other.target === target);
-  return [...warnings, ...derived.filter((warning) => !isReplaced(warning))];
+const warnAboutStops = ({ services }: TaskAnalysis): Warning[] => {
+  const stopping = services.filter(({ staysDown }) => staysDown);
+  const rest = stopping.slice(maxDetailed);
+  return [
+    ...stopping.slice(0, maxDetailed).map(({ serviceId, name, isCertain, reason }) => ({
+      code: 'SERVICE_STOPS',
+      message: `${name} ${isCertain ? 'stops and stays' : 'may stop and stay'} down: ${reason ?? 'no other active node matches it'}`,
+      target: serviceId,
+    })),
+    ...warnIfAny('SERVICE_STOPS', rest, `${formatNames(getNames(rest))} also stay down`),
+  ];
+};
+
+/** The codes of the warnings that `withEffectWarnings` derives from an analysis. */
+export const derivedCodes: readonly string[] = ['SERVICE_STOPS', 'UNPLACEABLE', 'PREVIEW_INCOMPLETE'];
+
+/** Adds the warnings about the effect to the other warnings of an action. */
+export const withEffectWarnings = (others: readonly Warning[], effect: TaskEffect): Warning[] => {
+  const { analysis, isTemporary, isVerified } = effect;
+  const warnings = [...others, ...effect.warnings];
+  if (analysis === null) return warnings;
+  // These warnings of a service change give the cause for each node.
+  const isExplained =
+    isVerified && warnings.some(({ code }) => code === 'NO_NODE_FITS' || code === 'TOO_LITTLE_ROOM');
+  return [
+    ...warnings,
+    ...(isExplained ? [] : warnAboutUnplaceable(analysis)),
+    ...(isTemporary ? [] : warnAboutStops(analysis)),
+    ...(isVerified ? [] : warnAboutUnchecked(analysis)),
+  ];
 };
 
 /** Adds the numbers about tasks to those about managers. */

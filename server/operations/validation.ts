@@ -3,7 +3,7 @@ import { Failure } from '../platform/failure.ts';
 import type { Trace } from '../platform/trace.ts';
 import type { AnyAction, ValidationResult, ValidationWithEffect } from './action.ts';
 import type { Guard, GuardName, Operation } from './operation.ts';
-import { listEffectWarnings, noEffect, toImpact } from './task-effect.ts';
+import { noEffect, toImpact, withEffectWarnings } from './task-effect.ts';
 
 /** @throws Failure if a safety check failed and is not overridden. */
 export const checkGuards = (
@@ -41,7 +41,7 @@ export const validateOperation = (
       }: Partial<ValidationWithEffect> = (await action.validate?.(operation.plan, operation)) ?? {};
       Object.assign(operation, {
         guards: [...guards],
-        warnings: [...warnings, ...listEffectWarnings(effect)],
+        warnings: withEffectWarnings(warnings, effect),
         impact: toImpact(effect, impact ?? null),
       });
       checkGuards({ guards }, operation);

@@ -80,7 +80,6 @@ export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
   return defineAction({
     name: 'applyFleet',
     permission: 'fleet:apply',
-    affectsTasks: false,
     input: inputSchema,
     secrets: ['stacks'],
     namedTargets: ({ document }) => {

@@ -1,6 +1,6 @@
 // Validates a fleet plan: rejects differences that cannot be changed in place, and dry-runs the steps that
 // can be validated now.
-import type { Authorize, ValidationResult } from '../../operations/action.ts';
+import type { Authorize, ValidationWithEffect } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { mergeGuards } from '../../operations/validation.ts';
@@ -9,6 +9,7 @@ import { type RefusalDeps, toAccessRefusal } from '../../swarm/clusters/object-r
 import { checkAccess } from '../../swarm/clusters/object-rules/host-access.ts';
 import { getRequester } from './child-operation.ts';
 import type { Difference, FleetPlan, FleetStep } from './fleet-plan.ts';
+import { isEffectWarning, predictStepsEffect, type StepsEffectDeps } from './steps-effect.ts';
 
 const formatValue = (value: unknown): string => (value === null ? 'nothing' : JSON.stringify(value));
 export const describeDifference = ({ kind, name, path, declared, actual }: Difference): string =>
@@ -51,11 +52,12 @@ const isPermanentDenial = (code: string, steps: readonly FleetStep[]): boolean =
   code === 'FORBIDDEN' ||
   (code === 'NOT_ALLOWED' && !steps.some(({ mutation }) => membershipMutations.has(mutation)));
 
-export type StepValidationDeps = RefusalDeps & {
-  /** A getter, because the operations are created from their actions, including this one. */
-  operations: () => Operations;
-  authorize: Authorize;
-};
+export type StepValidationDeps = RefusalDeps &
+  StepsEffectDeps & {
+    /** A getter, because the operations are created from their actions, including this one. */
+    operations: () => Operations;
+    authorize: Authorize;
+  };
 
 /**
  * Validates the steps against the current state, by the rules of their mutations. A step that depends on an
@@ -67,7 +69,7 @@ export const validateSteps = async (
   operation: Operation,
   formatRefusal = ({ mutation, name }: FleetStep, message: string): string =>
     `${mutation} ${name}: ${message}`,
-): Promise<Required<Pick<ValidationResult, 'guards' | 'warnings'>>> => {
+): Promise<Required<Omit<ValidationWithEffect, 'impact'>>> => {
   if (unchangeable.length > 0)
     throw new Failure(
       'FLEET_UNCHANGEABLE',
@@ -113,7 +115,12 @@ export const validateSteps = async (
   }
   if (denials.length > 0) refusal = toAccessRefusal(deps, operation.actor, denials);
   const result = { guards: mergeGuards(guards), warnings };
-  if (refusal === null) return result;
+  if (refusal === null)
+    return {
+      guards: result.guards,
+      warnings: warnings.filter((warning) => !isEffectWarning(warning)),
+      effect: await predictStepsEffect(deps, { clusterId, steps }, dryRuns),
+    };
   // A refused operation still reports all guards and warnings.
   Object.assign(operation, result);
   throw refusal;

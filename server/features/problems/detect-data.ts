@@ -113,7 +113,9 @@ const suggestWayBack = (
     ...(isNew ? [constraint] : []),
   ];
   return nextStep(
-    down.length > 0 ? `When ${listNames(down)} is up again, move it back` : 'Move it back',
+    down.length > 0
+      ? `When ${listNames(down)} is up again, move it back (if you do it now, ${service.name} stops until then)`
+      : 'Move it back',
     commands.join(' && '),
     commands.length === 1 && down.length === 0
       ? { name: 'updateService', input: { cluster: cluster.id, service: service.name, constraints } }

@@ -5,6 +5,7 @@ import type { Operation } from '../../operations/operation.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
+import { checkNextSteps } from './check-next-steps.ts';
 import { createFindingCollector, type FindingSources } from './collect-findings.ts';
 import { groupSymptoms } from './group-symptoms.ts';
 import { createProblemTracker } from './lifecycle.ts';
@@ -43,7 +44,8 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
   const refresh = async (): Promise<number> => {
     const now = clock.now();
     const operations = listOpenOperations();
-    const findings = await linkCauses(await collector.collect(now, operations), operations, deps);
+    const linked = await linkCauses(await collector.collect(now, operations), operations, deps);
+    const findings = await checkNextSteps(deps, linked);
     const isUnknown = (problem: Problem): boolean => collector.isUnknown(problem, now, startedAt);
     const tracked = await trackProblems(findings, { open, now, startedAt, isUnknown });
     const findSilenceEnd = silences.createMatcher();

@@ -20,7 +20,6 @@ export const rebalanceClusterAction = (deps: RebalanceDeps) =>
   defineAction({
     name: 'rebalanceCluster',
     permission: 'service:write',
-    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ services }) => (services ?? []).map((name) => ({ kind: 'SERVICE', name })),
     resolve: async ({ cluster: ref, services: refs, deadlineSeconds }, requester) => {
@@ -38,7 +37,7 @@ export const rebalanceClusterAction = (deps: RebalanceDeps) =>
     },
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     // Each service is checked again on fresh state before each of its moves.
-    validate: async ({ warnings }) => ({ warnings }),
+    validate: async ({ warnings }) => ({ effect: { analysis: null, warnings } }),
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {
         const skipReason = await rebalanceService(deps, run, plan, {

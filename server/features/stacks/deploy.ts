@@ -5,7 +5,6 @@ import * as z from 'zod';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import type { Action, ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
-import { noEffect } from '../../operations/task-effect.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
@@ -24,6 +23,7 @@ import { withConcurrencyLimits } from './concurrency.ts';
 import type { DeployPlan } from './deployment.ts';
 import { getCallerRights, type StacksDeps, toStackFileWarnings } from './plan/checks.ts';
 import { type DeploymentPlan, planDeployment, toDeploymentContent } from './plan/plan-deployment.ts';
+import { predictStackEffect } from './plan/stack-effect.ts';
 import { changesService, isServiceStep, isWriting } from './plan/step.ts';
 import { findPlanRefusal, listPlanWarnings } from './plan/validate-plan.ts';
 import { assertQueueHasRoom, listStackQueue, type QueueDeps } from './queue.ts';
@@ -189,12 +189,8 @@ export const deployStackAction = (
       plan.fromVersion = planned.baseline.restore.number;
       operation.report = createReport(operation, steps);
       return {
-        effect: noEffect,
-        warnings: [
-          ...toStackFileWarnings(planned.stack),
-          ...listPlanWarnings(planned),
-          ...warnOfMixedEngines(cluster),
-        ],
+        effect: await predictStackEffect(deps, cluster, planned, listPlanWarnings(planned)),
+        warnings: [...toStackFileWarnings(planned.stack), ...warnOfMixedEngines(cluster)],
       };
     },
     execute: async (run, plan) => {

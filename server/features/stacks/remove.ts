@@ -12,6 +12,8 @@ import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/fi
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import { deadlineSchema } from '../../swarm/services/input.ts';
+import type { LocalDataDeps } from '../../swarm/services/plan/local-data-warnings.ts';
+import { predictForServices } from '../../swarm/services/plan/service-effect.ts';
 import { warnOfMixedEngines } from '../../swarm/services/plan/warnings.ts';
 import type { RemoveDeps } from '../../swarm/services/remove.ts';
 import { isStuck } from '../../swarm/services/rollout/stuck.ts';
@@ -132,10 +134,9 @@ const warnOfLostSecrets = (targets: readonly Target[]): Warning[] => {
   return names.length === 0 ? [] : [{ code: 'SECRETS_NOT_STORED', message, target: null }];
 };
 
-export const removeStackAction = (deps: StacksDeps & RemoveDeps): Action<Input, Plan> => ({
+export const removeStackAction = (deps: StacksDeps & RemoveDeps & LocalDataDeps): Action<Input, Plan> => ({
   name: 'removeStack',
   permission: 'service:write',
-  affectsTasks: false,
   input: inputSchema as unknown as z.ZodType<Input>,
   namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack, detach, deadlineSeconds }, requester) => {
@@ -159,7 +160,11 @@ export const removeStackAction = (deps: StacksDeps & RemoveDeps): Action<Input, 
         state: 'PENDING',
         failure: null,
       }));
-    return { warnings: [...warnOfLostSecrets(operation.targets), ...warnOfMixedEngines(cluster)] };
+    const serviceIds = operation.targets.flatMap(({ kind, id }) => (kind === 'SERVICE' && id ? [id] : []));
+    return {
+      effect: await predictForServices(deps, cluster, serviceIds, 'REMOVE'),
+      warnings: [...warnOfLostSecrets(operation.targets), ...warnOfMixedEngines(cluster)],
+    };
   },
   execute: async (run, plan) => {
     const { clusterId, detach = false, deadlineSeconds = defaultDeadlineSeconds } = plan;

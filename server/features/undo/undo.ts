@@ -85,7 +85,6 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
   return defineAction({
     name: 'undoOperation',
     permission,
-    affectsTasks: false,
     input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, { actor }) => {

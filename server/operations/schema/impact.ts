@@ -80,7 +80,7 @@ export const ImpactRef = builder.objectRef<Impact>('Impact').implement({
     services: t.field({
       type: [ServiceImpactRef],
       nullable: true,
-      description: 'The services of which a task stops, the worst fate first.',
+      description: 'The services of which a task stops or starts, the worst fate first.',
       resolve: ({ services }) => services,
     }),
     unchecked: t.stringList({

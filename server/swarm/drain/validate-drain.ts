@@ -60,6 +60,7 @@ export const validateDrain = async (
   return {
     effect: {
       ...effect,
+      isTemporary: request.purpose === 'MAINTENANCE',
       warnings: [
         ...effect.warnings,
         ...(moves?.warnings ?? []),

@@ -2,7 +2,7 @@
 // https://docs.docker.com/reference/cli/docker/swarm/leave/
 import * as z from 'zod';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
-import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
+import { defineAction, type Run, type ValidationWithEffect } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { toNodeScalars } from '../clusters/changes/publish.ts';
@@ -10,6 +10,8 @@ import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
+import { predictDissolution } from '../services/plan/service-effect.ts';
+import type { SwarmState } from '../services/state.ts';
 import type { MembershipDeps } from './join.ts';
 import { leaveHost } from './leave.ts';
 
@@ -25,7 +27,7 @@ const isMember = (host: Host, cluster: Cluster): boolean =>
   host.report?.swarm != null &&
   host.report.swarm.localState !== 'INACTIVE';
 
-export const dissolveClusterAction = (deps: MembershipDeps) => {
+export const dissolveClusterAction = (deps: MembershipDeps & { state: SwarmState }) => {
   const { clusters, hosts, agentConnections, read, clock } = deps;
 
   const listConnectedMembers = (cluster: Cluster): Host[] =>
@@ -55,7 +57,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
       }));
   };
 
-  const validate = async ({ cluster: id, confirm, members }: Plan): Promise<ValidationResult> => {
+  const validate = async ({ cluster: id, confirm, members }: Plan): Promise<ValidationWithEffect> => {
     const cached = requireCluster(clusters, id);
     checkWritable(cached);
     checkConfirmed(cached, confirm);
@@ -92,7 +94,12 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
       target,
     }));
     const before = getCurrentQuorum([...cluster.nodes.values()]);
-    return { guards, warnings, impact: toQuorumImpact(before, computeQuorum(0, 0)) };
+    return {
+      guards,
+      warnings,
+      impact: toQuorumImpact(before, computeQuorum(0, 0)),
+      effect: predictDissolution(deps.state, cluster),
+    };
   };
 
   /** Also removes the cluster's nodes. They remain in the audit log. */
@@ -120,7 +127,6 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'dissolveCluster',
     permission: 'cluster:force',
-    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (input, requester) => {

@@ -5,7 +5,12 @@ import * as z from 'zod';
 import { findHost, findHostsOfOneCluster } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import { type Host, hostOffline } from '../../hosts/host.ts';
-import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
+import {
+  defineAction,
+  type Run,
+  type ValidationResult,
+  type ValidationWithEffect,
+} from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -19,6 +24,7 @@ import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { parseSwarmSettings } from '../clusters/settings.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
+import { asRemoved, type NodeEffectDeps, predictNodeEffect } from '../nodes/node-effect.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
@@ -129,7 +135,7 @@ const leaveHostByForce = async (
   await awaitDown(deps, run, cluster.id, nodeId);
 };
 
-export const leaveSwarmAction = (deps: MembershipDeps) => {
+export const leaveSwarmAction = (deps: MembershipDeps & NodeEffectDeps) => {
   const { clusters, hosts, agentConnections, read } = deps;
 
   const validateLeave = async (
@@ -143,7 +149,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
     return { ...roles, guards: [...roles.guards, ...availabilityGuards] };
   };
 
-  const validate = async ({ clusterId, members, force }: Plan): Promise<ValidationResult> => {
+  const validate = async ({ clusterId, members, force }: Plan): Promise<ValidationWithEffect> => {
     for (const { hostId, nodeId } of members) {
       const host = findHost(hosts, hostId, null);
       if (!agentConnections.get(hostId)) throw hostOffline(host);
@@ -154,18 +160,24 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
       .map(({ hostId }) => ({ code: 'NOT_IN_SWARM', message: 'the host is not in a swarm', target: hostId }));
     if (force) checkForcedLeave(deps, clusterId, members);
     const cluster = clusterId === null ? null : clusters.find(clusterId);
-    if (force || !cluster) return { warnings: nonMemberWarnings };
+    // No working manager knows the tasks of a host that may leave by force.
+    if (force || !cluster) return { warnings: nonMemberWarnings, effect: { analysis: null, warnings: [] } };
     checkWritable(cluster);
     const ids = new Set(members.map(({ nodeId }) => nodeId));
     const { nodes } = await deps.change.readForRoles(cluster.id);
     const result = await validateLeave(cluster.id, nodes, ids);
-    return { ...result, warnings: [...result.warnings, ...nonMemberWarnings] };
+    const effect = await predictNodeEffect(
+      deps,
+      cluster.id,
+      nodes,
+      nodes.filter(({ id }) => ids.has(id)).map(asRemoved),
+    );
+    return { ...result, effect, warnings: [...result.warnings, ...nonMemberWarnings] };
   };
 
   return defineAction({
     name: 'leaveSwarm',
     permission: 'host:leave',
-    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),
     resolve: async (requested, requester) => {

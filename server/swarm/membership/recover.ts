@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { findHost, getReachableHost } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
-import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
+import { defineAction, type Run, type ValidationWithEffect } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -16,7 +16,11 @@ import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../c
 import { isRecoverable, listManagers } from '../clusters/health/manager-states.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { isAutolocked } from '../clusters/settings.ts';
+import { buildClusterModel } from '../nodes/impact/cluster-model.ts';
+import { analyzeNodeEffect, asRemoved } from '../nodes/node-effect.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
+import { getCachedImpactState } from '../services/impact-state.ts';
+import type { SwarmState } from '../services/state.ts';
 import type { MembershipDeps } from './join.ts';
 
 const inputSchema = z.object({
@@ -86,7 +90,7 @@ const inferListenAddr = (cluster: Cluster, nodeId: string): string => {
   return port === undefined ? defaultListenAddr : `0.0.0.0:${port}`;
 };
 
-export const recoverClusterAction = (deps: MembershipDeps) => {
+export const recoverClusterAction = (deps: MembershipDeps & { state: SwarmState }) => {
   const { clusters, hosts, agentConnections, commands, read } = deps;
 
   /**
@@ -146,7 +150,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
       })),
   ];
 
-  const validate = async (plan: Plan): Promise<ValidationResult> => {
+  const validate = async (plan: Plan): Promise<ValidationWithEffect> => {
     const cluster = requireCluster(clusters, plan.cluster);
     checkWritable(cluster);
     checkConfirmed(cluster, plan.confirm);
@@ -155,7 +159,11 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
     checkAutolock(cluster, host, hosts);
     const managers = listManagers(cluster, hosts);
     const up = managers.filter(({ state }) => state === 'UP').length;
+    // The cluster cannot be read, so the last observed tasks show what the lost managers ran.
+    const model = await buildClusterModel(await getCachedImpactState(deps.state, cluster));
+    const lost = managers.filter(({ state }) => state !== 'UP').map(({ node }) => asRemoved(node));
     return {
+      effect: await analyzeNodeEffect(model, lost),
       guards: [...checkMajorityRecoverable(cluster), ...checkAddressIsLocal(host, plan.advertiseAddr)],
       warnings: getWarnings(cluster, plan.nodeId),
       impact: toQuorumImpact(computeQuorum(managers.length, up), computeQuorum(1, 1)),
@@ -203,7 +211,6 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'recoverCluster',
     permission: 'cluster:force',
-    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (requested, requester) => {

@@ -15,6 +15,7 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
+import { asRemoved, type NodeEffectDeps, predictNodeEffect } from '../nodes/node-effect.ts';
 import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
@@ -90,7 +91,7 @@ export const removeNode = async (
   });
 };
 
-export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) => {
+export const removeNodesAction = (deps: MembershipDeps & NodeEffectDeps & { find: FindNodes }) => {
   const { hosts, clusters, change } = deps;
 
   const checkNode = (node: NodeObservation, force: boolean): void => {
@@ -132,7 +133,6 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
   return defineAction({
     name: 'removeNodes',
     permission: 'node:remove',
-    affectsTasks: false,
     input: inputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async ({ force, ...nodes }, requester) =>
@@ -149,7 +149,8 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
       const state = await change.readForChange(clusterId);
       const targets = requireNodes(state, nodeIds);
       for (const node of targets) checkNode(node, force);
-      return validateRemoval(state.nodes, targets);
+      const effect = await predictNodeEffect(deps, clusterId, state.nodes, targets.map(asRemoved));
+      return { ...validateRemoval(state.nodes, targets), effect };
     },
     execute: (run, { clusterId, force }) =>
       run.forEachTarget(async (target) => {

@@ -3,14 +3,13 @@
 // https://docs.docker.com/engine/swarm/manage-nodes/#change-node-availability
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
-import { noEffect } from '../../operations/task-effect.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { NodeUpdater } from './change.ts';
 import { checkLastActiveNode, type DrainGuards } from './drain-guards.ts';
+import { type NodeEffectDeps, predictNodeEffect } from './node-effect.ts';
 import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import { previewDrain } from './preview.ts';
 import type { FindNodes } from './reference.ts';
-import type { WorkloadReader } from './workload.ts';
 
 const inputSchema = nodesInputSchema.extend({ availability: z.enum(['ACTIVE', 'PAUSE', 'DRAIN']) });
 
@@ -37,13 +36,8 @@ export const setNodeAvailabilityAction = ({
   find,
   change,
   guards,
-  workload,
-}: {
-  find: FindNodes;
-  change: NodeUpdater;
-  guards: DrainGuards;
-  workload: WorkloadReader;
-}) =>
+  ...deps
+}: NodeEffectDeps & { find: FindNodes; change: NodeUpdater; guards: DrainGuards }) =>
   defineAction({
     name: 'setNodeAvailability',
     permission: 'node:availability',
@@ -59,12 +53,13 @@ export const setNodeAvailabilityAction = ({
     validate: async ({ clusterId, nodeIds, availability }, operation) => {
       const state = await change.readForChange(clusterId);
       const targets = requireNodes(state, nodeIds);
+      const activated = availability === 'ACTIVE' ? targets.map((node) => ({ ...node, availability })) : [];
       if (availability !== 'DRAIN')
         return {
           guards: checkLastActiveNode(state.nodes, targets, availability, guards.leaving(operation)),
-          effect: noEffect,
+          effect: await predictNodeEffect(deps, clusterId, state.nodes, activated),
         };
-      const effect = await previewDrain(workload, clusterId, state.nodes, targets);
+      const effect = await previewDrain(deps.workload, clusterId, state.nodes, targets);
       return { effect, guards: guards.validate(operation, state.nodes, targets) };
     },
     execute: (run, { clusterId, availability }) =>

@@ -6,10 +6,10 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { noEffect } from '../../operations/task-effect.ts';
 import type { NodeUpdater } from './change.ts';
-import { type CachedServices, isUnusedByConstraints, previewLabelChange } from './label-moves.ts';
+import { type CachedServices, isUnusedByConstraints, withLabels } from './label-moves.ts';
+import { type NodeEffectDeps, predictNodeEffect } from './node-effect.ts';
 import { type NodesPlan, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
-import type { WorkloadReader } from './workload.ts';
 
 /**
  * Docker accepts any key, but one with `=`, whitespace or control characters can never be matched afterwards.
@@ -67,14 +67,8 @@ export const hasLabels = (
 export const updateNodeLabelsAction = ({
   find,
   change,
-  workload,
-  state: cache,
-}: {
-  find: FindNodes;
-  change: NodeUpdater;
-  workload: WorkloadReader;
-  state: CachedServices;
-}) =>
+  ...deps
+}: NodeEffectDeps & { find: FindNodes; change: NodeUpdater; state: CachedServices }) =>
   defineAction({
     name: 'updateNodeLabels',
     permission: 'node:label',
@@ -96,9 +90,10 @@ export const updateNodeLabelsAction = ({
             target: node.id,
           })),
       );
-      if (!dryRun && isUnusedByConstraints(cache, clusterId, { set, remove }))
+      if (!dryRun && isUnusedByConstraints(deps.state, clusterId, { set, remove }))
         return { warnings, effect: noEffect };
-      const effect = await previewLabelChange(workload, clusterId, state.nodes, nodes, { set, remove });
+      const relabelled = nodes.map((node) => withLabels(node, { set, remove }));
+      const effect = await predictNodeEffect(deps, clusterId, state.nodes, relabelled);
       return { warnings, effect };
     },
     onlyCommands: true,

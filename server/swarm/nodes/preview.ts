@@ -50,6 +50,7 @@ const mergeServiceImpacts = (a: ServiceImpact, b: ServiceImpact): ServiceImpact 
     localData: [...a.localData, ...b.localData],
     droppedData: [...(a.droppedData ?? []), ...(b.droppedData ?? [])],
     hasTwoWriters: Boolean(a.hasTwoWriters || b.hasTwoWriters),
+    staysDown: Boolean(a.staysDown || b.staysDown),
     reason: worse.reason ?? a.reason ?? b.reason,
     unchecked: [...new Set([...a.unchecked, ...b.unchecked])],
   };

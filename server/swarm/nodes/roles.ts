@@ -9,6 +9,7 @@ import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
 import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
 import type { NodeUpdater, ObserveHooks } from './change.ts';
 import { planPromotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
+import { type NodeEffectDeps, predictNodeEffect, withRole } from './node-effect.ts';
 import { inRequestOrder, nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from './plan.ts';
 import type { FindNodes } from './reference.ts';
 import { sortForDemotion } from './role-rules.ts';
@@ -194,18 +195,20 @@ const warnAlreadyInRole = (run: Run, target: Target, role: string): void =>
     target: target.id,
   });
 
-export const promoteNodesAction = (deps: RoleDeps) =>
+export const promoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
   defineAction({
     name: 'promoteNodes',
     permission: 'node:promote',
-    affectsTasks: false,
     input: nodesInputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
-      return validatePromotion(deps, state.nodes, requireNodes(state, nodeIds));
+      const targets = requireNodes(state, nodeIds);
+      const result = await validatePromotion(deps, state.nodes, targets);
+      const changed = targets.map((node) => withRole(node, 'MANAGER'));
+      return { ...result, effect: await predictNodeEffect(deps, clusterId, state.nodes, changed) };
     },
     execute: async (run, { clusterId, nodeIds }) => {
       const first = await deps.change.readForChange(clusterId);
@@ -235,18 +238,20 @@ export const promoteNodesAction = (deps: RoleDeps) =>
     },
   });
 
-export const demoteNodesAction = (deps: RoleDeps) =>
+export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
   defineAction({
     name: 'demoteNodes',
     permission: 'node:demote',
-    affectsTasks: false,
     input: nodesInputSchema,
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
     isReachable: (plan) => isDemotionReachable(deps, plan),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
-      return validateDemotion(deps, clusterId, state.nodes, requireNodes(state, nodeIds));
+      const targets = requireNodes(state, nodeIds);
+      const result = await validateDemotion(deps, clusterId, state.nodes, targets);
+      const changed = targets.map((node) => withRole(node, 'WORKER'));
+      return { ...result, effect: await predictNodeEffect(deps, clusterId, state.nodes, changed) };
     },
     execute: async (run, { clusterId, nodeIds }) => {
       const first = await deps.change.readForChange(clusterId);

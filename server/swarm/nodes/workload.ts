@@ -10,9 +10,15 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { readHostResources } from './impact/read-resources.ts';
-import { type ImpactState, toImpactService, toPartialImpactService } from './impact/state.ts';
+import {
+  type ImpactState,
+  type ImpactTask,
+  toImpactService,
+  toPartialImpactService,
+} from './impact/state.ts';
 import type { ExplainKills } from './out-of-memory.ts';
-import { parseTasks, type Task } from './tasks.ts';
+import { getTaskRequirements } from './task-requirements.ts';
+import { isActiveJobTask, parseTasks, type Task } from './tasks.ts';
 
 export type Service = WorkloadService;
 /** The states of the tasks are in upper case. */
@@ -55,6 +61,21 @@ export const createWorkloadReader = ({
     const parsed = await mapInSlices(services, ({ ID, Spec }) => toImpactService(String(ID), Spec as Json));
     return new Map(parsed.map((service) => [service.id, service]));
   };
+  /** The workload omits the tasks of jobs, whose desired state is complete, but they hold their reservations. */
+  const readJobTasks = async (clusterId: string, services: readonly Service[]): Promise<ImpactTask[]> => {
+    const jobIds = services
+      .filter(({ modes }) => modes.some((mode) => mode.endsWith('Job')))
+      .map(({ id }) => id);
+    if (jobIds.length === 0) return [];
+    const body = { kind: 'ReadServiceTasks', services: jobIds, known: null } as const;
+    const { tasks } = await queryManager(deps, clusterId, body, previewTimeoutMs);
+    return parseTasks(tasks)
+      .filter(isActiveJobTask)
+      .map(({ serviceId, nodeId, slot, state, spec }) => {
+        const { nanoCpus, memoryBytes } = getTaskRequirements(spec, []);
+        return { serviceId, nodeId, slot, state, nanoCpus, memoryBytes };
+      });
+  };
   const readResources = readHostResources.bind(null, { hosts, agentConnections, commands: deps.commands });
 
   return {
@@ -74,7 +95,7 @@ export const createWorkloadReader = ({
       targetIds: readonly string[],
     ): Promise<ImpactState> => {
       const targets = new Set(targetIds);
-      const [{ services: listed, tasks }, specs, anonymousData] = await Promise.all([
+      const [{ services: listed, tasks: serviceTasks }, specs, anonymousData] = await Promise.all([
         ofCluster(clusterId),
         readSpecs(clusterId).catch(catchFailure),
         readAnonymousData(
@@ -82,6 +103,8 @@ export const createWorkloadReader = ({
           nodes.filter(({ id }) => targets.has(id)),
         ),
       ]);
+      const jobTasks = await readJobTasks(clusterId, listed).catch(catchFailure);
+      const tasks = jobTasks instanceof Failure ? serviceTasks : [...serviceTasks, ...jobTasks];
       const services = listed.map(
         (service) =>
           (specs instanceof Failure ? null : specs.get(service.id)) ?? toPartialImpactService(service),
@@ -94,6 +117,8 @@ export const createWorkloadReader = ({
         specs instanceof Failure && affected.length > 0
           ? [`volumes, bind mounts, images and host ports (${specs.message})`]
           : [];
+      if (jobTasks instanceof Failure && affected.length > 0)
+        unchecked.push(`the reservations of running jobs (${jobTasks.message})`);
       return {
         nodes,
         services,

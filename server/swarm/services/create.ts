@@ -7,7 +7,6 @@ import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { defineAction, type Run, type UpdateStep } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
-import { noEffect } from '../../operations/task-effect.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
@@ -27,7 +26,9 @@ import {
 } from './options.ts';
 import { getPullContext, type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { findIpvsWarnings } from './plan/kernels.ts';
+import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
+import { predictServiceEffect } from './plan/service-effect.ts';
 import { findServiceValidationFailure } from './plan/validate-service.ts';
 import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
 import {
@@ -108,7 +109,7 @@ const buildSpec = (
 /** A command in flight is executed or expires within this time. */
 const inFlightTimeoutMs = 35_000;
 
-export const createServiceAction = (deps: ServicesDeps) => {
+export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
   const { services } = deps;
 
   /** Waits until a manager lists the service, and returns its id, or null on timeout. */
@@ -228,10 +229,11 @@ export const createServiceAction = (deps: ServicesDeps) => {
       const { clusterId, name } = plan;
       const desired = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
+      const spec = buildSpec(plan, desired);
       plan.allowances = authorizeChange(deps, actor, clusterId, {
         subject: name,
         needs: ['CreateService'],
-        findings: await findHostAccess(deps, clusterId, buildSpec(plan, desired)),
+        findings: await findHostAccess(deps, clusterId, spec),
       });
       const validationFailure = await findServiceValidationFailure(deps, {
         clusterId,
@@ -263,7 +265,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
         ...checkSwapSupport(cluster, plan.spec),
         ...findIpvsWarnings(deps, clusterId, networking),
       ];
-      return { warnings, effect: noEffect };
+      return { warnings, effect: await predictServiceEffect(deps, cluster, [{ read: null, spec }]) };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

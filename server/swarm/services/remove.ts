@@ -17,6 +17,8 @@ import { emptyContent } from '../versions/version.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
+import type { LocalDataDeps } from './plan/local-data-warnings.ts';
+import { predictServiceEffect } from './plan/service-effect.ts';
 import { warnOfMixedEngines } from './plan/warnings.ts';
 import { saveBeforeWrite } from './record-version.ts';
 import { isStuck } from './rollout/stuck.ts';
@@ -35,11 +37,10 @@ export type RemoveDeps = ServicesDeps & {
 
 const pollIntervalMs = 250;
 
-export const removeServiceAction = (deps: RemoveDeps) =>
+export const removeServiceAction = (deps: RemoveDeps & LocalDataDeps) =>
   defineAction({
     name: 'removeService',
     permission: 'service:write',
-    affectsTasks: false,
     input: inputSchema,
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ deadlineSeconds, ...refs }, requester) =>
@@ -48,11 +49,12 @@ export const removeServiceAction = (deps: RemoveDeps) =>
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { targets }) => {
       const cluster = getWritableCluster(deps, plan.clusterId);
-      const { tasks } = await requireService(deps, plan.clusterId, plan.serviceId, targets);
+      const read = await requireService(deps, plan.clusterId, plan.serviceId, targets);
       // Once the service is removed, its tasks can be found only through their nodes.
-      plan.nodeIds = [...new Set(tasks.filter(hasNotEnded).flatMap(({ nodeId }) => nodeId ?? []))];
+      plan.nodeIds = [...new Set(read.tasks.filter(hasNotEnded).flatMap(({ nodeId }) => nodeId ?? []))];
       findSuitableManagers(deps.managers, cluster, ['RemoveService']);
-      return { warnings: warnOfMixedEngines(cluster) };
+      const effect = await predictServiceEffect(deps, cluster, [{ read, spec: null }]);
+      return { warnings: warnOfMixedEngines(cluster), effect };
     },
     execute: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>
       run.forEachTarget(async (target) => {

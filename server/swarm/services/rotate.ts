@@ -5,7 +5,7 @@ import * as z from 'zod';
 import type { UsingService } from '../../../protocol/results/secrets.ts';
 import { findSuccessorInUse } from '../../../shared/rotation.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
-import { defineAction, type ValidationResult } from '../../operations/action.ts';
+import { defineAction, type ValidationWithEffect } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
@@ -31,6 +31,8 @@ import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { executeRotation, type RotationPlan } from './execute-rotation.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
 import { chooseNextVersionName, hasNonFileReference } from './new-version.ts';
+import type { LocalDataDeps } from './plan/local-data-warnings.ts';
+import { predictForServices } from './plan/service-effect.ts';
 import { warnOfMixedEngines } from './plan/warnings.ts';
 import { getHostAccessGrants } from './privileged.ts';
 
@@ -86,7 +88,7 @@ const findSuccessor = (
     ({ id }) => findServicesUsing(services, id).length > 0,
   )?.name;
 
-export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrConfigKind) => {
+export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, kind: SecretOrConfigKind) => {
   const { singular, plural, maxBytes } = secretOrConfigKinds[kind];
   const name = `rotate${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
   const getRef = (input: Input): string => input[singular] ?? '';
@@ -103,7 +105,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
           },
         ];
 
-  const validate = async (plan: RotationPlan, operation: Operation): Promise<ValidationResult> => {
+  const validate = async (plan: RotationPlan, operation: Operation): Promise<ValidationWithEffect> => {
     const formatNames = (services: readonly { name: string }[]): string =>
       listServiceNames(deps, operation, services);
     const { clusterId, old, removeOld } = plan;
@@ -152,6 +154,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
     const stacks = [...new Set(services.flatMap((service) => getStackName(service) ?? []))];
     const isUnused = moved.size + notUpdated.length === 0;
     return {
+      effect: await predictForServices(deps, cluster, [...moved], 'RESTART'),
       warnings: [
         ...(isUnused ? warnOfSuccessor(plan, findSuccessor(old.name, kept, using)) : []),
         ...warnOfMixedEngines(cluster),
@@ -168,7 +171,6 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps, kind: SecretOrCon
   return defineAction({
     name,
     permission: `${singular}:write`,
-    affectsTasks: false,
     input: withValueFields(inputSchemas[kind] as typeof inputSchemas.SECRET, maxBytes),
     secrets: ['value'],
     namedTargets: (input) => [{ kind, name: getRef(input) }],

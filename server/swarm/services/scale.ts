@@ -4,21 +4,21 @@
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { noEffect } from '../../operations/task-effect.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
+import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
+import { predictServiceEffect, type ServiceWrite } from './plan/service-effect.ts';
 import { getSubnetWarnings, type ScaledService } from './plan/subnet-warnings.ts';
 import { warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
 import { changeServiceWithVersion, confirmChangedServices } from './record-version.ts';
 import type { RolloutGroup } from './rollout/converge.ts';
 import { createProgressAggregator } from './rollout/progress-aggregator.ts';
 import { isStuck } from './rollout/stuck.ts';
-import type { SwarmState } from './state.ts';
 
 const inputSchema = z.object({
   cluster: z.string(),
@@ -30,7 +30,7 @@ const inputSchema = z.object({
   detach: detachSchema,
 });
 
-export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =>
+export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
   defineAction({
     name: 'scaleService',
     permission: 'service:write',
@@ -64,6 +64,7 @@ export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =
     validate: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
       const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
+      const writes: ServiceWrite[] = [];
       const scaled: ScaledService[] = [];
       for (const [id, desiredReplicas] of Object.entries(replicas)) {
         const read = await requireService(deps, clusterId, id, targets);
@@ -74,6 +75,10 @@ export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =
             `${service.name} is not a replicated service`,
             'leave it out',
           );
+        writes.push({
+          read,
+          spec: { ...read.stored.spec, Mode: { Replicated: { Replicas: desiredReplicas } } },
+        });
         scaled.push({ service, tasks: read.tasks, replicas: desiredReplicas });
         warnings.push(
           ...warnOfManyTasks(cluster, service.name, desiredReplicas),
@@ -87,7 +92,7 @@ export const scaleServiceAction = (deps: ServicesDeps & { state: SwarmState }) =
       }
       findSuitableManagers(deps.managers, cluster, ['UpdateService']);
       return {
-        effect: noEffect,
+        effect: await predictServiceEffect(deps, cluster, writes),
         warnings: [
           ...warnings,
           ...getSubnetWarnings(deps.state, cluster, scaled),

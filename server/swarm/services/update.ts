@@ -30,9 +30,10 @@ import {
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { warnOfRemovedEntries } from './plan/differences.ts';
 import { findIpvsWarnings } from './plan/kernels.ts';
-import { type LocalDataDeps, warnOfLocalData } from './plan/local-data-warnings.ts';
+import type { LocalDataDeps } from './plan/local-data-warnings.ts';
 import { getPlacementWarnings } from './plan/placement-warnings.ts';
 import { findPortDeadlock, warnIfAllAtOnce } from './plan/replacement.ts';
+import { predictServiceEffect } from './plan/service-effect.ts';
 import { getUpdateSubnetWarnings } from './plan/subnet-warnings.ts';
 import { findServiceValidationFailure } from './plan/validate-service.ts';
 import { warnOfIgnoredPreferences, warnOfManyTasks, warnOfMixedEngines } from './plan/warnings.ts';
@@ -232,8 +233,8 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         ...checkSwapSupport(cluster, edit?.spec, edit?.from),
         ...(networkingChange === null ? [] : findIpvsWarnings(deps, clusterId, networking)),
       ];
-      const dataWarnings = await warnOfLocalData(deps, cluster, read, spec, restarts || restartsMovedTasks);
-      return { warnings, effect: { analysis: null, warnings: dataWarnings } };
+      const write = { read, spec, restarts: restarts || restartsMovedTasks };
+      return { warnings, effect: await predictServiceEffect(deps, cluster, [write]) };
     },
     execute: (run, plan) =>
       run.forEachTarget(async (target) => {

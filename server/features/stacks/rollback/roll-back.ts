@@ -28,6 +28,7 @@ import {
 import { warnOfLeftData } from '../plan/local-data.ts';
 import { describeOverwrites, markOverwrites } from '../plan/overwrites.ts';
 import { readClusterState, type StackPlan } from '../plan/plan-stack.ts';
+import { predictStackEffect } from '../plan/stack-effect.ts';
 import { isServiceStep, isWriting } from '../plan/step.ts';
 import { findPlanRefusal, listPlanWarnings } from '../plan/validate-plan.ts';
 import { assertNotDeploying, listStackQueue, type QueueDeps } from '../queue.ts';
@@ -179,7 +180,12 @@ export const rollbackStackAction = (
       operation.targets = toTargets(steps);
       operation.report = createReport(operation, steps, target.number);
       return {
-        effect: { analysis: null, warnings: await warnOfLeftData(deps, clusterId, planned) },
+        effect: await predictStackEffect(
+          deps,
+          cluster,
+          planned,
+          await warnOfLeftData(deps, clusterId, planned),
+        ),
         guards: [
           ...guards,
           ...steps

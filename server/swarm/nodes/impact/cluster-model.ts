@@ -54,6 +54,9 @@ export const createEligibilityTest = (service: ImpactService): ((node: NodeObser
     (service.plugins ?? []).every((plugin) => hasPlugin(node, plugin));
 };
 
+export const isSchedulable = ({ availability, status }: NodeObservation): boolean =>
+  availability === 'ACTIVE' && status.state === 'READY';
+
 export const buildClusterModel = async (state: ImpactState) => {
   const { nodes } = state;
   const positions = new Map(nodes.map(({ id }, position) => [id, position]));
@@ -99,9 +102,7 @@ export const buildClusterModel = async (state: ImpactState) => {
     getNode,
     raftMembers: nodes.filter(isRaftMember),
     /** 1 for each node that takes new tasks. */
-    schedulable: Uint8Array.from(nodes, ({ availability, status }) =>
-      Number(availability === 'ACTIVE' && status.state === 'READY'),
-    ),
+    schedulable: Uint8Array.from(nodes, (node) => Number(isSchedulable(node))),
     getFreeAmounts: (resource: string): Float64Array =>
       memoize(freeAmounts, resource, () =>
         Float64Array.from(capacities, (capacity) => getFreeAmount(capacity, resource)),
@@ -117,7 +118,11 @@ export const buildClusterModel = async (state: ImpactState) => {
     /** Returns null if no node can have an obstacle. */
     getObstacles: (service: ServiceModel): Obstacles | null =>
       memoize(obstacles, service, () => {
-        const places = service.tasks.map(({ position, slot }) => ({ node: getNode(position), slot }));
+        // Without a task, any node can show where the image comes from.
+        const places =
+          service.tasks.length === 0
+            ? nodes.map((node) => ({ node, slot: 1 }))
+            : service.tasks.map(({ position, slot }) => ({ node: getNode(position), slot }));
         const findObstacle = createObstacleFinder(service.spec, places, state.resources);
         if (!findObstacle) return null;
         const find = (position: number) => findObstacle(getNode(position), reports[position]);

@@ -6,6 +6,7 @@ import {
   type ClusterModel,
   createEligibilityTest,
   getDemands,
+  isSchedulable,
   type ModelTask,
   type ServiceModel,
 } from './cluster-model.ts';
@@ -24,8 +25,8 @@ export type DrainOptions = {
 export type ClusterChange =
   | { kind: 'LOSE'; nodeIds: readonly string[] }
   | ({ kind: 'DRAIN'; nodeIds: readonly string[] } & DrainOptions)
-  /** `labels` has all labels of each changed node afterwards, by node id. */
-  | { kind: 'RELABEL'; labels: ReadonlyMap<string, Readonly<Record<string, string>>> }
+  /** `nodes` has each node whose labels, role or availability change, as it is afterwards. */
+  | { kind: 'UPDATE_NODES'; nodes: readonly NodeObservation[] }
   /** An update to the spec `service`. Unless `replacesAll`, only tasks that no longer fit their node stop. */
   | { kind: 'REPLACE'; service: ImpactService; replacesAll: boolean };
 
@@ -51,13 +52,14 @@ export type Displacements = {
 
 const getNodesAfter = (model: ClusterModel, change: ClusterChange): Map<number, NodeObservation> => {
   if (change.kind === 'REPLACE') return new Map();
+  const updated = new Map(change.kind === 'UPDATE_NODES' ? change.nodes.map((node) => [node.id, node]) : []);
   const applyChange = (node: NodeObservation): NodeObservation => {
-    if (change.kind === 'RELABEL') return { ...node, labels: { ...change.labels.get(node.id) } };
+    if (change.kind === 'UPDATE_NODES') return updated.get(node.id) ?? node;
     if (change.kind === 'DRAIN') return { ...node, availability: 'DRAIN' };
     return { ...node, status: { ...node.status, state: 'DOWN' } };
   };
   return new Map(
-    [...(change.kind === 'RELABEL' ? change.labels.keys() : change.nodeIds)].flatMap((id) => {
+    [...(change.kind === 'UPDATE_NODES' ? updated.keys() : change.nodeIds)].flatMap((id) => {
       const position = model.positions.get(id);
       return position === undefined ? [] : [[position, applyChange(model.getNode(position))] as const];
     }),
@@ -157,13 +159,21 @@ export const findDisplacements = async (
     if (change.kind === 'DRAIN' && spec.mode.endsWith('JOB')) return [];
     let stopping = tasks;
     let { candidates, isTied } = findRemaining(model.getEligible(spec));
-    if (change.kind === 'RELABEL') {
+    if (change.kind === 'UPDATE_NODES') {
       const isEligible = createEligibilityTest(spec);
-      const fitting = new Set([...nodesAfter].flatMap(([at, node]) => (isEligible(node) ? [at] : [])));
-      stopping = tasks.filter(
-        ({ position }) => !fitting.has(position) && isEligible(model.getNode(position)),
+      const fitting = new Map(
+        [...nodesAfter].filter(([, node]) => node.availability !== 'DRAIN' && isEligible(node)),
       );
-      candidates = [...candidates, ...[...fitting].filter((position) => model.schedulable[position])];
+      // Swarm enforces constraints only on active nodes (swarmkit manager/orchestrator/constraintenforcer).
+      const wasTolerated = (node: NodeObservation): boolean =>
+        node.availability === 'PAUSE' || isEligible(node);
+      stopping = tasks.filter(
+        ({ position }) => !fitting.has(position) && wasTolerated(model.getNode(position)),
+      );
+      candidates = [
+        ...candidates,
+        ...[...fitting].flatMap(([at, node]) => (isSchedulable(node) ? [at] : [])),
+      ];
       isTied &&= fitting.size === 0;
     }
     if (stopping.length === 0) return [];

@@ -53,9 +53,9 @@ const explainNoRoom = ({ model, nodesAfter, mayExplain }: Context, displacement:
 };
 
 /** Groups the obstacles of one kind on these nodes by their subject. */
-const groupObstacles = (
+export const groupObstacles = (
   model: ClusterModel,
-  { service }: Displacement,
+  { service }: Pick<Displacement, 'service'>,
   positions: Iterable<number>,
   kind: Obstacle['kind'],
 ): { obstacle: Obstacle; hostnames: string[] }[] => {
@@ -85,7 +85,8 @@ const summarizeAvailability = (displacement: Displacement, minRunning: number): 
   if (minRunning > 0)
     return `${minRunning} of ${service.running} tasks ${minRunning === 1 ? 'keeps' : 'keep'} running`;
   if (isPinned) return 'Down until its node is back';
-  if (isGlobal(service.spec) && !isRolling) return 'Down: it runs one task per node, and on no other node';
+  if (isGlobal(service.spec) && !isRolling && displacement.candidates.length === 0)
+    return 'Down: it runs one task per node, and on no other node';
   return 'Down until a new task has started';
 };
 
@@ -157,6 +158,9 @@ export const assessService = (
   if (hasClusterVolume)
     unchecked.push(`where the cluster volume ${formatNames(spec.clusterVolumes, maxNamed)} is available`);
   const [{ fate, isCertain, summary }, risks] = [decide(), assessDataRisks(model, displacement)];
+  const isLeftWithoutNode = isGlobal(spec)
+    ? candidates.length === 0
+    : isRejectedEverywhere || (noRoom > 0 && noRoom === leaving.length);
   return {
     serviceId: spec.id,
     name: spec.name,
@@ -175,6 +179,7 @@ export const assessService = (
       .map((position) => model.getNode(position).hostname),
     localData: dedupe([...listLocalData(model, displacement, stopping), ...leftBehind]),
     isTied: displacement.isTied,
+    staysDown: service.running > 0 && minRunning === 0 && !displacement.isPinned && isLeftWithoutNode,
     reason,
     unchecked,
     ...risks,

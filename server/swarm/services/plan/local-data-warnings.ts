@@ -40,7 +40,7 @@ export type LocalDataDeps = {
 };
 
 /** Docker replaces every task if this part of the spec changes, and otherwise only those that no longer fit. */
-const getTaskSettings = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
+export const getTaskSettings = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
   const { Placement: _, ...template } = Object(TaskTemplate);
   return [template, Object(EndpointSpec).Ports ?? []];
 };

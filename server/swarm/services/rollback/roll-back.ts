@@ -14,8 +14,9 @@ import { imageInputFields } from '../../registries/credentials.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from '../deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from '../input.ts';
 import { warnOfRollbackChanges } from '../plan/differences.ts';
-import { type LocalDataDeps, warnOfLocalData } from '../plan/local-data-warnings.ts';
+import type { LocalDataDeps } from '../plan/local-data-warnings.ts';
 import { warnIfAllAtOnce } from '../plan/replacement.ts';
+import { predictServiceEffect } from '../plan/service-effect.ts';
 import { warnOfMixedEngines } from '../plan/warnings.ts';
 import {
   getHostAccessGrants,
@@ -147,15 +148,9 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
       const changeWarnings = current ? await warnOfChanges(deps, plan, current, target) : [];
       // Docker's own rollback replaces tasks in the order of the rollback policy.
       const UpdateConfig = target.spec[plan.method === 'NATIVE' ? 'RollbackConfig' : 'UpdateConfig'];
-      const dataWarnings = await warnOfLocalData(
-        deps,
-        cluster,
-        current,
-        { ...target.spec, UpdateConfig },
-        false,
-      );
+      const spec = { ...target.spec, UpdateConfig };
       return {
-        effect: { analysis: null, warnings: dataWarnings },
+        effect: await predictServiceEffect(deps, cluster, [{ read: current, spec }]),
         warnings: [
           ...warnOfRun(subject.name, current, target.spec),
           ...changeWarnings,

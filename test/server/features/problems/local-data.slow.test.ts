@@ -175,7 +175,9 @@ describe(`a service with local data (${enginesLabel})`, () => {
     });
     await home.host.powerOff();
     const { nextStep } = await until(findProblem, 'the problem is listed', 120_000);
-    expect(nextStep.text).toBe(`When ${home.host.hostname} is up again, move it back`);
+    expect(nextStep.text).toMatch(
+      new RegExp(`^When ${home.host.hostname} is up again, move it back .* stops until then`),
+    );
     await paste('Or accept the move:');
     await problemEnds();
     await system.server.stop();

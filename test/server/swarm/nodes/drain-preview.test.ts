@@ -71,7 +71,11 @@ describe('the preview of a drain, on SIMULATED engines', () => {
         managersBefore: null,
       },
     });
-    expect(dry.warnings.map(({ code }: any) => code)).toEqual(['SERVICE_GAP', 'UNPLACEABLE']);
+    expect(dry.warnings.map(({ code }: any) => code)).toEqual([
+      'SERVICE_GAP',
+      'UNPLACEABLE',
+      'SERVICE_STOPS',
+    ]);
     expect((await listRunningTasks(manager, at(ids, 1))).map(({ ID }) => ID)).toEqual(there);
 
     const done = await perform('drainNodes', { cluster, nodes: [at(ids, 1)] });

@@ -182,14 +182,14 @@ describe('local data', () => {
 
   it('is left when a label moves to another node', async () => {
     const template = { ...mounting(volume), Placement: { Constraints: ['node.labels.zone==a'] } };
-    const labels = new Map<string, Record<string, string>>([
-      ['a', {}],
-      ['b', { zone: 'a' }],
-    ]);
+    const relabelled = [
+      { ...createNode('a', false), labels: { zone: 'b' } },
+      { ...createNode('b', false), labels: { zone: 'a' } },
+    ];
     const found = await analyze(
       { db: { on: 'a', template }, web: { on: 'a' } },
       {},
-      { kind: 'RELABEL', labels },
+      { kind: 'UPDATE_NODES', nodes: relabelled },
     );
     expect(Object.values(found)).toMatchObject([{ name: 'db', fate: 'LEAVES_DATA', likelyNodes: ['b'] }]);
   });

@@ -41,7 +41,9 @@ afterEach(async () => {
 const overrides = { override: ['NO_FAULT_TOLERANCE'], reason: 'test' };
 const constrained = (...Constraints: string[]) => ({ template: { Placement: { Constraints } } });
 const onWorkers = constrained('node.role==worker');
-const withVolume = (Source: string) => ({ container: { Mounts: [{ Type: 'volume', Source, Target: '/data' }] } });
+const withVolume = (Source: string) => ({
+  container: { Mounts: [{ Type: 'volume', Source, Target: '/data' }] },
+});
 
 const queryCluster = async (fields: string) =>
   (await system.graphql(`query($id: ID!) { cluster(id: $id) { ${fields} } }`, { id: cluster })).cluster;
@@ -61,9 +63,12 @@ const preview = async (mutation: string, input: object) => {
   const operation = 'failure { message } warnings { code message } impact { services { name fate } }';
   const fields = mutation === 'undoOperation' ? `operation { ${operation} }` : operation;
   const type = `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input`;
-  const { result } = await system.graphql(`mutation($input: ${type}!) { result: ${mutation}(input: $input) { ${fields} } }`, {
-    input: { ...input, dryRun: true },
-  });
+  const { result } = await system.graphql(
+    `mutation($input: ${type}!) { result: ${mutation}(input: $input) { ${fields} } }`,
+    {
+      input: { ...input, dryRun: true },
+    },
+  );
   const { failure, warnings, impact } = result.operation ?? result;
   expect(failure).toBeNull();
   const questions: { code: string; message: string }[] = warnings.filter(requiresConfirmation);
@@ -76,15 +81,22 @@ const preview = async (mutation: string, input: object) => {
 const harmless = { fates: {}, codes: [], text: '' };
 const stopping = (name: string) => ({ fates: { [name]: 'UNPLACEABLE' }, codes: ['SERVICE_STOPS'] });
 const previewFleet = (entries: readonly object[]) =>
-  preview('applyFleet', { document: JSON.stringify({ skepFleet: 1, cluster: clusterName, nodes: entries }), ...overrides });
+  preview('applyFleet', {
+    document: JSON.stringify({ skepFleet: 1, cluster: clusterName, nodes: entries }),
+    ...overrides,
+  });
 
 describe(`the effect of node changes (${enginesLabel})`, () => {
   it('names a database that a promotion stops or moves, and does not refuse', async () => {
     const home = await startService({ name: 'db', ...onWorkers, ...withVolume('promoted') });
-    const promote = (selected: string[]) => preview('promoteNodes', { cluster, nodes: selected, ...overrides });
+    const promote = (selected: string[]) =>
+      preview('promoteNodes', { cluster, nodes: selected, ...overrides });
     expect(await promote([home])).toMatchObject({ fates: { db: 'LEAVES_DATA' }, codes: ['LOCAL_DATA'] });
     expect(await promote(workers.filter((name) => name !== home))).toEqual(harmless);
-    expect(await promote(workers)).toMatchObject({ fates: { db: 'UNPLACEABLE' }, codes: ['LOCAL_DATA', 'SERVICE_STOPS'] });
+    expect(await promote(workers)).toMatchObject({
+      fates: { db: 'UNPLACEABLE' },
+      codes: ['LOCAL_DATA', 'SERVICE_STOPS'],
+    });
     expect(await perform('promoteNodes', { cluster, nodes: workers })).toMatchObject({
       state: 'SUCCEEDED',
       impact: { managersAfter: 3, unplaceable: ['db'] },
@@ -95,14 +107,22 @@ describe(`the effect of node changes (${enginesLabel})`, () => {
     const { id } = await perform('promoteNodes', { cluster, nodes: workers });
     await startService({ name: 'proxy', ...constrained('node.role==manager', `node.hostname!=${manager}`) });
     for (const mutation of ['demoteNodes', 'decommissionNodes'])
-      expect(await preview(mutation, { cluster, nodes: workers, ...overrides })).toMatchObject(stopping('proxy'));
+      expect(await preview(mutation, { cluster, nodes: workers, ...overrides })).toMatchObject(
+        stopping('proxy'),
+      );
     expect(await preview('undoOperation', { id, ...overrides })).toMatchObject(stopping('proxy'));
   });
 
   it('follows a fleet document through a promotion and the later demotion', async () => {
     await startService({ name: 'db', ...constrained('node.role==manager'), ...withVolume('fleet') });
-    const entries = [{ host: manager, role: 'worker' }, { host: workers[0], role: 'manager' }];
-    expect(await previewFleet(entries)).toMatchObject({ fates: { db: 'LEAVES_DATA' }, codes: ['LOCAL_DATA'] });
+    const entries = [
+      { host: manager, role: 'worker' },
+      { host: workers[0], role: 'manager' },
+    ];
+    expect(await previewFleet(entries)).toMatchObject({
+      fates: { db: 'LEAVES_DATA' },
+      codes: ['LOCAL_DATA'],
+    });
   });
 
   it('analyzes the label changes of a fleet document together', async () => {
@@ -116,14 +136,35 @@ describe(`the effect of node changes (${enginesLabel})`, () => {
   it('names a service that stops when its node leaves, but not one that waits for a maintenance', async () => {
     const home = await startService({ name: 'web', ...constrained(`node.hostname==${workers[0]}`) });
     expect(await preview('leaveSwarm', { hosts: [home] })).toMatchObject(stopping('web'));
-    expect(await preview('removeNodes', { cluster, nodes: [home], force: true })).toMatchObject(stopping('web'));
+    expect(await preview('removeNodes', { cluster, nodes: [home], force: true })).toMatchObject(
+      stopping('web'),
+    );
     expect((await preview('rollMaintenance', { cluster, nodes: [home] })).codes).toEqual([]);
+  });
+
+  it('keeps `skep problems` from suggesting a promotion that stops a service', async () => {
+    await startService({ name: 'db', ...onWorkers });
+    await until(async () => {
+      const { problems } = await system.graphql('{ problems { kind nextStep { text command } } }');
+      expect(problems).toContainEqual({
+        kind: 'SINGLE_MANAGER',
+        nextStep: {
+          text: expect.stringContaining('would stop or move db'),
+          command: 'skep host add --hosts 2',
+        },
+      });
+      return true;
+    }, 'new machines are suggested');
   });
 
   it('counts what a running job reserves', async () => {
     const NanoCPUs = 0.6 * nodes[manager].Description.Resources.NanoCPUs;
     const template = { ...onWorkers.template, Resources: { Reservations: { NanoCPUs } } };
-    await startService({ name: 'job', template, mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } } });
+    await startService({
+      name: 'job',
+      template,
+      mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
+    });
     const home = await startService({ name: 'web', template });
     expect((await preview('drainNodes', { cluster, nodes: [home] })).fates).toEqual({ web: 'UNPLACEABLE' });
   });
@@ -132,11 +173,28 @@ describe(`the effect of node changes (${enginesLabel})`, () => {
 describe(`the effect of service changes (${enginesLabel})`, () => {
   it('is predicted for scaling, creation and removal, without a question about what was requested', async () => {
     await startService({ name: 'web', replicas: 2, template: { Placement: { MaxReplicas: 1 } } });
-    for (const [replicas, web] of [[0, 'INTERRUPTED'], [1, 'DEGRADED'], [3, 'UNAFFECTED'], [4, 'UNPLACEABLE']])
-      expect(await preview('scaleService', { cluster, services: [{ service: 'web', replicas }] })).toEqual({ ...harmless, fates: { web } });
-    const input = { cluster, name: 'api', image: 'bb:1', resolveImage: false, constraints: ['node.labels.gpu==1'] };
+    for (const [replicas, web] of [
+      [0, 'INTERRUPTED'],
+      [1, 'DEGRADED'],
+      [3, 'UNAFFECTED'],
+      [4, 'UNPLACEABLE'],
+    ])
+      expect(await preview('scaleService', { cluster, services: [{ service: 'web', replicas }] })).toEqual({
+        ...harmless,
+        fates: { web },
+      });
+    const input = {
+      cluster,
+      name: 'api',
+      image: 'bb:1',
+      resolveImage: false,
+      constraints: ['node.labels.gpu==1'],
+    };
     expect(await preview('createService', input)).toEqual({ ...harmless, fates: { api: 'UNPLACEABLE' } });
-    expect(await preview('removeService', { cluster, service: 'web' })).toEqual({ ...harmless, fates: { web: 'INTERRUPTED' } });
+    expect(await preview('removeService', { cluster, service: 'web' })).toEqual({
+      ...harmless,
+      fates: { web: 'INTERRUPTED' },
+    });
   });
 
   it('asks about an update that leaves no task, and not about an ordinary one', async () => {
@@ -151,7 +209,11 @@ describe(`the effect of service changes (${enginesLabel})`, () => {
 
   it('asks about a deployment that leaves no task', async () => {
     const toInput = (constraints: string[]) => {
-      const web = { image: 'bb:1', command: 'sleep 1000', deploy: { endpoint_mode: 'dnsrr', placement: { constraints } } };
+      const web = {
+        image: 'bb:1',
+        command: 'sleep 1000',
+        deploy: { endpoint_mode: 'dnsrr', placement: { constraints } },
+      };
       const files = [{ name: 'stack.yml', content: JSON.stringify({ services: { web } }) }];
       return { cluster, name: 'shop', files, resolveImage: 'NEVER' };
     };

@@ -1,0 +1,151 @@
+// Passes each suggested command through the impact analysis, on cached state. A step that stops a service or leaves
+// data behind says so, and a promotion avoids it.
+import { requiresConfirmation } from '../../../shared/confirmation.ts';
+import { quoteForShell } from '../../../shared/shell-quote.ts';
+import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { getFateRank } from '../../operations/service-impact.ts';
+import { getNames, withEffectWarnings } from '../../operations/task-effect.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
+import type { Cluster } from '../../swarm/clusters/cluster.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import { buildClusterModel, type ClusterModel } from '../../swarm/nodes/impact/cluster-model.ts';
+import { analyzeChange } from '../../swarm/nodes/impact/impact.ts';
+import { warnAboutLocalData } from '../../swarm/nodes/impact/warnings.ts';
+import { analyzeNodeEffect, applyNodeMutations, withRole } from '../../swarm/nodes/node-effect.ts';
+import { getCachedImpactState } from '../../swarm/services/impact-state.ts';
+import { formatRecord } from '../../swarm/services/inventory/record.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
+import type { Finding } from './problem.ts';
+
+type Deps = Pick<ClusterDeps, 'clusters'> & { state: SwarmState; dataTracker: DataTracker };
+/** Most steps need no model, so it is built on first use. */
+type Context = Deps & { cluster: Cluster; getModel(): Promise<ClusterModel> };
+
+const maxPromotionCandidates = 20;
+
+const choosePromotion = async (
+  { state, cluster, getModel }: Context,
+  step: NextStep,
+  count: number,
+): Promise<NextStep> => {
+  if (
+    !state
+      .services(cluster.id)
+      .some(({ constraints }) => constraints.some((text) => /node\.role/i.test(text)))
+  )
+    return step;
+  const model = await getModel();
+  const workers = model.state.nodes.filter(
+    ({ role, status }) => role === 'WORKER' && status.state === 'READY',
+  );
+  const chosen: NodeObservation[] = [];
+  const harmed = new Set<string>();
+  for (const worker of workers.slice(0, maxPromotionCandidates)) {
+    const promoted = withRole(worker, 'MANAGER');
+    const { services } = await analyzeChange(
+      model,
+      { kind: 'UPDATE_NODES', nodes: [...chosen, promoted] },
+      true,
+    );
+    const names = getNames(
+      services.filter(
+        ({ fate, droppedData }) => getFateRank(fate) > getFateRank('DEGRADED') || droppedData?.length,
+      ),
+    );
+    for (const name of names) harmed.add(name);
+    if (names.length === 0) chosen.push(promoted);
+    if (chosen.length === count)
+      return nextStep(
+        step.text,
+        `skep node promote ${chosen
+          .map(({ hostname }) => quoteForShell(hostname))
+          .sort()
+          .join(' ')}`,
+      );
+  }
+  if (harmed.size === 0) return step;
+  return nextStep(
+    `Add ${count === 1 ? 'a machine as a manager' : 'two machines as managers'}, because promoting workers would stop or move ${formatNames([...harmed].sort(), 3)}`,
+    `skep host add --hosts ${count}`,
+  );
+};
+
+/** The first sentence of a warning is its finding, and the others are advice. */
+const toRisks = (warnings: readonly Warning[]): string[] =>
+  warnings.filter(requiresConfirmation).flatMap(({ message }) => message.split('. ', 1));
+
+const findRemovalRisks = ({ dataTracker }: Context, { id, name }: Finding['subject']): string[] => {
+  const data = dataTracker.listStoredData(id).map(formatRecord);
+  return data.length === 0 ? [] : [`data stays on ${name}: ${formatNames(data, 3)}`];
+};
+
+const findUpdateRisks = async (
+  { cluster, dataTracker, getModel }: Context,
+  serviceId: string,
+): Promise<string[]> => {
+  // Only the inventory knows which mounts are local.
+  if (!dataTracker.listInCluster(cluster.id).some((record) => record.serviceId === serviceId)) return [];
+  const model = await getModel();
+  const service = model.services.get(serviceId)?.spec;
+  if (!service) return [];
+  const analysis = await analyzeChange(model, { kind: 'REPLACE', service, replacesAll: true }, true);
+  return toRisks(warnAboutLocalData(analysis, ''));
+};
+
+const findNodeRisks = async (
+  { cluster, getModel }: Context,
+  { name, input }: NonNullable<NextStep['mutation']>,
+): Promise<string[]> => {
+  const changed = applyNodeMutations(cluster.nodes, [{ mutation: name, input }]);
+  return changed.length === 0
+    ? []
+    : toRisks(withEffectWarnings([], await analyzeNodeEffect(await getModel(), changed)));
+};
+
+/** Updates with these flags replace no task that is in its place. */
+const restartPattern = /^skep service (?:rollback|update(?! --(?:constraint|label|update-failure-action)))/;
+
+const findRisks = async (context: Context, { kind, subject }: Finding, step: NextStep): Promise<string[]> => {
+  const command = step.command ?? '';
+  // The steps of these problems are about the data, and explain themselves.
+  if (kind === 'DATA_LEFT_BEHIND' || kind === 'ANONYMOUS_DATA') return [];
+  if (/^skep (?:decommission|node rm) /.test(command)) return findRemovalRisks(context, subject);
+  if (restartPattern.test(command)) return findUpdateRisks(context, subject.id);
+  return step.mutation ? findNodeRisks(context, step.mutation) : [];
+};
+
+const checkStep = async (context: Context, finding: Finding, step: NextStep): Promise<NextStep> => {
+  if (finding.kind === 'SINGLE_MANAGER') return choosePromotion(context, step, 2);
+  if (finding.kind === 'EVEN_MANAGERS') return choosePromotion(context, step, 1);
+  const risks = await findRisks(context, finding, step);
+  return risks.length === 0 ? step : { ...step, text: `${step.text} (${risks.join('; ')})` };
+};
+
+const createContext = (deps: Deps, cluster: Cluster): Context => {
+  let model: Promise<ClusterModel> | undefined;
+  const getModel = (): Promise<ClusterModel> => {
+    model ??= getCachedImpactState(deps.state, cluster).then((cached) =>
+      buildClusterModel({ ...cached, anonymousData: deps.dataTracker.listAnonymousData(cluster.id) }),
+    );
+    return model;
+  };
+  return { ...deps, cluster, getModel };
+};
+
+export const checkNextSteps = (deps: Deps, findings: readonly Finding[]): Promise<Finding[]> => {
+  const contexts = new Map(deps.clusters.list().map((cluster) => [cluster.id, createContext(deps, cluster)]));
+  return mapInSlices(findings, async (finding) => {
+    const context = contexts.get(finding.clusterId ?? '');
+    if (!context) return finding;
+    const { next, alternative } = finding;
+    return {
+      ...finding,
+      next: await checkStep(context, finding, next),
+      ...(alternative && { alternative: await checkStep(context, finding, alternative) }),
+    };
+  });
+};

@@ -1,0 +1,130 @@
+// Predicts what a change of the labels, role, availability or membership of nodes does to their tasks.
+import { isDeepStrictEqual } from 'node:util';
+import type { Warning } from '../../operations/operation.ts';
+import type { ServiceImpact } from '../../operations/service-impact.ts';
+import { noEffect, type TaskEffect } from '../../operations/task-effect.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
+import { buildClusterModel, type ClusterModel } from './impact/cluster-model.ts';
+import { analyzeChange } from './impact/impact.ts';
+import type { ImpactState } from './impact/state.ts';
+import { warnAboutLocalData } from './impact/warnings.ts';
+import { type LabelChange, withLabels } from './label-moves.ts';
+import { isEligibleNode } from './placement.ts';
+import type { WorkloadReader } from './workload.ts';
+
+export type NodeEffectDeps = { workload: WorkloadReader };
+
+export const withRole = (node: NodeObservation, role: NodeObservation['role']): NodeObservation => ({
+  ...node,
+  role,
+  observedRole: role,
+});
+
+/** A node that leaves the swarm loses its tasks like a drained one. */
+export const asRemoved = (node: NodeObservation): NodeObservation => ({ ...node, availability: 'DRAIN' });
+
+type NodeMutation = { mutation: string; input: NodeMutationInput };
+type NodeMutationInput = Partial<LabelChange> & { nodes?: readonly string[]; availability?: Availability };
+
+const nodeUpdates: Record<string, (node: NodeObservation, input: NodeMutationInput) => NodeObservation> = {
+  promoteNodes: (node) => withRole(node, 'MANAGER'),
+  demoteNodes: (node) => withRole(node, 'WORKER'),
+  updateNodeLabels: (node, { set = [], remove = [] }) => withLabels(node, { set, remove }),
+  setNodeAvailability: (node, { availability = node.availability }) => ({ ...node, availability }),
+  drainNodes: (node) => ({ ...node, availability: 'DRAIN' }),
+};
+
+export const isNodeMutation = ({ mutation }: NodeMutation): boolean => mutation in nodeUpdates;
+
+/** Returns the nodes that these mutations change, as they are afterwards. Other mutations are ignored. */
+export const applyNodeMutations = (
+  nodes: ReadonlyMap<string, NodeObservation>,
+  mutations: readonly NodeMutation[],
+): NodeObservation[] => {
+  const changed = new Map<string, NodeObservation>();
+  for (const { mutation, input } of mutations)
+    for (const id of input.nodes ?? []) {
+      const [node, update] = [changed.get(id) ?? nodes.get(id), nodeUpdates[mutation]];
+      if (node && update) changed.set(id, update(node, input));
+    }
+  return [...changed.values()];
+};
+
+/** @param services the services of which a task stops on any node. */
+const warnAboutNode = (
+  { services, tasks }: Pick<ImpactState, 'services' | 'tasks'>,
+  after: NodeObservation,
+): Warning[] => {
+  const tasksOnNode = tasks.filter(({ nodeId }) => nodeId === after.id);
+  const named = services.flatMap((service) => {
+    const count = tasksOnNode.filter(({ serviceId }) => serviceId === service.id).length;
+    if (count === 0 || isEligibleNode(service, after)) return [];
+    return [`${service.name} (${count} ${count === 1 ? 'task' : 'tasks'})`];
+  });
+  if (named.length === 0) return [];
+  const message = `${after.hostname} no longer matches the constraints of ${formatNames(named)}; their tasks move, or wait if no node matches`;
+  return [{ code: 'TASKS_MOVE', message, target: after.id }];
+};
+
+/** Nodes change one at a time, so a task that fits nowhere in the end can first start on a node that changes later. */
+const findInterimMoves = async (
+  model: ClusterModel,
+  changed: readonly NodeObservation[],
+  services: readonly ServiceImpact[],
+): Promise<ServiceImpact[]> => {
+  const stranded = services.filter(({ fate }) => fate === 'UNPLACEABLE');
+  const homeIds = new Set(stranded.flatMap(({ localData }) => localData.map(({ nodeId }) => nodeId)));
+  const moves = new Map<string, ServiceImpact>();
+  for (const node of changed.filter(({ id }) => homeIds.has(id)))
+    for (const service of (await analyzeChange(model, { kind: 'UPDATE_NODES', nodes: [node] }, true))
+      .services)
+      if (service.fate === 'LEAVES_DATA') moves.set(service.serviceId, { ...service, isCertain: false });
+  return stranded.flatMap(({ serviceId }) => moves.get(serviceId) ?? []);
+};
+
+/** @param changed the nodes that change, as they are afterwards. */
+export const analyzeNodeEffect = async (
+  model: ClusterModel,
+  changed: readonly NodeObservation[],
+): Promise<TaskEffect> => {
+  const analysis = await analyzeChange(model, { kind: 'UPDATE_NODES', nodes: changed });
+  if (analysis.services.length === 0) return noEffect;
+  const affectedIds = new Set(analysis.services.map(({ serviceId }) => serviceId));
+  const services = model.state.services.filter(({ id }) => affectedIds.has(id));
+  const interimMoves = await findInterimMoves(model, changed, analysis.services);
+  return {
+    analysis,
+    warnings: [
+      ...changed.flatMap((node) => warnAboutNode({ services, tasks: model.state.tasks }, node)),
+      ...warnAboutLocalData({ services: [...analysis.services, ...interimMoves] }, 'Move the data first'),
+    ],
+  };
+};
+
+/**
+ * A workload that cannot be read never blocks the change; it yields the warning WORKLOAD_UNKNOWN.
+ * @param nodes all nodes of the cluster, as they are now.
+ * @param targets the requested nodes, as they are afterwards.
+ */
+export const predictNodeEffect = async (
+  { workload }: NodeEffectDeps,
+  clusterId: string,
+  nodes: readonly NodeObservation[],
+  targets: readonly NodeObservation[],
+): Promise<TaskEffect> => {
+  const current = new Map(nodes.map((node) => [node.id, node]));
+  // Swarm has already replaced the tasks of a node that is down.
+  const changed = targets.filter(
+    (node) => node.status.state !== 'DOWN' && !isDeepStrictEqual(node, current.get(node.id)),
+  );
+  if (changed.length === 0) return noEffect;
+  const changedIds = changed.map(({ id }) => id);
+  const state = await workload.readImpactState(clusterId, nodes, changedIds).catch(catchFailure);
+  if (state instanceof Failure) {
+    const message = `Skep could not find out which tasks move: ${state.message}`;
+    return { analysis: null, warnings: [{ code: 'WORKLOAD_UNKNOWN', message, target: null }] };
+  }
+  return analyzeNodeEffect(await buildClusterModel(state), changed);
+};

@@ -1,0 +1,157 @@
+// Predicts the effect of every action that creates, changes or removes services.
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../../shared/json.ts';
+import type { ServiceSpec } from '../../../../shared/service-spec.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { compareServiceImpacts, type ServiceImpact } from '../../../operations/service-impact.ts';
+import type { TaskEffect } from '../../../operations/task-effect.ts';
+import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Cluster } from '../../clusters/cluster.ts';
+import { analyzeRollouts, assessRollout, planRollout, type Rollout } from '../../nodes/impact/rollouts.ts';
+import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
+import type { Task } from '../../nodes/tasks.ts';
+import { getCachedImpactState, toCachedImpactService, toImpactTasks } from '../impact-state.ts';
+import type { ReadServices, ServiceRead } from '../read.ts';
+import type { SwarmState } from '../state.ts';
+import { getTaskSettings, type LocalDataDeps, warnOfLocalData } from './local-data-warnings.ts';
+
+export type SpecChange = {
+  /** Null for a new service. */
+  current: { id: string; spec: ServiceSpec; tasks: readonly Task[] } | null;
+  /** Null for a removal. */
+  spec: ServiceSpec | null;
+  /** Otherwise only the tasks that no longer fit their node are replaced. */
+  replacesAll: boolean;
+};
+
+const maxConcurrentReads = 8;
+
+const countReplicas = ({ Mode }: ServiceSpec): number => {
+  const job = Mode?.ReplicatedJob;
+  if (!job) return Mode?.Replicated?.Replicas ?? 1;
+  return Math.min(job.MaxConcurrent ?? 1, job.TotalCompletions ?? Number.POSITIVE_INFINITY);
+};
+
+const getScheduling = (spec: ServiceSpec): unknown => [
+  countReplicas(spec),
+  spec.TaskTemplate?.Placement?.Constraints ?? [],
+];
+
+const toRollouts = (cluster: Cluster, { current, spec, replacesAll }: SpecChange): Rollout[] => {
+  if (current && spec && !replacesAll && isDeepStrictEqual(getScheduling(current.spec), getScheduling(spec)))
+    return [];
+  const before = current && toImpactService(current.id, current.spec);
+  // A new service has no id yet, and Docker accepts its name wherever it accepts an id.
+  const service = spec ? toImpactService(current?.id ?? String(spec.Name), spec) : before;
+  if (!service) return [];
+  // The data warnings cover what the mounts hold. Placement depends only on whether their sources exist.
+  const after = { ...service, mounts: service.mounts.map((mount) => ({ ...mount, holdsData: false })) };
+  const replicas = spec === null ? 0 : isGlobal(after) ? null : countReplicas(spec);
+  const tasks = toImpactTasks(current?.tasks ?? []);
+  const rollout = planRollout(cluster.nodes, { before, after, replicas, replacesAll, tasks });
+  return rollout.count + rollout.tasksStopping > 0 ? [rollout] : [];
+};
+
+const assessRollouts = async (
+  { state, workload }: LocalDataDeps,
+  cluster: Cluster,
+  rollouts: readonly Rollout[],
+): Promise<ServiceImpact[]> => {
+  const growing = rollouts.filter(({ count }) => count > 0).map(({ after }) => after);
+  if (growing.length === 0) return rollouts.map((rollout) => assessRollout(rollout));
+  const cached = await getCachedImpactState(state, cluster);
+  return analyzeRollouts({ ...cached, resources: await workload.readResources(cached, growing) }, rollouts);
+};
+
+const withDataFate = (service: ServiceImpact, dataWarnings: readonly Warning[]): ServiceImpact =>
+  dataWarnings.some(({ code, target }) => code === 'LOCAL_DATA' && target === service.serviceId)
+    ? {
+        ...service,
+        fate: 'LEAVES_DATA',
+        isCertain: false,
+        summary: 'May start on a node without its current data',
+      }
+    : service;
+
+/** @param dataWarnings what local-data-warnings.ts has found for the same changes. */
+export const predictSpecChanges = async (
+  deps: LocalDataDeps,
+  cluster: Cluster,
+  changes: readonly SpecChange[],
+  dataWarnings: readonly Warning[],
+): Promise<TaskEffect> => {
+  const rollouts = (await mapInSlices(changes, (change) => toRollouts(cluster, change))).flat();
+  const services = (await assessRollouts(deps, cluster, rollouts))
+    .map((service) => withDataFate(service, dataWarnings))
+    .sort(compareServiceImpacts);
+  return {
+    analysis: services.length === 0 ? null : { services, unchecked: [] },
+    warnings: dataWarnings,
+    isVerified: true,
+  };
+};
+
+/**
+ * `read` is null for a new service, and `spec` is null for a removal. `restarts` is whether the tasks are replaced
+ * for a reason that `spec` does not show.
+ */
+export type ServiceWrite = { read: ServiceRead | null; spec: Json | null; restarts?: boolean };
+
+export const predictServiceEffect = async (
+  deps: LocalDataDeps,
+  cluster: Cluster,
+  writes: readonly ServiceWrite[],
+): Promise<TaskEffect> => {
+  const changes = writes.map(({ read, spec, restarts = false }) => ({
+    read,
+    current: read && { id: read.service.id, spec: read.stored.spec, tasks: read.tasks },
+    spec,
+    replacesAll:
+      restarts ||
+      !read ||
+      !spec ||
+      !isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec)),
+  }));
+  const warnings = await Promise.all(
+    changes.map(({ read, spec, replacesAll }) =>
+      read && spec ? warnOfLocalData(deps, cluster, read, spec, replacesAll) : [],
+    ),
+  );
+  return predictSpecChanges(deps, cluster, changes, warnings.flat());
+};
+
+/** Every service ends with its swarm. The last observed tasks are used, because no manager may be left. */
+export const predictDissolution = (state: SwarmState, cluster: Cluster): TaskEffect => {
+  const services = state
+    .services(cluster.id)
+    .map((service) => {
+      const tasks = state.tasks(cluster.id, service.id);
+      const before = toCachedImpactService(service, tasks);
+      return planRollout(cluster.nodes, {
+        before,
+        after: before,
+        replicas: 0,
+        replacesAll: false,
+        tasks: toImpactTasks(tasks),
+      });
+    })
+    .filter(({ tasksStopping }) => tasksStopping > 0)
+    .map((rollout) => assessRollout(rollout));
+  return { analysis: { services: services.sort(compareServiceImpacts), unchecked: [] }, warnings: [] };
+};
+
+/** Reads the services, and predicts that all of their tasks restart or are removed. */
+export const predictForServices = async (
+  deps: LocalDataDeps & { services: ReadServices },
+  cluster: Cluster,
+  ids: readonly string[],
+  change: 'RESTART' | 'REMOVE',
+): Promise<TaskEffect> => {
+  const limit = createConcurrencyLimit(maxConcurrentReads);
+  const reads = await Promise.all(ids.map((id) => limit(() => deps.services.one(cluster.id, id))));
+  const writes = reads.flatMap((read) =>
+    read ? [{ read, spec: change === 'REMOVE' ? null : read.stored.spec, restarts: true }] : [],
+  );
+  return predictServiceEffect(deps, cluster, writes);
+};
