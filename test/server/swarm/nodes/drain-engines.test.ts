@@ -62,8 +62,9 @@ describe(`a drain, on ${enginesLabel}`, () => {
       progress: { done: 2, total: 2, unit: 'tasks' },
       warnings: [
         { code: 'SERVICE_GAP' },
-        { code: 'UNPLACEABLE' },
         { code: 'CONTAINERS_STAY' },
+        { code: 'UNPLACEABLE' },
+        { code: 'SERVICE_STOPS' },
         { code: 'REPLACEMENTS_PENDING' },
       ],
     });

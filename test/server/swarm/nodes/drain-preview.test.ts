@@ -108,7 +108,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     await running(1);
     expect(await preview([at(ids, 1)])).toMatchObject({
       impact: { tasksMoving: 0, servicesWithGap: [], unplaceable: [] },
-      warnings: [{ code: 'GLOBAL_STOPS' }],
+      warnings: [{ code: 'GLOBAL_STOPS' }, { code: 'SERVICE_STOPS' }],
     });
   });
 
@@ -160,9 +160,10 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     }, 'the agent is gone');
     expect(both.warnings.map(({ code, target }: any) => [code, target])).toEqual([
       ['SERVICE_GAP', null],
-      ['UNPLACEABLE', null],
       ['CONTAINERS_STAY', at(ids, 1)],
       ['CONTAINERS_UNKNOWN', at(ids, 2)],
+      ['UNPLACEABLE', null],
+      ['SERVICE_STOPS', expect.any(String)],
     ]);
     await other.agent.start();
     await until(

@@ -128,9 +128,11 @@ describe(`the effect of node changes (${enginesLabel})`, () => {
   it('analyzes the label changes of a fleet document together', async () => {
     await perform('updateNodeLabels', { cluster, nodes: workers, set: [{ key: 'tier', value: 'web' }] });
     await startService({ name: 'web', replicas: 2, ...constrained('node.labels.tier==web') });
-    const removals = workers.map((host) => ({ host, labels: { tier: null } }));
+    const removals = workers.map((host) => ({ host, role: 'worker', labels: { tier: null } }));
     expect(await previewFleet(removals)).toMatchObject(stopping('web'));
-    expect((await previewFleet([...removals, { host: manager, labels: { tier: 'web' } }])).codes).toEqual([]);
+    expect(
+      (await previewFleet([...removals, { host: manager, role: 'manager', labels: { tier: 'web' } }])).codes,
+    ).toEqual([]);
   });
 
   it('names a service that stops when its node leaves, but not one that waits for a maintenance', async () => {
@@ -215,7 +217,7 @@ describe(`the effect of service changes (${enginesLabel})`, () => {
         deploy: { endpoint_mode: 'dnsrr', placement: { constraints } },
       };
       const files = [{ name: 'stack.yml', content: JSON.stringify({ services: { web } }) }];
-      return { cluster, name: 'shop', files, resolveImage: 'NEVER' };
+      return { cluster, stack: 'shop', files, resolveImage: 'NEVER' };
     };
     expect((await perform('deployStack', toInput([]))).state).toBe('SUCCEEDED');
     expect(await preview('deployStack', toInput([]))).toEqual(harmless);

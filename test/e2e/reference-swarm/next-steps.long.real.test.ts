@@ -1,0 +1,100 @@
+// Runs every command that `skep problems` suggests on the reference swarm. A step that stops a service or leaves data
+// behind must say so in its own text, because the user reads that before running it.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
+import { until } from '../../support/until.ts';
+import { adoptWithCli, type Installation, startInstallation, startTimeoutMs } from './installation.ts';
+
+type Step = { text: string; command: string | null };
+type Problem = { kind: string; nextStep: Step; alternativeStep: Step | null };
+
+const servers = ['proxy_nginx', 'shop_app', 'shop_db', 'shop_writer', 'ops_monitor'];
+const timeoutMs = 180_000;
+
+describe.skipIf(engines.kind !== 'real')(`next steps on the reference swarm (${enginesLabel})`, () => {
+  let installation: Installation;
+
+  beforeAll(async () => {
+    installation = await startInstallation();
+    await adoptWithCli(installation);
+  }, startTimeoutMs);
+  afterAll(() => installation?.swarm.down());
+
+  const waitForProblems = (...kinds: string[]): Promise<Problem[]> =>
+    until(
+      async () => {
+        const problems: Problem[] = JSON.parse(
+          (await installation.run('skep problems --format json || [ $? = 7 ]')).out,
+        );
+        return kinds.every((kind) => problems.some((problem) => problem.kind === kind)) ? problems : null;
+      },
+      `${kinds.join(' and ')} are listed`,
+      timeoutMs,
+    );
+
+  const listNodes = async (): Promise<string[]> =>
+    (await installation.run("docker node ls --format '{{.Hostname}}'")).out.trim().split('\n');
+
+  /** The managers' view changes with the command, while a container may take ten more seconds to stop. */
+  const listRunningTasks = async (): Promise<string[]> => {
+    const format = "'{{.Name}} {{.ID}} {{.CurrentState}}'";
+    const { out } = await installation.run(
+      `docker service ps --filter desired-state=running --format ${format} ${servers.join(' ')}`,
+    );
+    return out.match(/^.*(?= Running)/gm) ?? [];
+  };
+
+  /** @param dataHost the host with the database's rows. */
+  const runStep = async ({ text, command }: Step, dataHost: string): Promise<void> => {
+    if (command === null) return;
+    const [tasksBefore, nodesBefore] = await Promise.all([listRunningTasks(), listNodes()]);
+    // Without --detach, an update that needs the lost node would wait for its deadline.
+    const line = command
+      .replace('NODE NODE', 'worker1 worker2')
+      .replace('skep service update', '$& --detach');
+    console.log(`${text}: ${line}`);
+    // A ping of the lost host fails, and so does a command that reports problems.
+    await installation.run(line).catch((error: Error) => expect(error.message).toMatch(/^ping |exit code 7/));
+    const [tasksAfter, nodesAfter] = await Promise.all([listRunningTasks(), listNodes()]);
+    for (const service of servers) {
+      const own = tasksBefore.filter((task) => task.startsWith(`${service}.`));
+      if (own.length > 0 && !own.some((task) => tasksAfter.includes(task)))
+        expect(text, `${line} stopped ${service}`).toMatch(new RegExp(`${service} (stops|pauses)`));
+    }
+    if (nodesBefore.includes(dataHost) && !nodesAfter.includes(dataHost))
+      expect(text, `${line} removed the node with the rows`).toMatch(
+        new RegExp(`data stays on ${dataHost}.*shop_db`),
+      );
+  };
+
+  const findDatabaseHost = async () => at(await installation.swarm.listContainers('shop_db'), 0).host;
+
+  it(
+    'leave the healthy swarm running, with all rows',
+    async () => {
+      const { hostname } = await findDatabaseHost();
+      for (const { nextStep, alternativeStep } of await waitForProblems('SINGLE_MANAGER'))
+        for (const step of [nextStep, alternativeStep]) if (step) await runStep(step, hostname);
+      await installation.swarm.waitUntilReady();
+      expect((await installation.swarm.checkRows()).lost).toEqual([]);
+    },
+    2 * timeoutMs,
+  );
+
+  it(
+    'say what they stop or leave behind after the database’s node is lost',
+    async () => {
+      const host = await findDatabaseHost();
+      await host.powerOff();
+      const problems = await waitForProblems('NODE_DOWN', 'DATA_LEFT_BEHIND');
+      const steps = [
+        ...problems.map(({ nextStep }) => nextStep),
+        ...problems.flatMap(({ alternativeStep }) => alternativeStep ?? []),
+      ];
+      for (const step of steps) await runStep(step, host.hostname);
+      expect(await listNodes()).not.toContain(host.hostname);
+    },
+    4 * timeoutMs,
+  );
+});
