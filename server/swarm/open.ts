@@ -37,6 +37,7 @@ import { createPublishObjects } from './objects/publish.ts';
 import { createDigest, createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
+import { getCachedImpactState } from './services/impact-state.ts';
 import { createDataTracker } from './services/inventory/tracker.ts';
 import { startVersionPruning } from './services/prune-versions.ts';
 import { createReadServices } from './services/read.ts';
@@ -149,6 +150,7 @@ export const openSwarm = async ({
   });
   const dataTracker = await createDataTracker({ clusters, hosts, commands, state, db, clock, log });
   const workload = createWorkloadReader({
+    getLastObserved: (cluster) => getCachedImpactState(state, cluster),
     readAnonymousData: dataTracker.readAnonymousData,
     clusters,
     managers,

@@ -9,9 +9,9 @@ import { toNodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
+import { assessDissolution } from '../nodes/impact/rollouts.ts';
+import type { NodeEffectDeps } from '../nodes/node-effect.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
-import { predictDissolution } from '../services/plan/service-effect.ts';
-import type { SwarmState } from '../services/state.ts';
 import type { MembershipDeps } from './join.ts';
 import { leaveHost } from './leave.ts';
 
@@ -27,7 +27,7 @@ const isMember = (host: Host, cluster: Cluster): boolean =>
   host.report?.swarm != null &&
   host.report.swarm.localState !== 'INACTIVE';
 
-export const dissolveClusterAction = (deps: MembershipDeps & { state: SwarmState }) => {
+export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
   const { clusters, hosts, agentConnections, read, clock } = deps;
 
   const listConnectedMembers = (cluster: Cluster): Host[] =>
@@ -93,12 +93,13 @@ export const dissolveClusterAction = (deps: MembershipDeps & { state: SwarmState
       message: `node ${hostname} (${status.state}) has no connected agent; run on it: docker swarm leave --force`,
       target,
     }));
+    const services = assessDissolution(await deps.workload.getLastObserved(cluster));
     const before = getCurrentQuorum([...cluster.nodes.values()]);
     return {
       guards,
       warnings,
       impact: toQuorumImpact(before, computeQuorum(0, 0)),
-      effect: predictDissolution(deps.state, cluster),
+      effect: { analysis: { services, unchecked: [] }, warnings: [] },
     };
   };
 

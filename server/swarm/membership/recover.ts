@@ -17,10 +17,8 @@ import { isRecoverable, listManagers } from '../clusters/health/manager-states.t
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { isAutolocked } from '../clusters/settings.ts';
 import { buildClusterModel } from '../nodes/impact/cluster-model.ts';
-import { analyzeNodeEffect, asRemoved } from '../nodes/node-effect.ts';
+import { analyzeNodeEffect, asRemoved, type NodeEffectDeps } from '../nodes/node-effect.ts';
 import { toQuorumImpact } from '../nodes/role-rules.ts';
-import { getCachedImpactState } from '../services/impact-state.ts';
-import type { SwarmState } from '../services/state.ts';
 import type { MembershipDeps } from './join.ts';
 
 const inputSchema = z.object({
@@ -90,7 +88,7 @@ const inferListenAddr = (cluster: Cluster, nodeId: string): string => {
   return port === undefined ? defaultListenAddr : `0.0.0.0:${port}`;
 };
 
-export const recoverClusterAction = (deps: MembershipDeps & { state: SwarmState }) => {
+export const recoverClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
   const { clusters, hosts, agentConnections, commands, read } = deps;
 
   /**
@@ -160,7 +158,7 @@ export const recoverClusterAction = (deps: MembershipDeps & { state: SwarmState 
     const managers = listManagers(cluster, hosts);
     const up = managers.filter(({ state }) => state === 'UP').length;
     // The cluster cannot be read, so the last observed tasks show what the lost managers ran.
-    const model = await buildClusterModel(await getCachedImpactState(deps.state, cluster));
+    const model = await buildClusterModel(await deps.workload.getLastObserved(cluster));
     const lost = managers.filter(({ state }) => state !== 'UP').map(({ node }) => asRemoved(node));
     return {
       effect: await analyzeNodeEffect(model, lost),

@@ -7,6 +7,7 @@ import type { Json } from '../../../shared/json.ts';
 import type { HostDeps } from '../../hosts/deps.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
+import type { Cluster } from '../clusters/cluster.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { readHostResources } from './impact/read-resources.ts';
@@ -36,11 +37,13 @@ export const createWorkloadReader = ({
   hosts,
   agentConnections,
   explainKills,
+  getLastObserved,
   readAnonymousData,
   ...deps
 }: ManagerDeps &
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
     explainKills: ExplainKills;
+    getLastObserved: (cluster: Cluster) => Promise<ImpactState>;
     readAnonymousData(
       clusterId: string,
       nodes: readonly NodeObservation[],
@@ -85,6 +88,8 @@ export const createWorkloadReader = ({
      */
     ofCluster,
     readResources,
+    /** Returns the cached services and tasks, for a cluster that may have no working manager. */
+    getLastObserved,
     /**
      * Reads what `computeImpact` needs for a change of the nodes in `targetIds`.
      * @throws Failure like `ofCluster`.

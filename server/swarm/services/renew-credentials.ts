@@ -8,7 +8,7 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { changeService } from './change.ts';
 import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { listMovedTasks } from './moved-tasks.ts';
-import { type LocalDataDeps, warnOfLocalData } from './plan/local-data-warnings.ts';
+import { type LocalDataDeps, warnAboutServiceData } from './plan/local-data-warnings.ts';
 import type { ServiceRead } from './read.ts';
 import { saveBeforeWrite } from './record-version.ts';
 
@@ -28,13 +28,9 @@ export const warnOfRenewal = async (
   const { service, stored, tasks } = read;
   const moved = listMovedTasks(tasks, stored.spec);
   if (moved.length === 0) return [];
-  const dataWarnings = await warnOfLocalData(
-    deps,
-    requireCluster(deps.clusters, clusterId),
-    read,
-    stored.spec,
-    true,
-  );
+  const dataWarnings = await warnAboutServiceData(deps, requireCluster(deps.clusters, clusterId), [
+    { read, spec: stored.spec, replacesAll: true },
+  ]);
   const message = `new credentials restart ${moved.length} of the tasks of ${service.name}, which started with other constraints, such as in a graceful drain`;
   return dataWarnings.length > 0
     ? dataWarnings.map((warning) => ({ ...warning, message: `${message}: ${warning.message}` }))

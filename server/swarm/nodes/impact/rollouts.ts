@@ -1,6 +1,7 @@
 // Predicts what creating, scaling, updating or removing services does to their tasks. All functions are pure.
 import type { ServiceImpact } from '../../../operations/service-impact.ts';
 import { formatNames } from '../../../platform/format-names.ts';
+import { groupBy } from '../../../platform/group-by.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import {
@@ -199,4 +200,22 @@ export const analyzeRollouts = async (
     const outcome = request && outcomes.get(request.service);
     return assessRollout(rollout, outcome && assessPlacement(model, request, outcome));
   });
+};
+
+/** Every service ends with its swarm. */
+export const assessDissolution = (state: ImpactState): ServiceImpact[] => {
+  const nodes = new Map(state.nodes.map((node) => [node.id, node]));
+  const tasksByService = groupBy(state.tasks, ({ serviceId }) => serviceId);
+  return state.services
+    .map((after) =>
+      planRollout(nodes, {
+        before: after,
+        after,
+        replicas: 0,
+        replacesAll: false,
+        tasks: tasksByService.get(after.id) ?? [],
+      }),
+    )
+    .filter(({ tasksStopping }) => tasksStopping > 0)
+    .map((rollout) => assessRollout(rollout));
 };

@@ -23,7 +23,6 @@ import type { WorkloadReader } from '../../nodes/workload.ts';
 import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import { type DataHome, findHomeNode } from '../inventory/homes.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
-import type { ServiceRead } from '../read.ts';
 import type { SwarmState } from '../state.ts';
 import {
   type FormatAdvice,
@@ -37,12 +36,6 @@ export type LocalDataDeps = {
   state: SwarmState;
   workload: Pick<WorkloadReader, 'readResources'>;
   dataTracker: DataTracker;
-};
-
-/** Docker replaces every task if this part of the spec changes, and otherwise only those that no longer fit. */
-export const getTaskSettings = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
-  const { Placement: _, ...template } = Object(TaskTemplate);
-  return [template, Object(EndpointSpec).Ports ?? []];
 };
 
 const getPlacement = (spec?: ServiceSpec | null): unknown => spec?.TaskTemplate?.Placement;
@@ -184,23 +177,4 @@ export const warnAboutServiceData = async (
     ...(await warnAboutReplacements(deps, cluster, changes, formatAdvice)),
     ...warnAboutRemovals(deps, cluster, changes),
   ];
-};
-
-/**
- * Like `warnAboutServiceData`, for one service.
- * @param restarts whether the update replaces the tasks for a reason that `spec` does not show.
- */
-export const warnOfLocalData = (
-  deps: LocalDataDeps,
-  cluster: Cluster,
-  read: ServiceRead | null,
-  spec: Json | null,
-  restarts: boolean,
-): Promise<Warning[]> => {
-  const replacesAll =
-    restarts ||
-    !read ||
-    !spec ||
-    !isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec));
-  return warnAboutServiceData(deps, cluster, [{ read, spec, replacesAll }]);
 };

@@ -11,10 +11,9 @@ import type { Cluster } from '../../clusters/cluster.ts';
 import { analyzeRollouts, assessRollout, planRollout, type Rollout } from '../../nodes/impact/rollouts.ts';
 import { isGlobal, toImpactService } from '../../nodes/impact/state.ts';
 import type { Task } from '../../nodes/tasks.ts';
-import { getCachedImpactState, toCachedImpactService, toImpactTasks } from '../impact-state.ts';
+import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import type { ReadServices, ServiceRead } from '../read.ts';
-import type { SwarmState } from '../state.ts';
-import { getTaskSettings, type LocalDataDeps, warnOfLocalData } from './local-data-warnings.ts';
+import { type LocalDataDeps, warnAboutServiceData } from './local-data-warnings.ts';
 
 export type SpecChange = {
   /** Null for a new service. */
@@ -31,6 +30,12 @@ const countReplicas = ({ Mode }: ServiceSpec): number => {
   const job = Mode?.ReplicatedJob;
   if (!job) return Mode?.Replicated?.Replicas ?? 1;
   return Math.min(job.MaxConcurrent ?? 1, job.TotalCompletions ?? Number.POSITIVE_INFINITY);
+};
+
+/** Docker replaces every task if this part of the spec changes, and otherwise only those that no longer fit. */
+const getTaskSettings = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
+  const { Placement: _, ...template } = Object(TaskTemplate);
+  return [template, Object(EndpointSpec).Ports ?? []];
 };
 
 const getScheduling = (spec: ServiceSpec): unknown => [
@@ -113,32 +118,7 @@ export const predictServiceEffect = async (
       !spec ||
       !isDeepStrictEqual(getTaskSettings(read.stored.spec), getTaskSettings(spec)),
   }));
-  const warnings = await Promise.all(
-    changes.map(({ read, spec, replacesAll }) =>
-      read && spec ? warnOfLocalData(deps, cluster, read, spec, replacesAll) : [],
-    ),
-  );
-  return predictSpecChanges(deps, cluster, changes, warnings.flat());
-};
-
-/** Every service ends with its swarm. The last observed tasks are used, because no manager may be left. */
-export const predictDissolution = (state: SwarmState, cluster: Cluster): TaskEffect => {
-  const services = state
-    .services(cluster.id)
-    .map((service) => {
-      const tasks = state.tasks(cluster.id, service.id);
-      const before = toCachedImpactService(service, tasks);
-      return planRollout(cluster.nodes, {
-        before,
-        after: before,
-        replicas: 0,
-        replacesAll: false,
-        tasks: toImpactTasks(tasks),
-      });
-    })
-    .filter(({ tasksStopping }) => tasksStopping > 0)
-    .map((rollout) => assessRollout(rollout));
-  return { analysis: { services: services.sort(compareServiceImpacts), unchecked: [] }, warnings: [] };
+  return predictSpecChanges(deps, cluster, changes, await warnAboutServiceData(deps, cluster, changes));
 };
 
 /** Reads the services, and predicts that all of their tasks restart or are removed. */

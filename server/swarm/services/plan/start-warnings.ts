@@ -81,7 +81,12 @@ export const warnAboutStarts = async (
         ? formatAdvice(`node.hostname==${home.hostname}`, serviceId && service.name)
         : moveDataAdvice;
     const isCertain = missed.some((item) => item.isCertain);
-    return [warnAboutMissedData({ serviceId, name: service.name, isCertain, localData }, advice)];
+    return [
+      warnAboutMissedData(
+        { serviceId: serviceId ?? service.name, name: service.name, isCertain, localData },
+        advice,
+      ),
+    ];
   });
   return warnings.flat();
 };

@@ -232,7 +232,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     expect(refused).toMatchObject({ failure: { code: 'NODE_NOT_DOWN' } });
     const done = await perform('decommissionNodes', { cluster, nodes: [id], force: true });
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
-    expect(done.warnings.map(({ code }: any) => code)).toEqual(['CONTAINERS_UNKNOWN', 'ENGINE_NOT_TOLD']);
+    expect(done.warnings.map(({ code }: any) => code)).toEqual(['ENGINE_NOT_TOLD', 'CONTAINERS_UNKNOWN']);
     expect(outer(done, [id, member(3).hostId])).toEqual([
       'drain: SUCCEEDED',
       'demote: SKIPPED',

@@ -66,7 +66,9 @@ export const createImpactLab = async (system: System) => {
     // In every fifth case, services compete for the free CPUs.
     const isCrowded = index % 5 === 4;
     for (let count = (isCrowded ? 3 : 2) + random.below(2); services.length < count; ) {
-      const kind = random.pick(isCrowded ? ['small', 'large'] : services.length === 0 ? firstKinds : kinds);
+      const kind: string = random.pick(
+        isCrowded ? ['small', 'large'] : services.length === 0 ? firstKinds : kinds,
+      );
       const name: string = `c${index}-${services.length}-${kind}`;
       const recipe = createRecipes(name, random, cpus, at(nodes, index % nodes.length).id)[kind] as Recipe;
       await Promise.all(nodes.map(({ host }) => recipe.prepare?.(host)));
