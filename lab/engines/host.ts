@@ -21,6 +21,7 @@ export interface LabHost {
   readonly socketPath: string;
   /** The host's network namespace, for `nsenter --net=<netns>`. */
   readonly netns: string;
+  /** The version with which the host was created. */
   readonly version: ExactVersion;
   /** The path of the engine's log. */
   readonly logPath: string;
@@ -43,6 +44,8 @@ export interface LabHost {
    * agent. The disk is preserved.
    */
   powerOff(): Promise<void>;
+  /** Powers the host off. Its next start runs the engine of this root (see `prepareEngine`) on the same disk. */
+  replaceEngine(root: string): Promise<void>;
   /** Disconnects the host from the network. The local socket still works. */
   cut(): Promise<void>;
   heal(): Promise<void>;
@@ -118,13 +121,14 @@ export function createLabHost(options: LabHostOptions): LabHost {
   const logPath = join(folder, 'log/dockerd.log');
   let bootedPid: number | null = null;
   let hasNetns = false;
+  let { root } = options;
 
   async function boot(): Promise<number> {
     await createHostFolders(options);
     await addNetns(netnsName);
     hasNetns = true;
     await attachHost(lab, { index, netnsName, address });
-    return bootSandbox(options);
+    return bootSandbox({ ...options, root });
   }
 
   function nsenterArgs(): string[] {
@@ -183,6 +187,10 @@ export function createLabHost(options: LabHostOptions): LabHost {
     nsenterArgs,
     ready,
     powerOff,
+    async replaceEngine(nextRoot) {
+      await powerOff();
+      root = nextRoot;
+    },
     kill9: () => stopEngine('KILL'),
     async start() {
       bootedPid ??= await boot();

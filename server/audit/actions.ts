@@ -15,6 +15,7 @@ export const recordedActions: Readonly<Record<string, string>> = {
   enrolHost: 'An agent connected for the first time.',
   attachAgent: 'An agent was refused.',
   quarantineHost: 'A host’s agent was rejected as a possible copy.',
+  engineChanged: 'A host’s engine got a new id and stayed the same swarm node, as in an upgrade.',
   firstStart: 'The server created its first key.',
   signIn: 'A user signed in, or failed to.',
   signOut: 'A user signed out.',

@@ -50,12 +50,14 @@ const hostOf = async ({ host }: AgentKey): Promise<any> =>
     )
   ).host;
 
-const quarantines = async (): Promise<any[]> => {
+const readRecords = async (action: string): Promise<any[]> => {
   const { auditLog } = await server.graphql(
-    '{ auditLog(filter: { action: "quarantineHost" }, first: 10) { edges { node { phase actor { kind } targets { id } input } } } }',
+    `{ auditLog(filter: { action: "${action}" }, first: 10) { edges { node { phase actor { kind } targets { id } input } } } }`,
   );
   return auditLog.edges.map(({ node }: any) => node);
 };
+
+const quarantines = () => readRecords('quarantineHost');
 
 const release = async (key: AgentKey, engine?: string): Promise<any> => {
   const { releaseHost } = await server.graphql(
@@ -64,7 +66,7 @@ const release = async (key: AgentKey, engine?: string): Promise<any> => {
   return releaseHost;
 };
 
-const reportOf = (engineId: string): Record<string, unknown> => ({
+const reportOf = (engineId: string, swarm: object = {}): Record<string, unknown> => ({
   agentVersion: '0',
   hostname: 'by-hand',
   bootId: 'boot-1',
@@ -84,7 +86,7 @@ const reportOf = (engineId: string): Record<string, unknown> => ({
     storageDriver: 'x',
     labels: [],
   },
-  swarm: { localState: 'INACTIVE', controlAvailable: false, remoteManagers: [] },
+  swarm: { localState: 'INACTIVE', controlAvailable: false, remoteManagers: [], ...swarm },
 });
 
 describe('the same key on two connections', () => {
@@ -203,6 +205,65 @@ describe('the same key on two connections', () => {
     });
     await (await connect(key)).attach({ engineId: 'engine-2' });
     expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', quarantine: null });
+  });
+});
+
+describe('a new engine id on a swarm node', () => {
+  const member = { localState: 'ACTIVE', nodeId: 'node-1' };
+  let key: AgentKey;
+  let original: FakeAgent;
+
+  beforeEach(async () => {
+    key = await enrol();
+    original = await connect(key);
+    await original.attach();
+    await original.request('report', reportOf('engine-1', member));
+  });
+
+  const reconnect = async (): Promise<FakeAgent> => {
+    original.socket.terminate();
+    await until(async () => (await hostOf(key)).status === 'DISCONNECTED', 'the agent is gone');
+    const agent = await connect(key);
+    await agent.attach({ engineId: 'engine-2', bootId: 'boot-2' });
+    return agent;
+  };
+
+  test.each([
+    ['stays connected', async () => original],
+    ['reconnects', reconnect],
+  ])('is accepted and recorded if the agent %s', async (_, getAgent) => {
+    await (await getAgent()).request('report', reportOf('engine-2', member));
+    expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', engine: { id: 'engine-2' } });
+    expect(await readRecords('engineChanged')).toMatchObject([
+      {
+        targets: [{ id: key.host }],
+        input: { previousEngine: 'engine-1', engine: 'engine-2', node: 'node-1' },
+      },
+    ]);
+    await expect((await connect(key)).attach({ engineId: 'engine-1' })).rejects.toThrow('HOST_QUARANTINED');
+  });
+
+  test('is accepted only when a locked manager is unlocked', async () => {
+    const agent = await reconnect();
+    await agent.request('report', reportOf('engine-2', { localState: 'LOCKED' }));
+    expect(await readRecords('engineChanged')).toEqual([]);
+    await agent.request('report', reportOf('engine-2', member));
+    expect(await readRecords('engineChanged')).toHaveLength(1);
+  });
+
+  test.each([
+    ['is another node', { ...member, nodeId: 'node-2' }],
+    ['is in no swarm', {}],
+  ])('is quarantined if the engine %s', async (_, swarm) => {
+    const copy = await reconnect();
+    await expect(copy.request('report', reportOf('engine-2', swarm))).rejects.toThrow(
+      /HOST_QUARANTINED|4403/,
+    );
+    expect((await hostOf(key)).quarantine).toMatchObject({ reason: 'ENGINE_CHANGED', engine: 'engine-2' });
+  });
+
+  test('is quarantined while the original agent responds', async () => {
+    await expect((await connect(key)).attach({ engineId: 'engine-2' })).rejects.toThrow('HOST_QUARANTINED');
   });
 });
 

@@ -223,7 +223,7 @@ export const createAgentSessionFactory = ({
         report: async (input) => {
           const { hostId } = requireAttached();
           assertReportSize(input);
-          await identityRule.checkReportedEngine(hostId, input.engine?.id ?? null);
+          await identityRule.checkReportedEngine(hostId, input);
           await hosts.storeReport(hostId, input, clock.now());
           return {};
         },

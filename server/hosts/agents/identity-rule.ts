@@ -2,6 +2,7 @@
 // a copy of either is detected.
 
 import type { ParsedRequest } from '../../../protocol/messages.ts';
+import type { HostReport } from '../../../protocol/report.ts';
 import { systemActor } from '../../audit/actor.ts';
 import type { AuditDeps } from '../../audit/deps.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -16,7 +17,8 @@ export type IdentityRule = {
    * Opens or rejects the connection of an agent that has proved the host's key. If the key is already
    * connected: with the same engine and boot id, the newest connection wins. With another boot id, the newer
    * one is admitted only if the older one does not respond, because otherwise the key is in use twice. With
-   * another engine, the key was copied or the engine was reinstalled.
+   * another engine, only a swarm member without a responding connection is admitted. Its first report, which an
+   * agent sends before it takes commands, then decides.
    * @throws Failure HOST_QUARANTINED, ENGINE_CLAIMED, or UNAUTHENTICATED if the host was revoked meanwhile.
    */
   admit(
@@ -25,10 +27,10 @@ export type IdentityRule = {
     connection: AgentConnection,
   ): Promise<Host>;
   /**
-   * Applies the same check to an engine id that is reported later.
+   * Accepts a new engine id only from the swarm node that the host already is.
    * @throws Failure HOST_QUARANTINED or ENGINE_CLAIMED, and closes the connection.
    */
-  checkReportedEngine(hostId: string, engineId: string | null): Promise<void>;
+  checkReportedEngine(hostId: string, report: HostReport): Promise<void>;
 };
 
 const hostQuarantined = ({ name }: Host, { message }: Quarantine): Failure =>
@@ -97,20 +99,43 @@ export const createIdentityRule = ({
     return failure;
   };
 
-  /** The host must be neither revoked nor quarantined. */
-  const checkEngine = async (host: Host, engineId: string | null, bootId: string): Promise<void> => {
-    if (engineId === null || engineId === host.engineId) return;
-    // The registry binds the engine, and rejects one that belongs to another host.
-    if (host.engineId === null) return void (await hosts.change(host.id, { engineId }));
-    throw await quarantine(
-      host,
-      {
-        reason: 'ENGINE_CHANGED',
-        message: `its key came from engine ${engineId} instead of ${host.engineId}; the key was copied, or Docker was reinstalled`,
-        engineId,
-      },
-      [bootId],
-    );
+  const quarantineEngine = (host: Host, engineId: string, bootId: string): Promise<Failure> => {
+    const message = `its key came from engine ${engineId} instead of ${host.engineId}; the key was copied, or Docker was reinstalled`;
+    return quarantine(host, { reason: 'ENGINE_CHANGED', message, engineId }, [bootId]);
+  };
+
+  /** Binds a host's first engine. The registry rejects one that belongs to another host. */
+  const bindFirstEngine = async (host: Host, engineId: string | null): Promise<Host> =>
+    host.engineId === null && engineId !== null ? hosts.change(host.id, { engineId }) : host;
+
+  /** Reports without a node replace the stored one, and only the hosts of a known cluster have a membership. */
+  const lastNodeIds = new Map<string, string>();
+  hosts.onChange(({ id, report }, before) => {
+    const nodeId = before?.report?.swarm?.nodeId;
+    if (nodeId && !report?.swarm?.nodeId) lastNodeIds.set(id, nodeId);
+  });
+  hosts.onRemove((id) => lastNodeIds.delete(id));
+  const getLastNodeId = ({ id, report, membership }: Host): string | undefined =>
+    report?.swarm?.localState === 'INACTIVE'
+      ? undefined
+      : report?.swarm?.nodeId || lastNodeIds.get(id) || membership?.nodeId;
+
+  /** An upgrade from Engine 20.10 changes the engine's id, but not the node's. */
+  const checkEngine = async (host: Host, { engine, swarm, bootId }: HostReport): Promise<void> => {
+    if (!engine || engine.id === host.engineId) return;
+    const nodeId = getLastNodeId(host);
+    // An engine that is locked or still starting names its node in a later report.
+    if (nodeId && !swarm?.nodeId && swarm?.localState !== 'INACTIVE') return;
+    if (!nodeId || swarm?.nodeId !== nodeId) throw await quarantineEngine(host, engine.id, bootId);
+    await hosts.change(host.id, { engineId: engine.id }, null, async (tx, emit) => {
+      await audit.append(tx, emit, {
+        phase: 'OBSERVED',
+        action: 'engineChanged',
+        actor: systemActor,
+        targets: [{ kind: 'HOST', id: host.id, name: host.name }],
+        input: { previousEngine: host.engineId, engine: engine.id, version: engine.version, node: nodeId },
+      });
+    });
   };
 
   const requireActiveHost = (hostId: string): Host => {
@@ -124,9 +149,14 @@ export const createIdentityRule = ({
   return {
     admit: (hostId, { bootId, engineId }, connection) =>
       runExclusive(hostId, async () => {
-        const host = requireActiveHost(hostId);
-        await checkEngine(host, engineId, bootId);
+        const host = await bindFirstEngine(requireActiveHost(hostId), engineId);
         const older = agentConnections.get(hostId);
+        if (
+          engineId !== null &&
+          engineId !== host.engineId &&
+          (!getLastNodeId(host) || (await older?.probe()))
+        )
+          throw await quarantineEngine(host, engineId, bootId);
         const isSameBoot = older?.bootId === bootId;
         if (older && (!isSameBoot || isReplacedOften(hostId)) && (await older.probe())) {
           replacementTimes.delete(hostId);
@@ -148,10 +178,13 @@ export const createIdentityRule = ({
         agentConnections.open(connection);
         return hosts.change(hostId, { status: 'CONNECTED', lastSeenAt: clock.now() });
       }),
-    checkReportedEngine: (hostId, engineId) =>
+    checkReportedEngine: (hostId, report) =>
       runExclusive(hostId, async () => {
         try {
-          await checkEngine(requireActiveHost(hostId), engineId, agentConnections.get(hostId)?.bootId ?? '');
+          await checkEngine(
+            await bindFirstEngine(requireActiveHost(hostId), report.engine?.id ?? null),
+            report,
+          );
         } catch (error) {
           if (error instanceof Failure) agentConnections.get(hostId)?.close(4403, error.code);
           throw error;
