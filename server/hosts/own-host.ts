@@ -5,17 +5,21 @@ import type { Hosts } from './registry.ts';
 /** Whether the server runs on this host. */
 export type IsOwnHost = (hostId: string) => boolean;
 
-/**
- * The id of the kernel's current boot. A container sees that of its machine. Returns null on systems other
- * than Linux.
- */
-const readBootId = (): string | null => {
+/** Returns an empty text on systems other than Linux. */
+const readProcFile = (path: string): string => {
   try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() || null;
+    return readFileSync(`/proc/${path}`, 'utf8').trim();
   } catch {
-    return null;
+    return '';
   }
 };
+
+/** The id of the kernel's current boot. A container sees that of its machine. */
+const readBootId = (): string | null => readProcFile('sys/kernel/random/boot_id') || null;
+
+/** Docker mounts /etc/hostname from a folder that is named after the container. */
+export const readOwnContainerId = (): string | null =>
+  /\/([0-9a-f]{64})\/hostname \/etc\/hostname /.exec(readProcFile('self/mountinfo'))?.[1] ?? null;
 
 /**
  * @param setting `auto` selects the only host whose agent reports this machine's boot id. If several do,

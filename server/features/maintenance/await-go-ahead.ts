@@ -2,35 +2,31 @@
 // its engine.
 import type { Run, UpdateStep } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
-import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import { callHook } from './call-hook.ts';
 import type { MaintenanceDeps } from './deps.ts';
-import type { MaintainedNode, MaintenancePlan, NodeMaintenance } from './plan.ts';
+import { detectRestart } from './detect-restart.ts';
+import type { MaintainedNode, MaintenancePlan } from './plan.ts';
 import { explainQuorumLoss } from './rules.ts';
 
 const pollIntervalMs = 250;
 
-/**
- * Returns evidence that the machine or its engine was stopped, from the agent's reports or a read of the
- * managers, or null.
- */
-const detectRestart = async (
-  { read, hosts, engineOutages }: MaintenanceDeps,
-  { clusterId }: MaintenancePlan,
-  nodeId: string,
-  work: NodeMaintenance,
+/** A hook that restarts this server's machine never gets to answer, and another call would restart it again. */
+const detectOwnRestart = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  plan: MaintenancePlan,
+  node: MaintainedNode,
 ): Promise<string | null> => {
-  const host = hosts.findByMember(nodeId);
-  const bootId = host?.report?.bootId ?? null;
-  if (work.bootId !== null && bootId !== null && bootId !== work.bootId) return 'its machine restarted';
-  if (host && engineOutages.hasOutageSince(host.id, new Date(work.since)))
-    return 'its agent reported that its engine was away';
-  const state = await read.fresh(clusterId).catch(ignoreFailure);
-  const node = state?.nodes.find(({ id }) => id === nodeId);
-  // After an election every node is briefly UNKNOWN, so only DOWN counts.
-  if (node?.status.state === 'DOWN') return 'the managers saw it Down';
-  if (node?.managerStatus?.reachability === 'UNREACHABLE') return 'the managers saw it unreachable';
-  return null;
+  const hostId = deps.hosts.findByMember(node.nodeId)?.id;
+  if (!run.resumed || !node.work.hostsServer || !hostId) return null;
+  const hasReported = async () =>
+    run.cancel.aborted || deps.agentConnections.get(hostId)?.isListening() || null;
+  await waitFor(run, hasReported, {
+    timeoutMs: plan.backDeadlineSeconds * 1_000,
+    intervalMs: pollIntervalMs,
+  });
+  return detectRestart(deps, plan, node, true);
 };
 
 /**
@@ -69,19 +65,21 @@ const waitForSpareQuorum = async (
 const describeWait = (
   { clusters }: MaintenanceDeps,
   run: Run,
-  { clusterId, proceed }: MaintenancePlan,
+  { clusterId, proceed, works }: MaintenancePlan,
   nodeId: string,
   name: string,
 ): string => {
   const availability = clusters.find(clusterId)?.nodes.get(nodeId)?.availability ?? 'DRAIN';
-  if (availability !== 'DRAIN') {
+  const keepsTasks = works[nodeId]?.skipsDrain;
+  const state = keepsTasks ? 'is ready to restart' : 'is drained';
+  if (availability !== 'DRAIN' && !keepsTasks) {
     const message = `someone set ${name} to ${availability} during its maintenance, so it may run tasks again`;
     run.warn({ code: 'NOT_DRAINED', message, target: nodeId });
     return `${message}; before you work on it, run: docker node update --availability drain ${name}`;
   }
   return proceed === 'GO_AHEAD'
-    ? `${name} is drained; when its maintenance is done, run: skep maintenance proceed ${name}`
-    : `${name} is drained and continues after a restart of its engine, or after proceedMaintenance${run.resumed ? '; restarts while this server was down do not count' : ''}`;
+    ? `${name} ${state}; when its maintenance is done, run: skep maintenance proceed ${name}`
+    : `${name} ${state} and continues after a restart of its engine, or after proceedMaintenance${run.resumed ? '; an engine restart while this server was down may go unnoticed' : ''}`;
 };
 
 /**
@@ -93,26 +91,34 @@ export const awaitGoAhead = (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-  { nodeId, target: { name }, work }: MaintainedNode,
+  node: MaintainedNode,
 ): Promise<string | null> =>
   run.step(
     'go-ahead',
-    nodeId,
+    node.nodeId,
     async (updateStep) => {
+      const { nodeId, work } = node;
+      const { name } = node.target;
       if (work.wentOn) return work.wentOn.why;
       if (plan.proceed === 'NONE') return 'no go-ahead needed';
       if (plan.proceed === 'HOOK') {
-        if (!(await waitForSpareQuorum(deps, run, plan, nodeId, updateStep))) return null;
+        const restart = await detectOwnRestart(deps, run, plan, node);
+        if (restart !== null) return restart;
+        if (!work.causesOutage && !(await waitForSpareQuorum(deps, run, plan, nodeId, updateStep)))
+          return null;
         updateStep(`hook ${plan.hook} was called for ${name}`);
         return callHook(deps, run, plan, { nodeId, name }, 'DRAINED');
       }
+      const connection = deps.agentConnections.get(deps.hosts.findByMember(nodeId)?.id ?? '');
       const result = await waitFor<string>(
         run,
         async () => {
           if (run.cancel.aborted) return 'cancelled';
           if (work.wentOn) return work.wentOn.why;
           updateStep(describeWait(deps, run, plan, nodeId, name));
-          return plan.proceed === 'RESTART' ? detectRestart(deps, plan, nodeId, work) : null;
+          return plan.proceed === 'RESTART'
+            ? detectRestart(deps, plan, node, run.resumed || !connection || connection.ended.aborted)
+            : null;
         },
         { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },
       );

@@ -3,11 +3,13 @@
 // count.
 
 import { hints } from '../../../shared/hints.ts';
+import { sh } from '../../../shared/shell-quote.ts';
 import { getUnreachableFailure, hostOffline } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { isReachable } from '../../swarm/clusters/health/quorum.ts';
+import { extendAfterRestart } from '../../swarm/drain/await-workload.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintainedNode, MaintenancePlan } from './plan.ts';
 
@@ -24,6 +26,11 @@ const findHostProblem = async (
 ): Promise<string | null> => {
   const host = hosts.findByMember(nodeId);
   if (!host || host.revokedAt) return null;
+  if (host.quarantine) {
+    const { reason, message, engineId } = host.quarantine;
+    const engine = reason === 'ENGINE_CHANGED' && engineId ? ` ${sh`--engine ${engineId}`}` : '';
+    return `${host.name} is in quarantine: ${message}; if it is the right machine, run: ${sh`skep host release ${host.name}`}${engine}`;
+  }
   if (!agentConnections.get(host.id)) return hostOffline(host).message;
   const unresponsive = getUnreachableFailure(host, true);
   if (unresponsive) return unresponsive.message;
@@ -78,7 +85,7 @@ export const waitForRecovery = (
 ): Promise<boolean> =>
   run.step('back', nodeId, async (updateStep) => {
     const from = new Date(work.wentOn?.at ?? work.since);
-    const deadline = computeDeadline(run.clock, from, plan.backDeadlineSeconds);
+    const deadline = extendAfterRestart(run, computeDeadline(run.clock, from, plan.backDeadlineSeconds));
     let reason = 'it was not checked';
     const observedAt = await waitFor<Date | 'cancelled'>(
       run,
@@ -95,8 +102,8 @@ export const waitForRecovery = (
     if (observedAt === null)
       throw new Failure(
         'NOT_BACK',
-        `${name} did not come back within ${plan.backDeadlineSeconds} seconds and stays in drain: ${reason}`,
-        `bring it back, then run: skep node update --availability active ${name}. Start the maintenance again for the remaining nodes`,
+        `${name} did not come back within ${plan.backDeadlineSeconds} seconds${work.skipsDrain ? '' : ' and stays in drain'}: ${reason}`,
+        `bring it back${work.skipsDrain ? '' : `, then run: skep node update --availability active ${name}`}. Start the maintenance again for the remaining nodes`,
       );
     if (observedAt === 'cancelled') return false;
     run.observed(observedAt);

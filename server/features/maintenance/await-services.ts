@@ -3,6 +3,7 @@ import type { Run } from '../../operations/action.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
+import { waitForKnownNodes } from '../../swarm/drain/await-known-nodes.ts';
 import { awaitWorkload, createWorkloadCheck, formatShortfalls } from '../../swarm/drain/await-workload.ts';
 import type { Baseline } from '../../swarm/drain/baseline.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
@@ -16,18 +17,20 @@ import {
 } from './plan.ts';
 
 /** A node that does not become active again gets neither its global services back nor those tied to it. */
-const getExpectedServices = (
+export const getExpectedServices = (
   { clusters, state }: MaintenanceDeps,
   { clusterId, baselines }: MaintenancePlan,
   nodeId: string,
-  { earlier }: NodeMaintenance,
+  { earlier, clusterBaseline }: NodeMaintenance,
 ): Baseline => {
   const baseline = baselines?.[nodeId] ?? [];
-  if (earlier !== 'PAUSE') return earlier === 'ACTIVE' ? baseline : [];
+  if (earlier !== 'PAUSE') return clusterBaseline ?? (earlier === 'ACTIVE' ? baseline : []);
   const others = [...requireCluster(clusters, clusterId).nodes.values()].filter(({ id }) => id !== nodeId);
-  return baseline.filter(({ id, isGlobal }) => {
+  return (clusterBaseline ?? baseline).filter(({ id }) => {
+    const onNode = baseline.find((service) => service.id === id);
+    if (!onNode) return true;
     const constraints = state.service(clusterId, id)?.constraints ?? [];
-    return !isGlobal && others.some((node) => matchesAllConstraints(constraints, node));
+    return !onNode.isGlobal && others.some((node) => matchesAllConstraints(constraints, node));
   });
 };
 
@@ -46,6 +49,8 @@ export const waitForServices = async (
   const seconds = plan.workloadDeadlineSeconds ?? defaultWorkloadDeadlineSeconds;
   const isOverridden = run.operation.overrides.includes('WORKLOAD_INCOMPLETE');
   await run.step('await services', nodeId, async (updateStep) => {
+    // A manager that has just started lists the tasks as it stored them, until their nodes report again.
+    if (work.causesOutage) await waitForKnownNodes(deps, run, plan.clusterId);
     const missing = await awaitWorkload(
       deps,
       run,

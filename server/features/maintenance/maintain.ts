@@ -5,7 +5,8 @@ import type { Run } from '../../operations/action.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { catchFailure } from '../../platform/failure.ts';
-import { startDrain } from '../../swarm/drain/graceful.ts';
+import { readBaseline, recordBaseline } from '../../swarm/drain/baseline.ts';
+import { planAndPin, startDrain } from '../../swarm/drain/graceful.ts';
 import { removePins } from '../../swarm/drain/pins.ts';
 import { revertDrain } from '../../swarm/drain/revert-drain.ts';
 import { awaitEmpty, restoreAvailability } from '../../swarm/nodes/empty.ts';
@@ -14,8 +15,9 @@ import { retryRead } from '../../swarm/services/remove-temporary.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
 import { recordOpenPorts } from './await-ports.ts';
 import { waitForRecovery } from './await-recovery.ts';
-import { waitForServices } from './await-services.ts';
+import { getExpectedServices, waitForServices } from './await-services.ts';
 import type { MaintenanceDeps } from './deps.ts';
+import { recordRestartMarkers } from './detect-restart.ts';
 import {
   hasTrafficSteps,
   restoreTraffic,
@@ -49,6 +51,24 @@ const drain = (
   });
 };
 
+/** Prepares a node that is not drained. Its tasks end with the restart, so those with local data still need pins. */
+const prepareInPlace = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  plan: MaintenancePlan,
+  { nodeId, target, work: { earlier, since } }: MaintainedNode,
+): Promise<null> => {
+  const state = await retryRead(run, () => deps.change.readForChange(plan.clusterId));
+  const deadline = computeDeadline(run.clock, new Date(since), plan.drainDeadlineSeconds);
+  for (const node of requireNodes(state, [nodeId])) {
+    await recordBaseline(deps, run, plan, node);
+    if (plan.graceful && state.nodes.length > 1)
+      await planAndPin(deps, run, plan, { node, earlier, purpose: 'MAINTENANCE', deadline });
+  }
+  run.skip('drain', nodeId, `${target.name} keeps its tasks until it restarts`);
+  return null;
+};
+
 /**
  * Runs one node's maintenance from its current phase.
  * @param onDrained is called once the node is in drain, and may be called again.
@@ -69,17 +89,20 @@ export const maintainNode = async (
     work.phase = phase;
     await run.persist();
   };
-  const revert = (): Promise<string> =>
-    revertDrain(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier: work.earlier });
+  const revert = async (): Promise<string> =>
+    work.skipsDrain
+      ? `${target.name} was not drained`
+      : revertDrain(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier: work.earlier });
   const skipAsCancelled = (state: string): void => skipTarget(target, `cancelled; ${state}`);
 
   const restoreWorkload = async (): Promise<void> => {
-    if (work.earlier === 'DRAIN') return run.skip('activate', nodeId, `${target.name} was already in drain`);
     if (work.phase === 'ACTIVATE') {
-      await run.step('activate', nodeId, () =>
-        restoreAvailability(deps, run, clusterId, nodeId, work.earlier),
-      );
-      if (!plan.baselines?.[nodeId]?.length) return;
+      if (work.earlier === 'DRAIN') run.skip('activate', nodeId, `${target.name} was already in drain`);
+      else if (!work.skipsDrain)
+        await run.step('activate', nodeId, () =>
+          restoreAvailability(deps, run, clusterId, nodeId, work.earlier),
+        );
+      if (getExpectedServices(deps, plan, nodeId, work).length === 0) return;
       work.activatedAt = deps.clock.now().toISOString();
       await enterPhase('WORKLOAD');
     }
@@ -87,13 +110,16 @@ export const maintainNode = async (
   };
 
   const runPhases = async (): Promise<void> => {
+    if (work.causesOutage) work.clusterBaseline ??= await readBaseline(deps, run, clusterId, null);
     if (work.phase === 'DRAIN') await recordOpenPorts(deps, run, plan, node);
     await run.persist();
     if (work.phase === 'DRAIN') {
-      const restored = await drain(deps, run, plan, node, onDrained);
+      const restored = await (work.skipsDrain
+        ? prepareInPlace(deps, run, plan, node)
+        : drain(deps, run, plan, node, onDrained));
       await waitForLoadBalancer(run, plan, node, 'remove');
       if (restored || run.cancel.aborted) return skipAsCancelled(restored ?? (await revert()));
-      work.bootId = deps.hosts.findByMember(nodeId)?.report?.bootId ?? null;
+      recordRestartMarkers(deps, plan, node);
       await enterPhase('GO_AHEAD');
     }
     onDrained();

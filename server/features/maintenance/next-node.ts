@@ -11,8 +11,9 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import { inRequestOrder } from '../../swarm/nodes/plan.ts';
 import { explainSharedServices } from './await-services.ts';
 import type { MaintenanceDeps } from './deps.ts';
+import { skipsDrain, validateNode } from './outage.ts';
 import type { MaintainedNode, MaintenancePlan, NodeMaintenance } from './plan.ts';
-import { getWaitReason, isManagerNode, sortForMaintenance, validateFaultTolerance } from './rules.ts';
+import { causesOutage, getWaitReason, isManagerNode, sortForMaintenance } from './rules.ts';
 
 const pollIntervalMs = 500;
 /** After this timeout the rules are checked again, because their result may have changed. */
@@ -65,7 +66,7 @@ const getNodesInProgress = ({ operation }: Run): ReadonlySet<string> =>
  * @throws Failure if a guard trips.
  */
 const checkNodeCanStart = (
-  { guards }: MaintenanceDeps,
+  deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
   nodes: readonly NodeObservation[],
@@ -77,17 +78,17 @@ const checkNodeCanStart = (
     selection: new Set(nodeIds),
     working: inProgress,
     maxUnavailable,
+    allowsOutage: run.operation.overrides.includes('MANAGER_OUTAGE'),
   });
   if (reason !== null) return reason;
   // A node that has just started may not be observed in drain yet.
   const projectedNodes = nodes.map((node) =>
     inProgress.has(node.id) ? { ...node, availability: 'DRAIN' as const } : node,
   );
-  const trippedGuards = [
-    ...guards.validate(run.operation, projectedNodes, [next]),
-    ...validateFaultTolerance(nodes, next),
-  ];
-  checkGuards({ guards: trippedGuards }, run.operation);
+  checkGuards(
+    { guards: validateNode(deps, run.operation, plan.clusterId, projectedNodes, next) },
+    run.operation,
+  );
   return null;
 };
 
@@ -128,6 +129,9 @@ const reserveNode = async (
       since: deps.clock.now().toISOString(),
       wasDown: node.status.state === 'DOWN',
       isManager,
+      causesOutage: causesOutage(nodes, node),
+      skipsDrain: skipsDrain(deps, clusterId, nodes, node),
+      hostsServer: deps.guards.hostsServer(node.id),
       bootId: null,
       wentOn: null,
     };

@@ -6,6 +6,7 @@ import type { ProbedPort } from '../../hosts/preflight/published-ports.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { Availability } from '../../swarm/clusters/observe/observation.ts';
+import type { Baseline } from '../../swarm/drain/baseline.ts';
 import type { GracefulPlan } from '../../swarm/drain/graceful.ts';
 import { nodesInputSchema } from '../../swarm/nodes/plan.ts';
 
@@ -82,11 +83,18 @@ export type NodeMaintenance = {
   causesOutage?: boolean;
   /** The node keeps its tasks and its availability. */
   skipsDrain?: boolean;
+  /** This server runs on the node's machine. */
+  hostsServer?: boolean;
   /**
    * The host's boot id when the wait for the go-ahead started. A different id means that the machine
    * restarted.
    */
   bootId: string | null;
+  /** The engine's version at that time and, before an outage, the newest version of any node. */
+  engineVersion?: string;
+  raftIndex?: number;
+  /** All services of the cluster before an outage. */
+  clusterBaseline?: Baseline;
   /** When and why the node proceeded: a go-ahead or an observed restart. Null while it waits. */
   wentOn: { at: string; why: string } | null;
   /** When the wait for its services started. */

@@ -5,7 +5,6 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
-import { validateDrain } from '../../swarm/drain/validate-drain.ts';
 import { requireNodes } from '../../swarm/nodes/plan.ts';
 import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
 import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
@@ -14,13 +13,10 @@ import { assertCanRebalance } from '../rebalance/plan.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { maintainNode } from './maintain.ts';
 import { type NodeReservation, resumeReservation, waitForNextNode } from './next-node.ts';
+import { validateNode } from './outage.ts';
 import { defaultWorkloadDeadlineSeconds, type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
-import {
-  findUnavoidableQuorumLoss,
-  getFaultToleranceWarnings,
-  isNodeUnavailable,
-  validateFaultTolerance,
-} from './rules.ts';
+import { previewMaintenance } from './preview.ts';
+import { getFaultToleranceWarnings, isNodeUnavailable } from './rules.ts';
 import { resolveMaintenanceNodes } from './select.ts';
 
 /**
@@ -97,8 +93,6 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
     validate: async ({ clusterId, nodeIds, graceful, rebalance }, operation) => {
       const { nodes, ...state } = await deps.change.readForRoles(clusterId);
       const targets = requireNodes({ ...state, nodes }, nodeIds);
-      const quorumFailure = findUnavoidableQuorumLoss(nodes, targets);
-      if (quorumFailure) throw quorumFailure;
       if (targets.some(({ availability }) => availability !== 'DRAIN')) deps.change.assertAllowed(clusterId);
       if (rebalance) assertCanRebalance(deps, { id: clusterId }, operation.actor);
       const managers = targets.filter(({ role }) => role === 'MANAGER');
@@ -107,18 +101,21 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       const after = computeQuorum(managerCount, managers.length > 0 ? reachable - 1 : reachable);
       const batches = targets.map((node) => [node]);
       const request = { clusterId, actor: operation.actor, purpose: 'MAINTENANCE', nodes, batches } as const;
-      const preview = await validateDrain(deps, request, graceful === true);
+      const preview = await previewMaintenance(deps, request, graceful === true);
+      // The first guard names the refusal.
+      const guards = mergeGuards([
+        ...preview.guards,
+        ...targets.flatMap((node) => validateNode(deps, operation, clusterId, nodes, node)),
+      ]).sort((a, b) => Number(b.guard === 'MANAGER_OUTAGE') - Number(a.guard === 'MANAGER_OUTAGE'));
+      const outage = guards.find(
+        ({ guard }) => guard === 'MANAGER_OUTAGE' && operation.overrides.includes(guard),
+      );
       return {
         impact: toQuorumImpact(before, after),
         effect: preview.effect,
-        guards: mergeGuards([
-          ...preview.guards,
-          ...targets.flatMap((node) => [
-            ...deps.guards.validate(operation, nodes, [node]),
-            ...validateFaultTolerance(nodes, node),
-          ]),
-        ]),
+        guards,
         warnings: [
+          ...(outage ? [{ code: 'MANAGER_OUTAGE', message: outage.message, target: null }] : []),
           ...getFaultToleranceWarnings(nodes, targets),
           ...targets.filter(isNodeUnavailable).map(({ id, hostname, availability, status }) => ({
             code: 'ALREADY_UNAVAILABLE',

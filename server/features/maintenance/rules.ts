@@ -2,7 +2,6 @@
 // node list.
 
 import type { Guard, Warning } from '../../operations/operation.ts';
-import { Failure } from '../../platform/failure.ts';
 import {
   computeQuorum,
   getCurrentQuorum,
@@ -87,19 +86,8 @@ export const getFaultToleranceWarnings = (
 };
 
 /** With only one or two managers, none can be taken down without losing quorum. */
-export const findUnavoidableQuorumLoss = (
-  nodes: readonly NodeObservation[],
-  targets: readonly NodeObservation[],
-): Failure | null => {
-  const { managers } = getCurrentQuorum(nodes);
-  const manager = targets.find(isManagerNode);
-  if (!manager || computeQuorum(managers, managers).tolerates >= 1) return null;
-  return new Failure(
-    'WOULD_LOSE_QUORUM',
-    `without ${managers === 1 ? 'the only manager' : `one of ${managers} managers`}, ${manager.hostname}, quorum would be lost`,
-    'use three managers, or leave out the managers',
-  );
-};
+export const causesOutage = (nodes: readonly NodeObservation[], node: NodeObservation): boolean =>
+  isManagerNode(node) && getCurrentQuorum(nodes).managers <= 2;
 
 /** Explains why quorum would be lost without this node, or returns null. */
 export const explainQuorumLoss = (
@@ -125,7 +113,13 @@ export const getWaitReason = (
     selection,
     working,
     maxUnavailable,
-  }: { selection: ReadonlySet<string>; working: ReadonlySet<string>; maxUnavailable: number },
+    allowsOutage = false,
+  }: {
+    selection: ReadonlySet<string>;
+    working: ReadonlySet<string>;
+    maxUnavailable: number;
+    allowsOutage?: boolean;
+  },
 ): string | null => {
   const unavailable = nodes.filter(
     (node) =>
@@ -133,10 +127,14 @@ export const getWaitReason = (
   );
   if (unavailable.length >= maxUnavailable)
     return `${formatHostnames(unavailable)} of the selection ${unavailable.length === 1 ? 'is' : 'are'} in maintenance, drained or not Ready; at most ${maxUnavailable} may be`;
+  // The drain and the return of any other node need a quorum.
+  const started = nodes.filter(({ id }) => working.has(id));
+  if (started.length > 0 && [next, ...started].some((node) => causesOutage(nodes, node)))
+    return `waiting for ${formatHostnames(started)}, because a manager that the quorum needs goes alone`;
   if (!isManagerNode(next)) return null;
   const manager = nodes.find((node) => working.has(node.id) && isManagerNode(node));
   if (manager) return `manager ${manager.hostname} is in maintenance; managers go one at a time`;
   if (!nodes.some(({ managerStatus }) => managerStatus?.leader))
     return 'the managers have no leader: an election runs, or quorum is lost';
-  return explainQuorumLoss(nodes, next);
+  return allowsOutage && causesOutage(nodes, next) ? null : explainQuorumLoss(nodes, next);
 };

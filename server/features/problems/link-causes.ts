@@ -116,14 +116,14 @@ export const linkCauses = (
     const causedBy =
       finding.causedBy ??
       findCause(finding, cluster, unplannedIds.length > 0 ? unplannedIds : nodeIds, cutOffIds);
-    // One or two managers have no quorum while one of them restarts.
-    const managers = quorumKinds.has(kind) ? listManagers(cluster) : [];
-    const isPlanned =
-      (nodeIds.length > 0 && unplannedIds.length === 0) ||
-      (managers.length <= 2 && managers.some(({ id }) => inMaintenance.has(id)));
+    // One or two managers have no quorum while one of them restarts, and a single node restarts with its tasks.
+    const isOutageSymptom = quorumKinds.has(kind) || (cluster.nodes.size === 1 && waitingKinds.has(kind));
+    const managers = isOutageSymptom ? listManagers(cluster) : [];
+    const outageId = managers.length <= 2 ? managers.find(({ id }) => inMaintenance.has(id))?.id : undefined;
+    const isPlanned = (nodeIds.length > 0 && unplannedIds.length === 0) || outageId !== undefined;
     const awaitedId =
-      (isPlanned ? nodeIds : listAwaitedNodeIds(next)).find((id) => inMaintenance.has(id)) ?? '';
-    const operation = service && inMaintenance.get(awaitedId);
+      outageId ?? (isPlanned ? nodeIds : listAwaitedNodeIds(next)).find((id) => inMaintenance.has(id)) ?? '';
+    const operation = service || outageId ? inMaintenance.get(awaitedId) : undefined;
     return {
       ...rest,
       ...(stack && { stack }),

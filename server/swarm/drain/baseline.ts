@@ -44,13 +44,14 @@ export const groupRunningTasks = ({ tasks }: Workload): Map<string | null, Workl
 
 /**
  * Only servers count, unless they are already broken. A task that is still starting counts.
+ * @param nodeId null selects all services, and counts the tasks of global ones like replicas.
  * @param isRequired waits out a transient failure of the read. Any other failure only causes a warning.
  */
 export const readBaseline = async (
   { workload, state }: BaselineDeps,
   run: Run,
   clusterId: string,
-  nodeId: string,
+  nodeId: string | null,
   isRequired = true,
 ): Promise<Baseline> => {
   const readWorkload = (): Promise<Workload> => workload.ofCluster(clusterId);
@@ -65,11 +66,11 @@ export const readBaseline = async (
     return [];
   }
   const nowMs = run.clock.now().getTime();
+  const isSelected = (task: { nodeId: string | null }): boolean => nodeId === null || task.nodeId === nodeId;
   const tasksByService = groupBy(read.tasks, ({ serviceId }) => serviceId);
   return read.services.flatMap(({ id, name, modes }) => {
     const tasks = tasksByService.get(id) ?? [];
-    if (modes.some((mode) => mode.endsWith('Job')) || !tasks.some((task) => task.nodeId === nodeId))
-      return [];
+    if (modes.some((mode) => mode.endsWith('Job')) || !tasks.some(isSelected)) return [];
     const history = state.tasks(clusterId, id);
     const service = state.service(clusterId, id);
     if (service && getServiceKind({ service, tasks: history }).kind !== 'server') return [];
@@ -79,8 +80,8 @@ export const readBaseline = async (
         ? !isInCrashLoop(task.id, history, nowMs)
         : task.state === 'STARTING' && !hasFailedBefore,
     );
-    return healthy.some((task) => task.nodeId === nodeId)
-      ? [{ id, name, isGlobal: modes.includes('Global'), running: healthy.length }]
+    return healthy.some(isSelected)
+      ? [{ id, name, isGlobal: nodeId !== null && modes.includes('Global'), running: healthy.length }]
       : [];
   });
 };

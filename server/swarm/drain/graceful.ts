@@ -45,50 +45,59 @@ const isExclusionOf =
   (change: TemporaryChange): boolean =>
     change.kind === 'EXCLUSION' && change.nodeId === nodeId;
 
-const moveAndDrain = async (
+/** Decides what happens to each service of the node, and pins those with local data. */
+export const planAndPin = async (
   deps: GracefulDeps,
   run: Run,
   plan: GracefulPlan,
-  { node, purpose, deadline }: DrainStart,
-): Promise<void> => {
+  { node: { id: nodeId }, purpose, deadline }: DrainStart,
+): Promise<Moves> => {
   const { clusterId } = plan;
-  const nodeId = node.id;
   const readMoves = (): Promise<Moves> =>
     retryRead(run, async () => {
       const state = await deps.change.readForChange(clusterId);
       const batches = [requireNodes(state, [nodeId])];
       return planMoves(deps, { clusterId, actor: run.operation.actor, purpose, nodes: state.nodes, batches });
     });
-  const planAndPin = async (): Promise<Moves> => {
-    let moves = await readMoves();
-    if (moves.plain.length > 0) {
-      await waitForKnownNodes(deps, run, clusterId);
-      moves = await readMoves();
+  let moves = await readMoves();
+  if (moves.plain.length > 0) {
+    await waitForKnownNodes(deps, run, clusterId);
+    moves = await readMoves();
+  }
+  checkGuards(moves, run.operation);
+  moves.warnings.forEach(run.warn);
+  const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
+  const pinned = plan.pins?.[nodeId] ?? [];
+  const unpinned = moves.pinned.filter((serviceId) => !pinned.includes(serviceId));
+  if (unpinned.length === 0) return moves;
+  await run.step('pin', nodeId, async () => {
+    for (const serviceId of unpinned) {
+      await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
+      if (run.cancel.aborted) return;
+      pinned.push(serviceId);
+      plan.pins = { ...plan.pins, [nodeId]: pinned };
     }
-    checkGuards(moves, run.operation);
-    moves.warnings.forEach(run.warn);
-    const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
-    const pinned = plan.pins?.[nodeId] ?? [];
-    const unpinned = moves.pinned.filter((serviceId) => !pinned.includes(serviceId));
-    if (unpinned.length === 0) return moves;
-    await run.step('pin', nodeId, async () => {
-      for (const serviceId of unpinned) {
-        await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
-        if (run.cancel.aborted) return;
-        pinned.push(serviceId);
-        plan.pins = { ...plan.pins, [nodeId]: pinned };
-      }
-    });
-    return moves;
-  };
+  });
+  return moves;
+};
+
+const moveAndDrain = async (
+  deps: GracefulDeps,
+  run: Run,
+  plan: GracefulPlan,
+  start: DrainStart,
+): Promise<void> => {
+  const { node, deadline } = start;
+  const { clusterId } = plan;
+  const nodeId = node.id;
   // Pins come first, because a task that restarts while its node is paused starts on another one.
   if (node.availability === 'ACTIVE') {
-    await planAndPin();
+    await planAndPin(deps, run, plan, start);
     if (run.cancel.aborted) return;
     await setAvailability(deps, run, clusterId, nodeId, 'PAUSE');
   }
   // Only now can no further task arrive on the node.
-  const { moved } = await planAndPin();
+  const { moved } = await planAndPin(deps, run, plan, start);
   const services = await selectServicesToMove(deps, run, plan, node, moved);
   if (services.length > 0)
     await run.step('move tasks', nodeId, (updateStep) =>

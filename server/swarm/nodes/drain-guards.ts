@@ -94,7 +94,13 @@ export const createDrainGuards = ({
   const leaving = (operation: Operation): ReadonlySet<string> =>
     new Set([...findLeftNodeIds(hosts), ...listEarlierOperations(operation).flatMap(getAffectedNodeIds)]);
 
+  const hostsServer = (nodeId: string): boolean => {
+    const host = hosts.findByMember(nodeId);
+    return host !== null && isOwnHost(host.id);
+  };
+
   return {
+    hostsServer,
     /**
      * Returns the ids of nodes that have left, or that other open operations are taking out of service or
      * just did.
@@ -107,10 +113,7 @@ export const createDrainGuards = ({
       targets: readonly NodeObservation[],
     ): Guard[] => {
       const concurrent = listEarlierOperations(operation).find(isDraining);
-      const ownHostNode = targets.find(({ id }) => {
-        const host = hosts.findByMember(id);
-        return host !== null && isOwnHost(host.id);
-      });
+      const ownHostNode = targets.find(({ id }) => hostsServer(id));
       return [
         ...checkLastActiveNode(nodes, targets, 'DRAIN', leaving(operation)),
         ...(concurrent

@@ -3,20 +3,24 @@ import { execFile, spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { type ReferenceSwarm, startReferenceSwarm } from '../../../lab/reference/swarm.ts';
+import {
+  type ReferenceSwarm,
+  type ReferenceSwarmOptions,
+  startReferenceSwarm,
+} from '../../../lab/reference/swarm.ts';
 import { at } from '../../support/at.ts';
 import { findCommands, readShellBlocks } from '../../support/doc-commands.ts';
 import { engines } from '../../support/engines.ts';
 import { findFirstAdminKey } from '../../support/lab-server-client.ts';
 import { until } from '../../support/until.ts';
 
-/** What the server has printed so far. */
-type ServerOutput = { stdout: string; stderr: string };
+/** What the server has printed so far, and a way to end it with SIGKILL. */
+type RunningServer = { stdout: string; stderr: string; kill(): void };
 
 export type Installation = {
   /** Its `down` also ends the server. */
   swarm: ReferenceSwarm;
-  server: ServerOutput;
+  server: RunningServer;
   /** Types a line on the workstation. It rejects with the output if the line fails. */
   run(line: string, input?: string): Promise<{ out: string; err: string }>;
   pasteOnHosts(line: string): Promise<unknown>;
@@ -36,13 +40,13 @@ const createRunner =
     });
 
 /** The server gets none of the settings of the test run. */
-const startServer = async ({ workstation }: ReferenceSwarm): Promise<ServerOutput> => {
+export const startServer = async ({ workstation }: ReferenceSwarm): Promise<RunningServer> => {
   const line = at(findCommands(at(readShellBlocks('README.md', '## Install it'), 0), 'SKEP_'), 0);
   const server = spawn(workstation.program, ['sh', '-c', `exec env ${line}`], {
     env: { PATH: process.env.PATH },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const output = { stdout: '', stderr: '' };
+  const output = { stdout: '', stderr: '', kill: () => void server.kill('SIGKILL') };
   for (const stream of ['stdout', 'stderr'] as const)
     server[stream].setEncoding('utf8').on('data', (text: string) => {
       output[stream] += text;
@@ -56,8 +60,11 @@ const startServer = async ({ workstation }: ReferenceSwarm): Promise<ServerOutpu
 };
 
 /** Starts the reference swarm, and a new server that knows no host yet. */
-export const startInstallation = async (): Promise<Installation> => {
-  const swarm = await startReferenceSwarm(engines.kind === 'real' ? { version: engines.version } : {});
+export const startInstallation = async (options: ReferenceSwarmOptions = {}): Promise<Installation> => {
+  const swarm = await startReferenceSwarm({
+    ...(engines.kind === 'real' && { version: engines.version }),
+    ...options,
+  });
   try {
     return {
       swarm,

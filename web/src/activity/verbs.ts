@@ -93,6 +93,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   auditSealed: ['sign', 'signing', 'signed', 'old parts of the audit log'],
   authenticate: ['connect', 'connecting', 'connected', ''],
   caRotated: ['rotate', 'rotating', 'rotated', 'the root certificate of {}'],
+  engineChanged: ['accept', 'accepting', 'accepted', 'the new engine of {}'],
   clusterDiscovered: ['find', 'finding', 'found', 'the cluster {}'],
   commandsOfLostTime: ['report', 'reporting', 'reported', 'commands from before the restored backup'],
   enrolHost: ['connect', 'connecting', 'connected', 'for the first time'],

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
-  findUnavoidableQuorumLoss,
+  causesOutage,
   getFaultToleranceWarnings,
   getWaitReason,
   isNodeUnavailable,
@@ -69,20 +69,20 @@ it('workers go first and the leader last, and unavailable nodes before others of
   ]);
 });
 
-it('a manager of one or two is never taken, one of three with a warning, one of five freely', () => {
-  for (const [managers, never, warnings] of [
-    [1, 'WOULD_LOSE_QUORUM', 0],
-    [2, 'WOULD_LOSE_QUORUM', 0],
-    [3, undefined, 1],
-    [5, undefined, 0],
+it('a manager of one or two causes an outage, one of three is taken with a warning, one of five freely', () => {
+  for (const [managers, isOutage, warnings] of [
+    [1, true, 0],
+    [2, true, 0],
+    [3, false, 1],
+    [5, false, 0],
   ] as const) {
     const nodes = observed(cluster(managers, 1), 'm0');
     const [first] = nodes;
     if (!first) throw new Error('no node');
-    expect(findUnavoidableQuorumLoss(nodes, nodes)?.code).toBe(never);
+    expect(causesOutage(nodes, first)).toBe(isOutage);
     expect(validateFaultTolerance(nodes, first)).toEqual([]);
     expect(getFaultToleranceWarnings(nodes, nodes)).toHaveLength(warnings);
-    expect(findUnavoidableQuorumLoss(nodes, nodes.slice(managers))).toBeNull();
+    expect(nodes.slice(managers).some((node) => causesOutage(nodes, node))).toBe(false);
   }
 });
 
