@@ -143,7 +143,7 @@ export const corePromises: readonly ProductPromise[] = [
   {
     number: 5,
     statement:
-      'Skep never breaks the majority of managers. To give up fault tolerance, you must override a check with a reason.',
+      'Skep never breaks the majority of managers, except while a maintenance restarts one of only one or two. For that, and to give up fault tolerance, you must override a check with a reason.',
     tests: [
       {
         test: 'test/server/refusals/quorum.test.ts',

@@ -15,6 +15,7 @@ import {
   type MaintenancePlan,
   type NodeMaintenance,
 } from './plan.ts';
+import { createServiceRestarter } from './stopped-services.ts';
 
 /** A node that does not become active again gets neither its global services back nor those tied to it. */
 export const getExpectedServices = (
@@ -60,6 +61,7 @@ export const waitForServices = async (
         baseline,
         node: 'BACK',
         deadline: computeDeadline(run.clock, new Date(work.activatedAt ?? work.since), seconds),
+        repair: createServiceRestarter(deps, run, plan.clusterId, nodeId, baseline),
         failFast: isOverridden,
         shouldStop: () => work.waitEndedBy !== undefined,
       },

@@ -3,11 +3,12 @@
 import { readOwnContainerId } from '../../hosts/own-host.ts';
 import type { Guard, Operation } from '../../operations/operation.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import type { SwarmState } from '../../swarm/services/state.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { causesOutage, validateFaultTolerance } from './rules.ts';
 
 /** Whether this server is a task on the node, which its data or its constraints may keep from running elsewhere. */
-const isServerTiedTo = ({ state }: MaintenanceDeps, clusterId: string, nodeId: string): boolean => {
+const isServerTiedTo = ({ state }: { state: SwarmState }, clusterId: string, nodeId: string): boolean => {
   const containerId = readOwnContainerId();
   return (
     containerId !== null &&

@@ -5,6 +5,7 @@ import type { MovesRequest } from '../../swarm/drain/plan-moves.ts';
 import { validateDrain } from '../../swarm/drain/validate-drain.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';
+import { validateRestartPolicies } from './stopped-services.ts';
 
 export const previewMaintenance = async (
   deps: MaintenanceDeps,
@@ -13,13 +14,15 @@ export const previewMaintenance = async (
 ): Promise<{ effect: TaskEffect; guards: Guard[] }> => {
   const { clusterId, nodes, batches } = request;
   const isSingleNode = nodes.length === 1;
-  const { effect, guards } = await validateDrain(deps, request, graceful && !isSingleNode);
+  const { effect, moves, ...drain } = await validateDrain(deps, request, graceful && !isSingleNode);
+  const policies = await validateRestartPolicies(deps, request, moves);
+  const guards = [...drain.guards, ...policies.guards];
   if (isSingleNode) {
     // No task moves, but the restart replaces every container.
     const warnings = effect.warnings.filter(({ code }) =>
       ['ANONYMOUS_DATA', 'PREVIEW_INCOMPLETE'].includes(code),
     );
-    return { effect: { analysis: null, warnings }, guards };
+    return { effect: { analysis: null, warnings: [...warnings, ...policies.warnings] }, guards };
   }
   const undrained = batches.flat().filter((node) => skipsDrain(deps, clusterId, nodes, node));
   const warnings = undrained.map(
@@ -29,5 +32,5 @@ export const previewMaintenance = async (
       target: id,
     }),
   );
-  return { effect: { ...effect, warnings: [...warnings, ...effect.warnings] }, guards };
+  return { effect: { ...effect, warnings: [...warnings, ...effect.warnings, ...policies.warnings] }, guards };
 };

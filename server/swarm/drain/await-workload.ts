@@ -100,7 +100,8 @@ export const createWorkloadCheck = (
     const read = running >= desired ? null : await deps.services.one(clusterId, id).catch(ignoreFailure);
     const needed = isGlobal ? 1 : Math.min(desired, read?.service.replicas ?? desired);
     // A service in its first run may have passed for a server when the baseline was recorded.
-    if (stable >= needed || (read && getServiceKind(read).kind !== 'server')) return null;
+    if (stable >= needed || (read && !before.mayNeedRestart && getServiceKind(read).kind !== 'server'))
+      return null;
     const slots = (read ? listReplacements(read, nodeId) : []).filter(
       ([newest]) => newest && newest.state !== 'RUNNING' && (!isGlobal || newest.nodeId === nodeId),
     );
@@ -158,6 +159,8 @@ export type WorkloadWait = WorkloadCheck & {
   /** Ends the wait before the deadline once a replacement has failed. */
   failFast: boolean;
   shouldStop?: () => boolean;
+  /** Is called for each incomplete service after each check. A Failure does not end the wait. */
+  repair?: (serviceId: string) => Promise<void>;
 };
 
 /** @returns what is still missing when the wait ends, also by a cancellation, or null if nothing is. */
@@ -175,6 +178,8 @@ export const awaitWorkload = async (
       updateStep('the services are as complete as before');
       return 'DONE';
     }
+    if (!(shortfalls instanceof Failure))
+      for (const { id } of shortfalls) await wait.repair?.(id).catch(ignoreFailure);
     missing =
       shortfalls instanceof Failure
         ? `the services cannot be read: ${shortfalls.message}`

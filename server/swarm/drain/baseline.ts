@@ -7,12 +7,19 @@ import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts'
 import { groupBy } from '../../platform/group-by.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { Workload, WorkloadReader } from '../nodes/workload.ts';
-import { getServiceKind } from '../services/kinds/service-kind.ts';
+import { getServiceKind, isKnownServer, restartsAfterSuccess } from '../services/kinds/service-kind.ts';
 import { retryRead } from '../services/remove-temporary.ts';
 import type { SwarmState } from '../services/state.ts';
 
 /** A service that had a running task on the node. `running` counts its tasks on all nodes. */
-export type ServiceBaseline = { id: string; name: string; isGlobal: boolean; running: number };
+export type ServiceBaseline = {
+  id: string;
+  name: string;
+  isGlobal: boolean;
+  running: number;
+  /** It is a server, and its restart policy may leave an ended task without a replacement. */
+  mayNeedRestart?: true;
+};
 export type Baseline = ServiceBaseline[];
 /** The part of a plan that stores the baselines, by node id. Plans of earlier versions lack it. */
 export type BaselinePlan = { clusterId: string; baselines?: Record<string, Baseline> };
@@ -80,8 +87,20 @@ export const readBaseline = async (
         ? !isInCrashLoop(task.id, history, nowMs)
         : task.state === 'STARTING' && !hasFailedBefore,
     );
+    const mayNeedRestart =
+      service &&
+      (!restartsAfterSuccess(service) || Boolean(service.restartPolicy?.maxAttempts)) &&
+      isKnownServer({ service, tasks: history }, run.clock.now());
     return healthy.some(isSelected)
-      ? [{ id, name, isGlobal: nodeId !== null && modes.includes('Global'), running: healthy.length }]
+      ? [
+          {
+            id,
+            name,
+            isGlobal: nodeId !== null && modes.includes('Global'),
+            running: healthy.length,
+            ...(mayNeedRestart && { mayNeedRestart }),
+          },
+        ]
       : [];
   });
 };

@@ -9,7 +9,7 @@ import { isActiveJobTask } from '../nodes/tasks.ts';
 import { isJob } from '../services/rollout/rollout-status.ts';
 import type { BaselineDeps } from './baseline.ts';
 import type { GracefulDeps } from './graceful.ts';
-import { type MovesRequest, maxConcurrentReads, planMoves } from './plan-moves.ts';
+import { type Moves, type MovesRequest, maxConcurrentReads, planMoves } from './plan-moves.ts';
 
 /** The impact leaves jobs out, because Swarm lets their tasks run on (swarmkit manager/orchestrator/jobs). */
 const warnAboutJobs = async (
@@ -50,7 +50,7 @@ export const validateDrain = async (
   deps: GracefulDeps,
   request: MovesRequest,
   graceful: boolean,
-): Promise<{ effect: TaskEffect; guards: Guard[] }> => {
+): Promise<{ effect: TaskEffect; guards: Guard[]; moves: Moves | null }> => {
   const { clusterId, nodes, batches } = request;
   const moves = graceful ? await planMoves(deps, request) : null;
   const options = moves
@@ -69,5 +69,6 @@ export const validateDrain = async (
       ],
     },
     guards: moves?.guards ?? [],
+    moves,
   };
 };

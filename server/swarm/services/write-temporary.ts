@@ -1,10 +1,7 @@
 // Adds and removes temporary constraints and replicas (shared/temporary-changes.ts). Every write is a three-way
 // merge of that change alone, so it can be repeated and never overwrites what others changed.
-import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
-import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import {
   addTemporaryChange,
@@ -20,16 +17,14 @@ import type { Run } from '../../operations/action.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
-import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
-import { authorizeChange, checkManagerAccess } from '../clusters/object-rules/access-refusal.ts';
-import { type AccessRequest, markExempt } from '../clusters/object-rules/host-access.ts';
+import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { hasOnlyUnstartedReplacements } from './contested-slots.ts';
 import { getServiceLock, type ServicesDeps } from './deps.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
 import type { ServiceRead } from './read.ts';
-import { saveBeforeWrite } from './record-version.ts';
+import { housekeepingNeeds, toAccessRequest, writeSpec } from './write-housekeeping.ts';
 
 export type TemporaryWrite = {
   clusterId: string;
@@ -43,7 +38,6 @@ const pollIntervalMs = 500;
 const defaultWaitSeconds = 600;
 /** After this timeout, cancellation and the deadline are checked again. */
 const lockTimeoutMs = 1_000;
-const needs = ['UpdateService', capabilities.specEdits];
 
 export const isUpdateRunning = ({ service }: ServiceRead): boolean =>
   ['updating', 'rollback_started'].includes(service.updateStatus?.state ?? '');
@@ -56,16 +50,7 @@ const listOutdatedTasks = ({ tasks, upToDate }: ServiceRead): Task[] =>
 
 /** @throws Failure NOT_ALLOWED if no manager's agent can write temporary changes, or CLUSTER_UNREACHABLE. */
 export const assertAgentsCanWrite = ({ managers, clusters }: ServicesDeps, clusterId: string): void =>
-  void findSuitableManagers(managers, requireCluster(clusters, clusterId), needs);
-
-const toAccessRequest = ({ service, stored }: ServiceRead): Required<AccessRequest> => ({
-  subject: `changing ${service.name}`,
-  needs,
-  permissions: ['service:write'],
-  findings: markExempt(
-    classifyService(stored.spec, { hostNetworks: new Set(stored.hostNetworks), includeExempt: true }),
-  ),
-});
+  void findSuitableManagers(managers, requireCluster(clusters, clusterId), housekeepingNeeds);
 
 /**
  * Checks that the actor and an agent may change where the service runs.
@@ -127,40 +112,6 @@ const toSpecParts = (change: TemporaryChange, hasEffect: boolean): { without: Js
         : { TaskTemplate: { Placement: { Constraints: isPresent ? [toConstraint(change)] : [] } } })),
   });
   return { without: toPart(false), within: toPart(true) };
-};
-
-/** The caller was authorized before the change was added, and its removal must not depend on the caller. */
-const writeSpec = async (
-  deps: ServicesDeps,
-  run: Run,
-  clusterId: string,
-  read: ServiceRead,
-  before: Json,
-  change: Json,
-): Promise<void> => {
-  const { service } = read;
-  // The write overwrites Docker's PreviousSpec, so a rollback needs Skep's own copy.
-  await saveBeforeWrite(deps, run, clusterId, read);
-  const request = toAccessRequest(read);
-  const { findings } = request;
-  const { allowances } = checkManagerAccess(deps, clusterId, () => true, request);
-  await changeThroughManager(deps, run, clusterId, {
-    // A read decides whether a write is needed, so a resumed operation never looks for this command.
-    step: `temporary:${service.id}:${randomUUID()}`,
-    body: {
-      kind: 'UpdateService',
-      service: service.id,
-      before,
-      change,
-      env: null,
-      forceUpdate: false,
-      // Without credentials, this forces the write and the service keeps its own.
-      renewAuth: true,
-      mayPrivileged: findings.length > 0,
-      mayControlEngine: findings.some(({ level }) => level === 'engine'),
-    },
-    needs: [...needs, ...allowances],
-  });
 };
 
 /** The operation resumes with the locks that it held. The service locks would otherwise stay until it ends. */

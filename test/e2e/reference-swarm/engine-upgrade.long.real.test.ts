@@ -45,7 +45,7 @@ describe.skipIf(engines.kind !== 'real')('an engine upgrade with the server kill
         );
 
       const [roll = '', proceed = ''] = readShellBlocks('docs/engine-upgrades.md', '# Upgrade Docker Engine');
-      await run(roll);
+      await expect(run(roll)).rejects.toThrow('exit code 4');
       for (const index of swarm.hosts.keys()) {
         const { hostname, out } = await waitForTurn();
         const host = swarm.hosts.find((candidate) => candidate.hostname === hostname) ?? expect.fail(out);

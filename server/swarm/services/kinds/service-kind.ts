@@ -158,6 +158,14 @@ export const getServiceKind = ({
   return result;
 };
 
+/** Whether starting the service again is sure not to repeat a migration or an import. */
+export const isKnownServer = (read: { service: KindFields; tasks: readonly Task[] }, now: Date): boolean => {
+  const { kind, isCertain } = getServiceKind(read);
+  const hasRunLong = ({ state, createdAt }: Task): boolean =>
+    state === 'RUNNING' && now.getTime() - Date.parse(createdAt) > maxRunMs;
+  return kind === 'server' && (isCertain || read.tasks.some(hasRunLong));
+};
+
 /** Classifies a stored or planned ServiceSpec, with the tasks of the live service if there is one. */
 export const getSpecKind = (spec: Json, tasks: readonly Task[] = []): Classification =>
   getServiceKind({ service: parseSettableFields(spec), tasks });
