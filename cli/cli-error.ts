@@ -23,6 +23,9 @@ export const usageError = (message: string, hint: string | null = null): CliErro
 export const notFoundError = (message: string, hint: string | null = null): CliError =>
   new CliError('failed', 'NOT_FOUND', message, hint);
 
+export const interruptedBeforeChange = (): CliError =>
+  new CliError('interrupted', 'INTERRUPTED', 'Stopped. The change was not made.');
+
 /**
  * Prints the items that were found, then reports the missing ones, as the Docker CLI does.
  *

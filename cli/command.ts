@@ -87,6 +87,7 @@ const addActionOptions = (command: Command): void => {
     .optionsGroup('Options for changes:')
     .option('--reason <text>', 'reason, saved in the audit log')
     .option('--dry-run', 'run all checks, but change nothing')
+    .option('-y, --yes', 'do not ask for confirmation')
     .addOption(
       new Option('--wait <duration>', 'how long to wait for the result; default: until done').argParser(
         parseDuration,

@@ -13,6 +13,8 @@ export type Context = {
   cluster: string | null;
   /** The host that `self` refers to. Null selects the leader. */
   on: string | null;
+  /** Whether a terminal asks before a risky change. Contexts of 0.2.0 and earlier lack it, and do not ask. */
+  confirm?: boolean;
 };
 
 export type Contexts = { current: string | null; contexts: Record<string, Context> };

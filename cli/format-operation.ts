@@ -5,18 +5,9 @@ import { formatHint, formatTargetName, toCliWording } from './cli-wording.ts';
 import { formatServiceImpacts } from './format-impact.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
 import { capitalize } from './print.ts';
-import type { Session } from './session.ts';
 
 /** Converts an enum value to its command-line form: `NO_FAULT_TOLERANCE` becomes `no-fault-tolerance`. */
 export const toKebabCase = (word: string): string => word.toLowerCase().replaceAll('_', '-');
-
-export const printWarnings = (
-  session: Session,
-  { warnings }: { warnings: readonly { code: string; message: string }[] },
-): void => {
-  if (session.quiet) return;
-  for (const { code, message } of warnings) session.err(`Warning: ${toCliWording(message)} (${code})`);
-};
 
 /** Whether the operation has a warning with this code for this target. */
 export const hasWarning = ({ warnings }: OperationFieldsFragment, code: string, id: string | null): boolean =>

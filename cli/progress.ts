@@ -6,6 +6,7 @@ import { explainQueued } from './explain-queued.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
 import { parseOlderServerWaitReason } from './older-server.ts';
 import type { Session } from './session.ts';
+import { type PrintedWarnings, printWarnings } from './warnings.ts';
 
 type OperationProgress = NonNullable<OperationFieldsFragment['progress']>;
 
@@ -32,7 +33,10 @@ const formatWaitReason = ({ steps, targets }: OperationFieldsFragment): string =
 /** How long an operation may stay queued before the CLI prints the reason. */
 const queuedNoticeDelayMs = 3_000;
 
-export const createProgressReporter = (session: Session): ProgressReporter => {
+export const createProgressReporter = (
+  session: Session,
+  printedWarnings: PrintedWarnings,
+): ProgressReporter => {
   let bar: SingleBar | null = null;
   let hasEnded = false;
   let lastLine = '';
@@ -59,11 +63,19 @@ export const createProgressReporter = (session: Session): ProgressReporter => {
     bar.setTotal(total);
     bar.update(done, { action, unit, state });
   };
+  const printAboveBar = (text: string): void => {
+    bar?.stop();
+    bar = null;
+    session.err(text);
+  };
   return {
     show: (operation) => {
       const { progress, state } = operation;
       const action = toCliWording(operation.action);
       if (session.quiet || hasEnded) return;
+      // Events mask the values in warnings about a stack file, so those wait for the response to the mutation.
+      const warnings = operation.warnings.filter(({ code }) => code !== 'STACK_FILE');
+      printWarnings({ ...session, err: printAboveBar }, warnings, printedWarnings);
       if (state !== 'QUEUED') clearTimeout(queuedTimer);
       else
         queuedTimer ??= setTimeout(async () => {

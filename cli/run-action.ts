@@ -1,15 +1,17 @@
 // Sends a mutation, waits for its operation to finish and reports the result.
 import { randomUUID } from 'node:crypto';
 import { isFinal } from '../shared/operation-states.ts';
-import { CliError } from './cli-error.ts';
-import { type ExitStatus, exitStatusFromError, exitStatusFromOperation } from './exit-codes.ts';
+import { CliError, interruptedBeforeChange } from './cli-error.ts';
+import { type ExitStatus, exitStatusFromOperation } from './exit-codes.ts';
 import { printFailedTaskLogs } from './failed-task-logs.ts';
 import { findOperation } from './find-operation.ts';
 import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow-operation.ts';
-import { describeDryRun, describeFailure, printWarnings } from './format-operation.ts';
+import { describeDryRun, describeFailure } from './format-operation.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
 import { createProgressReporter } from './progress.ts';
+import { reviewChange } from './review-change.ts';
 import type { Session } from './session.ts';
+import { type PrintedWarnings, printWarnings } from './warnings.ts';
 
 /** The options that every action accepts. */
 export type ActionOptions = {
@@ -19,6 +21,8 @@ export type ActionOptions = {
   wait?: number | false;
   override?: Guard[];
   idempotencyKey?: string;
+  /** Skips the question before a risky change. */
+  yes?: boolean;
 };
 
 type CommonInput = {
@@ -36,7 +40,11 @@ export type ActionDocument<Input, Payload extends MutationPayload> = TypedDocume
   { input: Input }
 >;
 
-export type ActionResult<Payload> = { operation: OperationFieldsFragment; payload: Payload };
+export type ActionResult<Payload> = {
+  operation: OperationFieldsFragment;
+  payload: Payload;
+  printedWarnings?: PrintedWarnings;
+};
 
 const getOperation = (payload: MutationPayload): OperationFieldsFragment =>
   'operation' in payload ? payload.operation : payload;
@@ -55,22 +63,29 @@ const progressDelayMs = 1_000;
 
 /**
  * Sends one mutation and waits as long as --wait specifies. Ctrl-C stops the wait and names the operation,
- * which continues.
+ * which continues. On a terminal, a dry run shows the warnings first. A script is spared that request, and gets
+ * them with the progress.
  *
  * @param secret the response contains a secret that is returned only once, so the request is not repeated to
  * show progress
+ * @param reviewed what the command printed from a dry run of its own, which is then not repeated
  */
 export const performAction = async <Input extends CommonInput, Payload extends MutationPayload>(
   session: Session,
   document: ActionDocument<Input, Payload>,
   actionInput: Omit<Input, keyof CommonInput>,
   options: ActionOptions,
-  { secret = false } = {},
+  { secret = false, reviewed }: { secret?: boolean; reviewed?: PrintedWarnings } = {},
 ): Promise<ActionResult<Payload>> => {
+  const dryRun = options.dryRun === true;
+  const printedWarnings: PrintedWarnings = reviewed ?? new Set();
+  if (!dryRun && !reviewed && session.isTerminal && !session.settings.isCi) {
+    const { operation } = await performAction(session, document, actionInput, { ...options, dryRun: true });
+    await reviewChange(session, operation, options, printedWarnings);
+  }
   const startedAt = Date.now();
   const limitMs =
     options.wait === false ? 0 : options.wait === undefined ? Number.POSITIVE_INFINITY : options.wait * 1_000;
-  const dryRun = options.dryRun === true;
   const idempotencyKey = dryRun ? undefined : (options.idempotencyKey ?? randomUUID());
   const toInput = (waitSeconds: number) =>
     ({
@@ -106,7 +121,7 @@ export const performAction = async <Input extends CommonInput, Payload extends M
       async () => getOperation(await send(0)),
     );
 
-  const progress = createProgressReporter(session);
+  const progress = createProgressReporter(session, printedWarnings);
   let latest: OperationFieldsFragment | null = null;
   const interrupted = new Promise<'interrupted'>((resolve) => {
     if (session.signal.aborted) resolve('interrupted');
@@ -144,9 +159,8 @@ export const performAction = async <Input extends CommonInput, Payload extends M
     const payload = await Promise.race([first, interrupted]);
     if (payload === 'interrupted') {
       first.catch(() => undefined);
-      throw await createInterruptedError(
-        latest ?? (dryRun ? null : await fetchOperation().catch(() => null)),
-      );
+      if (dryRun) throw interruptedBeforeChange();
+      throw await createInterruptedError(latest ?? (await fetchOperation().catch(() => null)));
     }
     latest = getOperation(payload);
     const remainingMs = limitMs - (Date.now() - startedAt);
@@ -171,7 +185,7 @@ export const performAction = async <Input extends CommonInput, Payload extends M
       }
       if (session.signal.aborted && !isFinal(latest.state)) throw await createInterruptedError(latest);
     }
-    return { operation: withOriginalWarnings(latest, getOperation(payload)), payload };
+    return { operation: withOriginalWarnings(latest, getOperation(payload)), payload, printedWarnings };
   } finally {
     clearTimeout(progressTimer);
     finished.abort();
@@ -212,11 +226,11 @@ const createInterruptedError = async (operation: OperationFieldsFragment | null)
  */
 export const reportResult = async <Payload>(
   session: Session,
-  { operation, payload }: ActionResult<Payload>,
+  { operation, payload, printedWarnings }: ActionResult<Payload>,
   lines: (operation: OperationFieldsFragment, answer: Payload) => readonly string[] = () => [],
 ): Promise<ExitStatus> => {
   const status = exitStatusFromOperation(operation);
-  printWarnings(session, operation);
+  printWarnings(session, operation.warnings, printedWarnings);
   if (session.format === 'json') session.out(JSON.stringify(payload, null, 2));
   else if (status === 'succeeded') {
     if (operation.dryRun) session.out(describeDryRun(operation));
@@ -236,58 +250,3 @@ export const runAction = async <Input extends CommonInput, Payload extends Mutat
   lines?: (operation: OperationFieldsFragment, answer: Payload) => readonly string[],
 ): Promise<ExitStatus> =>
   reportResult(session, await performAction(session, document, actionInput, options), lines);
-
-/** The exit statuses that guarantee that nothing was changed. */
-const unchangedStatuses: readonly ExitStatus[] = ['usage', 'refused', 'denied'];
-
-/**
- * Runs actions in order until one does not succeed. Once an action has succeeded, a later failure never
- * produces an exit code that means "nothing was changed".
- */
-export const runInSequence = async (
-  session: Session,
-  { dryRun }: ActionOptions,
-  actions: readonly (() => Promise<ExitStatus>)[],
-): Promise<ExitStatus> => {
-  for (const [completed, next] of actions.entries()) {
-    const isPartial = completed > 0 && !dryRun;
-    const reportPartial = (): void =>
-      session.err(`${completed} of ${actions.length} changes were made before this one.`);
-    try {
-      const status = await next();
-      if (status === 'succeeded') continue;
-      if (isPartial) reportPartial();
-      return isPartial && unchangedStatuses.includes(status) ? 'failed' : status;
-    } catch (error) {
-      if (!isPartial) throw error;
-      reportPartial();
-      throw toPartialFailure(error);
-    }
-  }
-  return 'succeeded';
-};
-
-const toPartialFailure = (error: unknown): unknown => {
-  const { name, message, code = 'INTERNAL', hint = null, exitStatus: status } = error as Partial<CliError>;
-  const finished = name === 'SkepError' ? exitStatusFromError(code) : status;
-  return finished !== undefined && unchangedStatuses.includes(finished)
-    ? new CliError('failed', code, message ?? '', hint)
-    : error;
-};
-
-/** Runs the same action for each name, each with its own idempotency key derived from the user's key. */
-export const runForEach = (
-  session: Session,
-  names: readonly string[],
-  options: ActionOptions,
-  run: (name: string, options: ActionOptions) => Promise<ExitStatus>,
-): Promise<ExitStatus> =>
-  runInSequence(
-    session,
-    options,
-    names.map((name) => () => {
-      const { idempotencyKey: key } = options;
-      const canReuseKey = key === undefined || names.length === 1;
-      return run(name, canReuseKey ? options : { ...options, idempotencyKey: `${key} ${name}` });
-    }),
-  );

@@ -25,6 +25,10 @@ export type Settings = {
   keySource: string;
   cluster: string | null;
   on: string | null;
+  /** Whether the context asks before a risky change. */
+  confirm: boolean;
+  /** Some CI systems run their jobs in a terminal, where a question would wait forever. */
+  isCi: boolean;
 };
 
 /** The address on which a server listens by default. */
@@ -122,5 +126,7 @@ export const resolveSettings = (options: ServerOptions, env: NodeJS.ProcessEnv):
     keySource: keySource ?? 'nowhere',
     cluster: options.cluster ?? nonEmpty(env.SKEP_CLUSTER) ?? context?.cluster ?? null,
     on: options.on ?? nonEmpty(env.SKEP_ON) ?? context?.on ?? null,
+    confirm: context?.confirm === true,
+    isCi: !/^(|0|false)$/i.test(env.CI ?? ''),
   };
 };

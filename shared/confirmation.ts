@@ -13,3 +13,15 @@ export type ConfirmationCode = (typeof confirmationCodes)[number];
 
 export const requiresConfirmation = ({ code }: { code: string }): boolean =>
   confirmationCodes.some((other) => other === code);
+
+/** Omits a warning that repeats a safety check, because overriding that check is already a confirmation. */
+export const listWarningsToConfirm = <Warning extends { code: string }>({
+  warnings,
+  guards,
+}: {
+  warnings: readonly Warning[];
+  guards: readonly { guard: string }[];
+}): Warning[] =>
+  warnings.filter(
+    (warning) => requiresConfirmation(warning) && !guards.some(({ guard }) => guard === warning.code),
+  );

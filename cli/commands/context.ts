@@ -58,11 +58,18 @@ const testContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: s
   }
 };
 
-type ContextOptions = { server?: string; pin?: string[]; keyFile?: string; cluster?: string; on?: string };
+type ContextOptions = {
+  server?: string;
+  pin?: string[];
+  keyFile?: string;
+  cluster?: string;
+  on?: string;
+  confirm?: boolean;
+};
 
 const formatReplaceCommand = (
   name: string,
-  { server, pin = [], keyFile, cluster, on, use }: ContextOptions & { use?: boolean },
+  { server, pin = [], keyFile, cluster, on, confirm, use }: ContextOptions & { use?: boolean },
 ): string => {
   const flag = (option: string, value: string | undefined): string[] =>
     value === undefined ? [] : [option, quoteForShell(value)];
@@ -73,9 +80,13 @@ const formatReplaceCommand = (
     ...flag('--key-file', keyFile),
     ...flag('--cluster', cluster),
     ...flag('--on', on),
+    ...(confirm === undefined ? [] : [confirm ? '--confirm' : '--no-confirm']),
     ...(use ? ['--use'] : []),
   ].join(' ');
 };
+
+const confirmHelp = 'on a terminal, ask before a change that risks data or stops a service';
+const noConfirmHelp = 'only warn about such a change';
 
 const pinOption = (extraHelp = '') =>
   repeatableOption(
@@ -112,19 +123,23 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
     .option('--key-file <file>', 'file with the API key; default: standard input')
     .option('--cluster <cluster>', 'default cluster')
     .option('--on <host>', 'host that self refers to')
+    .option('--confirm', `${confirmHelp}; the default`)
+    .option('--no-confirm', noConfirmHelp)
     .option('--use', 'make it the current context')
     .option('--replace', 'replace an existing context')
     .action(async (name: string, options: ContextOptions & { use?: boolean; replace?: boolean }) => {
       if (!/^[\w.-]+$/.test(name))
         throw usageError(`'${name}' is not a valid name.`, 'Use letters, digits, _, - and .');
       const stored = readContexts(env);
-      if (Object.hasOwn(stored.contexts, name) && !options.replace)
+      const replaced = Object.hasOwn(stored.contexts, name) ? stored.contexts[name] : undefined;
+      if (replaced && !options.replace)
         throw usageError(`Context ${name} already exists.`, 'Add --replace, or remove it: skep context rm');
       const created = {
         ...parseTarget(options.server ?? '', parsePins(options.pin ?? [])),
         key: await readOrPromptKey(options.keyFile ?? '-', 'API key: '),
         cluster: options.cluster ?? null,
         on: options.on ?? null,
+        confirm: options.confirm ?? (replaced ? replaced.confirm === true : true),
       };
       const current = options.use || stored.current === null ? name : stored.current;
       writeContexts(env, { current, contexts: { ...stored.contexts, [name]: created } });
@@ -142,7 +157,9 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
     .option('--key-file <file>', 'file with the API key; - reads standard input')
     .option('--cluster <cluster>', 'default cluster')
     .option('--on <host>', 'host that self refers to')
-    .action(async (name: string, { server, pin, keyFile, cluster, on }: ContextOptions) => {
+    .option('--confirm', confirmHelp)
+    .option('--no-confirm', noConfirmHelp)
+    .action(async (name: string, { server, pin, keyFile, cluster, on, confirm }: ContextOptions) => {
       const stored = readContexts(env);
       const { pins: savedPins = [], ...saved } = getContext(stored, name);
       const pins = pin === undefined ? savedPins : pin.join() === 'none' ? [] : parsePins(pin);
@@ -152,6 +169,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
         key: keyFile === undefined ? saved.key : await readOrPromptKey(keyFile, 'API key: '),
         cluster: cluster ?? saved.cluster,
         on: on ?? saved.on,
+        ...(confirm !== undefined && { confirm }),
       };
       writeContexts(env, { ...stored, contexts: { ...stored.contexts, [name]: updated } });
       await testContext(name, env, `skep context update ${name} --key-file ${quoteForShell(keyFile ?? '-')}`);
@@ -207,14 +225,14 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
   ])
     .option('--format <format>', 'output format: table or json')
     .action((name: string | undefined, { format }: { format?: string }) => {
-      const { url, pins, keySource, cluster, on } = resolveSettings(
+      const { url, pins, keySource, cluster, on, confirm } = resolveSettings(
         name === undefined ? getRootOptions(context) : { context: name },
         env,
       );
       if (format === 'json')
         print(
           JSON.stringify(
-            { server: url, pins, keyFrom: keySource, cluster, on, file: getContextsPath(env) },
+            { server: url, pins, keyFrom: keySource, cluster, on, confirm, file: getContextsPath(env) },
             null,
             2,
           ),
@@ -227,6 +245,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
             `Key from:\t${keySource}`,
             `Cluster:\t${cluster ?? 'the only cluster'}`,
             `On:\t\t${on ?? 'the leader'}`,
+            `Confirm:\t${confirm ? 'yes' : 'no'}`,
             `File:\t\t${getContextsPath(env)}`,
           ].join('\n'),
         );

@@ -16,6 +16,7 @@ import { toSingleLine } from '../printable.ts';
 import { resolveHost, resolveHosts } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
 import type { Session } from '../session.ts';
+import { printWarnings } from '../warnings.ts';
 
 type HostPrune = PruneHostsMutation['pruneHosts']['hosts'][number];
 type HostLogs = NonNullable<NonNullable<HostDiskQuery['host']>['disk']>['containerLogs'];
@@ -193,7 +194,8 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
           collectNames,
         )
         .option('-f, --force', 'do not ask for confirmation'),
-    async (session, refs, { all, volumes, logs, force, ...options }) => {
+    async (session, refs, { all, volumes, logs, ...options }) => {
+      const force = options.force || options.yes;
       // An empty list would prune everything else.
       if (logs?.length === 0) throw usageError('--logs needs the name of a service.');
       const hosts = await resolveHosts(session, refs);
@@ -211,9 +213,12 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
         if (force && !session.quiet) session.err('Nothing to remove.');
         return 'succeeded';
       }
-      if (!force)
-        for (const { code, message } of preview.operation.warnings)
-          if (code === 'LOCAL_DATA') session.err(`Warning: ${toSingleLine(message)}`);
+      const reviewed = new Set<string>();
+      const output = {
+        quiet: session.quiet && force === true,
+        err: (line: string) => session.err(toSingleLine(line)),
+      };
+      printWarnings(output, preview.operation.warnings, reviewed);
       const confirmed =
         force || (await confirm('Remove this?', 'Look with --dry-run, then add --force', session.signal));
       if (!confirmed) {
@@ -222,7 +227,9 @@ export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
       }
       // What became unused while the question was open was not confirmed.
       const onlyItems = force ? undefined : hostPreviews.flatMap(({ itemIds }) => itemIds);
-      const result = await performAction(session, PruneHostsDocument, { ...input, onlyItems }, options);
+      const result = await performAction(session, PruneHostsDocument, { ...input, onlyItems }, options, {
+        reviewed,
+      });
       const status = await reportResult(session, result, ({ targets }) => targets.map(({ name }) => name));
       const { operation, payload } = result;
       // Scripts read the host names from stdout, so the summary goes to stderr.

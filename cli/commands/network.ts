@@ -27,7 +27,8 @@ import {
 import { fetchAllPages } from '../pagination.ts';
 import { type Column, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
-import { runAction, runForEach } from '../run-action.ts';
+import { runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
 import { parseKeyValue } from '../service/flag.ts';
 import type { Session } from '../session.ts';
 import { parseLabel } from '../values.ts';
@@ -255,6 +256,7 @@ const addRemoveCommands = (runtime: CliRuntime, network: Command): void => {
       if (names.length === 0) return 'succeeded';
       const confirmed =
         force ||
+        options.yes ||
         options.dryRun ||
         (await confirm(`Remove ${names.join(', ')}?`, 'Add --force', session.signal));
       if (!confirmed) return 'succeeded';

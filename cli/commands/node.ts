@@ -45,7 +45,8 @@ import {
   resolveNodeRefs,
   toNodesInput,
 } from '../resolve-names.ts';
-import { runAction, runInSequence } from '../run-action.ts';
+import { runAction } from '../run-action.ts';
+import { runInSequence } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
 import { printTasks } from '../tasks.ts';
 import { parseEnum, parseLabel } from '../values.ts';

@@ -22,7 +22,8 @@ import {
 } from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
 import { resolveChannel, resolveClusterIds } from '../resolve-names.ts';
-import { performAction, reportResult, runAction, runForEach } from '../run-action.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
 import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import type { Session } from '../session.ts';
 import { parseEnum, readKey, readOrPromptPassword } from '../values.ts';

@@ -179,7 +179,8 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
     (command) => command.addOption(waitOption()),
     async (session, [id = ''], { wait }) => {
       const timeoutSignals = wait === undefined ? [] : [AbortSignal.timeout(wait * 1_000)];
-      const progress = createProgressReporter(session);
+      const printedWarnings = new Set<string>();
+      const progress = createProgressReporter(session, printedWarnings);
       let latest: OperationFieldsFragment | null = null;
       try {
         for await (const update of followOperation(session, id, {
@@ -200,7 +201,7 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
           `Cancel it: skep op cancel ${id}`,
         );
       const { action, state } = latest;
-      return reportResult(session, { operation: latest, payload: latest }, () =>
+      return reportResult(session, { operation: latest, payload: latest, printedWarnings }, () =>
         session.quiet ? [] : [`${action} ${id}: ${state}`],
       );
     },

@@ -11,7 +11,8 @@ import {
 } from '../generated/documents.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
-import { runAction, runForEach } from '../run-action.ts';
+import { runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
 import { readOrPromptPassword } from '../values.ts';
 
 const columns: Column<RegistryCredentialsQuery['registryCredentials'][number]>[] = [

@@ -26,7 +26,8 @@ import {
 import { fetchAllPages } from '../pagination.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
-import { runAction, runForEach } from '../run-action.ts';
+import { runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
 import { parseLabel, readSecret } from '../values.ts';
 import { addConfigContent } from './config-content.ts';

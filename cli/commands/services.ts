@@ -26,7 +26,8 @@ import {
 import { fetchAllPages } from '../pagination.ts';
 import { type Column, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
-import { runAction, runForEach } from '../run-action.ts';
+import { runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
 import { fetchNetworkNames, replaceIdsWithNames } from '../service/network-ids.ts';
 import { formatPrettyService } from '../service/pretty.ts';
 import { formatPublishedPorts } from '../service/published-ports.ts';

@@ -10,7 +10,8 @@ import {
 } from '../generated/documents.ts';
 import { type Column, printList } from '../print.ts';
 import { getSelectedClusterId, resolveCluster, resolveProblem, resolveSilence } from '../resolve-names.ts';
-import { runAction, runForEach } from '../run-action.ts';
+import { runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
 import { parseDuration } from '../values.ts';
 
 const columns: Column<SilenceFieldsFragment>[] = [

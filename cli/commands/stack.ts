@@ -4,7 +4,6 @@ import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
-import { printWarnings } from '../format-operation.ts';
 import {
   DeployStackDocument,
   PlanStackDocument,
@@ -19,12 +18,14 @@ import { addTaskFlags, type ListOptions } from '../list-filters.ts';
 import { lacksDeployQueue } from '../older-server.ts';
 import { type Column, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
-import { performAction, reportResult, runForEach } from '../run-action.ts';
+import { performAction, reportResult } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
 import { reportStackResult } from '../stack-result.ts';
 import { warnStale } from '../stale.ts';
 import { printTasks } from '../tasks.ts';
 import { parseDuration, parsePositiveCount } from '../values.ts';
+import { printWarnings } from '../warnings.ts';
 import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
@@ -117,7 +118,7 @@ const addDeploy = (runtime: CliRuntime, stack: Command): void => {
         if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
         else {
           if (!session.quiet) for (const line of formatStackWarnings(plan)) session.err(line);
-          printWarnings(session, { warnings: plan.clusterWarnings });
+          printWarnings(session, plan.clusterWarnings);
           session.out(formatStackPlan(plan));
         }
         return isDeployable(plan) ? 'succeeded' : 'refused';
@@ -209,7 +210,7 @@ const addRollback = (runtime: CliRuntime, stack: Command): void => {
           report.restoredVersion === null ? 'Docker’s previous specs' : `version ${report.restoredVersion}`;
         session.out(`${formatStackPlan(report)}\n\nTarget: ${target}`);
         if (result.operation.state !== 'SUCCEEDED') return reportResult(session, result);
-        printWarnings(session, result.operation);
+        printWarnings(session, result.operation.warnings);
         return 'succeeded';
       }
       const readCredentials = async () => {

@@ -11,7 +11,8 @@ import {
   UpdateClusterDocument,
 } from '../generated/documents.ts';
 import { resolveCluster, resolveHostsOrSelected } from '../resolve-names.ts';
-import { performAction, reportResult, runAction, runInSequence } from '../run-action.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
+import { runInSequence } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
 import { addCaFlags, addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
 import { parseDuration, parseEnum, readKey } from '../values.ts';

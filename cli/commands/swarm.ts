@@ -24,7 +24,8 @@ import {
   UpdateClusterDocument,
 } from '../generated/documents.ts';
 import { fetchAllHosts, resolveCluster, resolveHost, resolveHostsOrSelected } from '../resolve-names.ts';
-import { performAction, reportResult, runAction, runInSequence } from '../run-action.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
+import { runInSequence } from '../run-sequence.ts';
 import type { Session } from '../session.ts';
 import { addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
 import { asText, parseCount, parseEnum, parseLabel } from '../values.ts';

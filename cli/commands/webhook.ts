@@ -14,7 +14,8 @@ import {
 } from '../generated/documents.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
 import { resolveClusterIds, resolveWebhook } from '../resolve-names.ts';
-import { performAction, reportResult, runAction, runForEach } from '../run-action.ts';
+import { performAction, reportResult, runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
 import { checkSecretOutput, outputSecret } from '../secret-output.ts';
 import { parseEnum } from '../values.ts';
 import { addWebhookDeliveries } from './webhook-deliveries.ts';

@@ -66,7 +66,16 @@ afterAll(async () => {
 const connect = (): Session => {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/graphql`;
   const session = openSession(
-    { url, pins: [], key: () => 'key', keySource: 'the test', cluster: null, on: null },
+    {
+      url,
+      pins: [],
+      key: () => 'key',
+      keySource: 'the test',
+      cluster: null,
+      on: null,
+      confirm: false,
+      isCi: false,
+    },
     { format: 'table', quiet: false, signal: new AbortController().signal },
   );
   onTestFinished(() => session.close());
@@ -77,7 +86,10 @@ it('reads an operation and shows why it waits', async () => {
   const session = connect();
   const { operation: received } = await session.request(OperationByIdDocument, { id: 'op_1' });
   const lines: string[] = [];
-  const progress = createProgressReporter({ ...session, isTerminal: false, err: (line) => lines.push(line) });
+  const progress = createProgressReporter(
+    { ...session, isTerminal: false, err: (line) => lines.push(line) },
+    new Set(),
+  );
   if (received) progress.show(received);
   expect(lines).toEqual(['skep service create: 0 of 2 tasks, RUNNING: no suitable node']);
 });

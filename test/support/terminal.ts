@@ -1,6 +1,9 @@
 // Runs the CLI in a resizable pseudo-terminal.
 import { spawn } from 'node:child_process';
 import { type CliRunner, skepFile, splitArgs } from './skep.ts';
+import { until } from './until.ts';
+
+type Size = [columns: number, rows: number];
 
 export type Terminal = {
   type(text: string): void;
@@ -33,14 +36,13 @@ while True:
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
 `;
 
-export const runInTerminal = (
-  skep: CliRunner,
-  line: string,
-  size: [columns: number, rows: number],
+export const spawnInTerminal = (
+  command: readonly string[],
+  env: NodeJS.ProcessEnv,
+  size: Size = [120, 24],
 ): Terminal => {
-  const command = [process.execPath, skepFile, ...splitArgs(line)];
   const child = spawn('python3', ['-c', ptyScript, JSON.stringify(size), ...command], {
-    env: { ...skep.env, TERM: 'xterm' },
+    env: { ...env, TERM: 'xterm' },
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   const send = (message: object): void => void child.stdin.write(`${JSON.stringify(message)}\n`);
@@ -56,4 +58,22 @@ export const runInTerminal = (
       child.once('error', reject).once('close', (code) => resolve(code ?? -1));
     }),
   };
+};
+
+export const runInTerminal = (skep: Pick<CliRunner, 'env'>, line: string, size?: Size): Terminal =>
+  spawnInTerminal([process.execPath, skepFile, ...splitArgs(line)], skep.env, size);
+
+/** Types the answer if the command asks whether to continue, and waits for its end. */
+export const answerIfAsked = async (
+  terminal: Terminal,
+  answer: string,
+): Promise<{ code: number; wasAsked: boolean; output: string }> => {
+  let hasExited = false;
+  const exitCode = terminal.exitCode.finally(() => {
+    hasExited = true;
+  });
+  const hasAsked = (): boolean => terminal.output().includes('Continue? [y/N]');
+  await until(() => hasExited || hasAsked(), 'the command asks or ends', 120_000);
+  if (!hasExited) terminal.type(answer);
+  return { code: await exitCode, wasAsked: hasAsked(), output: terminal.output() };
 };

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
+import { answerIfAsked, spawnInTerminal } from '../../support/terminal.ts';
 import {
   adoptWithCli,
   dataWarning,
@@ -16,6 +17,17 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
   let installation: Installation;
   const run: Installation['run'] = (line, input) => installation.run(line, input);
 
+  const declineInTerminal = (line: string): ReturnType<typeof answerIfAsked> => {
+    const command = [installation.swarm.workstation.program, 'sh', '-ec', line];
+    return answerIfAsked(spawnInTerminal(command, { PATH: process.env.PATH }), 'n\r');
+  };
+
+  const runWithoutQuestion: Installation['run'] = async (line) => {
+    const { output, ...result } = await declineInTerminal(line);
+    expect(result, output).toEqual({ code: 0, wasAsked: false });
+    return { out: output, err: '' };
+  };
+
   beforeAll(async () => {
     installation = await startInstallation();
   }, startTimeoutMs);
@@ -23,9 +35,9 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
 
   defineOwnerTests(() => installation.swarm, {
     adopt: () => adoptWithCli(installation),
-    deploy: (stack, tag) => deployWithCli(installation, stack, tag),
-    restart: (service) => run(`skep service update --force ${service}`),
-    rollBack: (stack) => run(`skep stack rollback ${stack}`),
+    deploy: (stack, tag) => deployWithCli({ ...installation, run: runWithoutQuestion }, stack, tag),
+    restart: (service) => runWithoutQuestion(`skep service update --force ${service}`),
+    rollBack: (stack) => runWithoutQuestion(`skep stack rollback ${stack}`),
     expectLogLine: async (stack, text) => expect((await run(`skep stack logs ${stack}`)).out).toContain(text),
     typeInShell: async (service, line) => {
       const { out } = await run(`skep service ps --quiet --filter desired-state=running ${service}`);
@@ -51,11 +63,24 @@ describe.skipIf(engines.kind !== 'real')(`an owner who follows the README (${eng
     expect(warned).toEqual(['shop_db']);
   });
 
+  it('is asked before an image update only if its data is at risk', async () => {
+    const update = 'skep service update --image 10.88.0.254:5000';
+    await runWithoutQuestion(`${update}/shop:3 shop_app`);
+    expect(await declineInTerminal(`${update}/postgres:2 shop_db`)).toEqual({
+      code: 3,
+      wasAsked: true,
+      output: expect.stringContaining('(LOCAL_DATA)'),
+    });
+    expect(installation.swarm.countRuns('shop_db')).toBe(1);
+  });
+
   it('restarts the database without losing a row, after running the command of the warning', async () => {
     const { swarm } = installation;
     const { err } = await run('skep service update --force shop_db --dry-run');
-    await run(/skep service update --constraint-add \S+ shop_db/.exec(err)?.[0] ?? expect.fail(err));
-    await run('skep service update --force shop_db');
+    await runWithoutQuestion(
+      /skep service update --constraint-add \S+ shop_db/.exec(err)?.[0] ?? expect.fail(err),
+    );
+    await runWithoutQuestion('skep service update --force shop_db');
     expect(swarm.countRuns('shop_db')).toBe(2);
     await swarm.waitUntilReady();
     expect((await swarm.checkRows()).lost).toEqual([]);

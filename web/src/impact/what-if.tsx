@@ -70,7 +70,7 @@ const Loss = ({ cluster, refs }: { cluster: string; refs: readonly string[] }) =
   const { data, errors, loading, reload } = useLiveQuery(WhatIfDocument, { cluster, nodes, labels }, refresh);
   if (loading) return <Loading what="the impact" />;
   if (!data?.whatIf) return <ErrorList errors={errors} onRetry={reload} />;
-  const { lostNodes, quorumAfter, unaffectedServices, unchecked } = data.whatIf;
+  const { lostNodes, quorumAfter, unaffectedServices, unchecked, storedData } = data.whatIf;
   const hostnames = lostNodes.map(({ hostname }) => hostname);
   return (
     <Section title={`Without ${formatNames(hostnames, 'node', 8)}`}>
@@ -80,6 +80,14 @@ const Loss = ({ cluster, refs }: { cluster: string; refs: readonly string[] }) =
       </p>
       <ImpactTable impact={data.whatIf} />
       <p className="small quiet">No task runs there for {plural(unaffectedServices, 'service')}.</p>
+      {storedData.length > 0 && (
+        <div className="warning">
+          <b>This data stays there, out of reach of the other nodes</b>
+          <ul aria-label="Data that stays">
+            {storedData.map(({ summary }) => <li key={summary}>{summary}</li>)}
+          </ul>
+        </div>
+      )}
       <Unchecked items={unchecked} />
     </Section>
   );

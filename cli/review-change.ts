@@ -1,0 +1,40 @@
+// Shows the warnings of a change before it is sent, and asks if data or a running service is at risk.
+import { listWarningsToConfirm } from '../shared/confirmation.ts';
+import { CliError } from './cli-error.ts';
+import { toCliWording } from './cli-wording.ts';
+import { confirm } from './confirm.ts';
+import type { OperationFieldsFragment } from './generated/documents.ts';
+import type { Session } from './session.ts';
+import { type PrintedWarnings, printWarnings } from './warnings.ts';
+
+const requireConfirmation = async (session: Session): Promise<void> => {
+  if (!(await confirm('Continue?', 'Add --yes', session.signal)))
+    throw new CliError('refused', 'DECLINED', 'The change was not confirmed, so it was not made.');
+};
+
+/**
+ * A refused dry run does not end the command: the request may repeat an idempotency key, and the audit log should
+ * show its refusal.
+ * @throws CliError DECLINED
+ */
+export const reviewChange = async (
+  session: Session,
+  dryRun: OperationFieldsFragment,
+  { yes = false }: { yes?: boolean },
+  printed: PrintedWarnings,
+): Promise<void> => {
+  const mayAsk = !yes && session.settings.confirm && process.stdin.isTTY === true;
+  if (dryRun.failure) {
+    // The obstacle may be gone a moment later, and the change would then run without a question.
+    if (!mayAsk || !dryRun.failure.retryable) return;
+    session.err(`Warning: Skep cannot check this change now: ${toCliWording(dryRun.failure.message)}`);
+    return requireConfirmation(session);
+  }
+  // NODES_EXCLUDED is a detail for --dry-run, which the change itself does not report.
+  const warnings = dryRun.warnings.filter(({ code }) => code !== 'NODES_EXCLUDED');
+  printWarnings(session, warnings, printed);
+  const risks = listWarningsToConfirm(dryRun);
+  if (!mayAsk || risks.length === 0) return;
+  printWarnings({ ...session, quiet: false }, risks, printed);
+  await requireConfirmation(session);
+};
