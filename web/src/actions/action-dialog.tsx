@@ -11,6 +11,7 @@ import { Checkbox, ReasonField, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 import { type Action, isOverridable } from './action.ts';
+import { type ConsentTexts, listConsents } from './consents.ts';
 import { DryRunResult } from './dry-run-result.tsx';
 import { OperationMessage } from './operation-message.tsx';
 
@@ -28,21 +29,28 @@ const toApiErrors = (error: unknown): readonly ApiError[] => {
   throw error;
 };
 
-/** The server only warns about local data, for the sake of scripts, unless a safety check already asks about it. */
-const findDataWarning = ({ warnings, guards }: LiveOperation): string | null => {
-  if (guards.some(({ guard }) => guard === 'LOCAL_DATA')) return null;
-  const messages = warnings.filter(({ code }) => code === 'LOCAL_DATA').map(({ message }) => message);
-  return messages.join('\n') || null;
-};
-
-const moveConsent = {
-  label: 'Leave the data behind',
-  text: 'Docker does not copy it when a task moves.',
-  missing: 'Confirm that the data stays behind.',
-};
-
 /** A safer alternative that achieves the same goal. */
-export type SaferAlternative = { title: string; text: string; button: string; onChoose: () => void };
+export type SaferAlternative = {
+  title: string;
+  text: string;
+  button: string;
+  onChoose: () => void;
+  /** Shows the alternative first, as the main button. */
+  isPreferred?: boolean;
+};
+
+const Alternative = ({ title, text, button, onChoose, isPreferred }: SaferAlternative) => (
+  <div className="better">
+    <span>
+      <b>{title}</b>
+      <br />
+      <span className="quiet">{text}</span>
+    </span>
+    <Button variant={isPreferred ? 'main' : undefined} onClick={onChoose}>
+      {button}
+    </Button>
+  </div>
+);
 
 export const ActionDialog = ({
   action,
@@ -51,7 +59,7 @@ export const ActionDialog = ({
   isComplete = true,
   incompleteReason = 'Fill in the fields above first.',
   requiresReason = false,
-  dataConsent = moveConsent,
+  consentTexts,
   getAlternative,
   onStart,
   onClose,
@@ -68,8 +76,8 @@ export const ActionDialog = ({
   incompleteReason?: string | undefined;
   /** Whether the mutation needs a reason even without an override. */
   requiresReason?: boolean;
-  /** The checkbox that accepts a warning about local data, and the error if it is not checked. */
-  dataConsent?: typeof moveConsent;
+  /** Replaces the wording of the checkboxes that accept a risk. */
+  consentTexts?: ConsentTexts;
   /** Derives a safer alternative from the dry run's result. */
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
   /** Called after the operation has started and the dialog has closed. */
@@ -78,8 +86,7 @@ export const ActionDialog = ({
 }) => {
   const [reason, setReason] = useState('');
   const [confirmation, setConfirmation] = useState('');
-  /** The warning about local data that the user has accepted. */
-  const [acceptedDataWarning, setAcceptedDataWarning] = useState<string | null>(null);
+  const [acceptedKeys, setAcceptedKeys] = useState<readonly string[]>([]);
   const [overridden, setOverridden] = useState<Guard[]>([]);
   /** The latest dry run result, with the key of the input that produced it. */
   const [lastDryRun, setLastDryRun] = useState<{ key: string; dryRun: LiveOperation } | null>(null);
@@ -119,7 +126,7 @@ export const ActionDialog = ({
   const displayedDryRun = lastDryRun?.dryRun ?? null;
   const dryRun = lastDryRun?.key === action.key ? lastDryRun.dryRun : null;
   const isChecking = permissionError === null && isComplete && dryRun === null && errors.length === 0;
-  const dataWarning = displayedDryRun && findDataWarning(displayedDryRun);
+  const consents = displayedDryRun ? listConsents(displayedDryRun, consentTexts) : [];
   const isReasonRequired = requiresReason || overridden.length > 0;
   const findSubmitError = (): string | null => {
     if (permissionError !== null) return permissionError;
@@ -130,7 +137,8 @@ export const ActionDialog = ({
     if (!isAllowed && !dryRun.guards.every(({ guard }) => overridden.includes(guard)))
       return 'Confirm the warnings first.';
     if (isReasonRequired && reason.trim() === '') return 'Enter a reason.';
-    if (dataWarning && dataWarning !== acceptedDataWarning) return dataConsent.missing;
+    const pending = consents.find(({ key }) => !acceptedKeys.includes(key));
+    if (pending) return pending.missing;
     return action.confirm && confirmation !== action.confirm ? `Type ${action.confirm} to confirm.` : null;
   };
 
@@ -168,27 +176,22 @@ export const ActionDialog = ({
   const confirmationFields = (
     <>
       {permissionError && <div className="warning">{permissionError}.</div>}
+      {alternative?.isPreferred && <Alternative {...alternative} />}
       {displayedDryRun && (
         <DryRunResult dryRun={displayedDryRun} overridden={overridden} onOverride={setOverridden} />
       )}
-      {dataWarning && (
+      {consents.map(({ key, label, text }) => (
         <Checkbox
-          label={dataConsent.label}
-          text={dataConsent.text}
-          isOn={dataWarning === acceptedDataWarning}
-          onChange={(isOn) => setAcceptedDataWarning(isOn ? dataWarning : null)}
+          key={label}
+          label={label}
+          text={text}
+          isOn={acceptedKeys.includes(key)}
+          onChange={(isOn) =>
+            setAcceptedKeys(isOn ? [...acceptedKeys, key] : acceptedKeys.filter((other) => other !== key))
+          }
         />
-      )}
-      {alternative && (
-        <div className="better">
-          <span>
-            <b>{alternative.title}</b>
-            <br />
-            <span className="quiet">{alternative.text}</span>
-          </span>
-          <Button onClick={alternative.onChoose}>{alternative.button}</Button>
-        </div>
-      )}
+      ))}
+      {alternative && !alternative.isPreferred && <Alternative {...alternative} />}
       <ErrorList errors={errors} />
       <ReasonField value={reason} onChange={setReason} isRequired={isReasonRequired} />
       {action.confirm && (
@@ -223,8 +226,8 @@ export const ActionDialog = ({
           <Button onClick={onClose}>Cancel</Button>
           <Button
             type="submit"
-            variant="main"
-            isRisky={Boolean(action.confirm) || Boolean(dryRun?.guards.length)}
+            variant={alternative?.isPreferred ? undefined : 'main'}
+            isRisky={Boolean(action.confirm) || Boolean(dryRun?.guards.length) || consents.length > 0}
             isBusy={isBusy || isChecking}
           >
             {action.title}

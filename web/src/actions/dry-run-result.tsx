@@ -1,6 +1,7 @@
 // Shows the result of an action's dry run: impact figures, affected services, warnings, and guards that can
 // be overridden.
 
+import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import type { Guard } from '../../generated/documents.ts';
 import { ImpactTable } from '../impact/impact-table.tsx';
 import type { LiveOperation } from '../live/store.ts';
@@ -80,7 +81,7 @@ export const DryRunResult = ({
         <div key={guard} className="warning bad" data-code={guard}>
           <b>{toSentenceCase(message)}</b>
           <Checkbox
-            label="Do it anyway"
+            label={guard === 'MANAGER_OUTAGE' ? 'Accept the outage' : 'Do it anyway'}
             text="The audit log will show that you overrode this warning."
             isOn={overridden.includes(guard)}
             onChange={(isOn) =>
@@ -108,7 +109,11 @@ export const DryRunResult = ({
       )}
       {impact && <ImpactDetails impact={impact} />}
       {warnings.map(({ code, message, target }) => (
-        <div key={`${code} ${target} ${message}`} className="warning" data-code={code}>
+        <div
+          key={`${code} ${target} ${message}`}
+          className={requiresConfirmation({ code }) ? 'warning bad' : 'warning'}
+          data-code={code}
+        >
           {toSentenceCase(message)}
         </div>
       ))}

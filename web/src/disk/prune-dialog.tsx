@@ -122,7 +122,12 @@ export const PruneDialog = ({
     },
   };
   return (
-    <ActionDialog action={action} dataConsent={deletionConsent} onStart={onStart} onClose={onClose}>
+    <ActionDialog
+      action={action}
+      consentTexts={{ LOCAL_DATA: deletionConsent }}
+      onStart={onStart}
+      onClose={onClose}
+    >
       {logs === undefined && volume === undefined && (
         <Checkbox
           label="Also remove unused images that have a tag"

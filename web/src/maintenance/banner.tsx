@@ -1,14 +1,13 @@
 // A banner that leads to the running maintenance of a cluster.
-import { MaintenancesDocument } from '../../generated/documents.ts';
-import { useLiveQuery } from '../live/live.tsx';
+
 import { LinkButton } from '../ui/button.tsx';
 import { formatNames } from '../ui/format.ts';
 import { Banner } from '../ui/notice.tsx';
 import { getNodeProgress } from './node-progress.ts';
+import { useOpenMaintenances } from './use-open-maintenances.ts';
 
 export const MaintenanceBanner = ({ cluster }: { cluster: string }) => {
-  const { data } = useLiveQuery(MaintenancesDocument, { open: true, first: 100 }, { topics: ['operation'] });
-  const operation = data?.operations.edges.find(({ node }) => node.cluster?.id === cluster)?.node;
+  const operation = useOpenMaintenances().operations.find((item) => item.cluster?.id === cluster);
   if (!operation) return null;
   const { progress, maintenance } = operation;
   const waiting = getNodeProgress(operation).flatMap(({ isWaiting, name }) => (isWaiting ? name : []));

@@ -15,6 +15,7 @@ import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { RunningMaintenance } from './running.tsx';
 import { StartMaintenanceDialog } from './start-dialog.tsx';
+import { useOpenMaintenances } from './use-open-maintenances.ts';
 
 const PastMaintenance = () => {
   const { data } = useLiveQuery(MaintenancesDocument, { open: false, first: 10 }, { topics: ['operation'] });
@@ -43,12 +44,7 @@ export default () => {
   const openDialog = useDialog();
   const cluster = useCluster();
   const disabledReason = usePermission()('maintenance:run') ?? (cluster ? null : 'There is no swarm yet');
-  const { data, errors, loading, reload } = useLiveQuery(
-    MaintenancesDocument,
-    { open: true, first: 100 },
-    { topics: ['operation'] },
-  );
-  const running = data?.operations.edges.map(({ node }) => node) ?? [];
+  const { operations: running, errors, loading, reload } = useOpenMaintenances();
   return (
     <Page
       title="Maintenance"

@@ -1,6 +1,7 @@
 // Derives the progress of each node in a rolling maintenance.
 import type { MaintenancesQuery } from '../../generated/documents.ts';
 import { formatEnum } from '../ui/format.ts';
+import type { StateName } from '../ui/state.tsx';
 
 export type MaintenanceOperation = MaintenancesQuery['operations']['edges'][number]['node'];
 
@@ -20,6 +21,9 @@ export type NodeProgress = {
   earlier: string | null;
   wentOn: string | null;
   isWaiting: boolean;
+  hasEnded: boolean;
+  causesOutage: boolean;
+  skipsDrain: boolean;
   /** A description of the node's latest step. */
   detail: string | null;
   failure: string | null;
@@ -43,6 +47,9 @@ export const getNodeProgress = ({ targets, steps, maintenance }: MaintenanceOper
       earlier: status?.earlier ?? null,
       wentOn: status?.wentOn ?? null,
       isWaiting: !hasEnded && status !== undefined && isAwaitingGoAhead(status),
+      hasEnded,
+      causesOutage: status?.causesOutage ?? false,
+      skipsDrain: status?.skipsDrain ?? false,
       detail: hasEnded ? null : describeLatestStep(id),
       failure: failure?.message ?? null,
     };
@@ -52,3 +59,39 @@ export const getNodeProgress = ({ targets, steps, maintenance }: MaintenanceOper
 /** Returns why the next node cannot start yet, or null if nothing blocks it. */
 export const getNextNodeWaitReason = ({ steps }: MaintenanceOperation): string | null =>
   steps.findLast(({ name, state }) => name === 'await turn' && state === 'RUNNING')?.detail ?? null;
+
+const phaseLabels: Readonly<Record<string, string>> = {
+  DRAIN: 'Its tasks move away',
+  GO_AHEAD: 'Ready to restart',
+  BACK: 'Should come back',
+  ACTIVATE: 'Takes tasks again soon',
+  WORKLOAD: 'Waits for its services',
+  TRAFFIC: 'Takes traffic again soon',
+};
+
+export const describeNodeProgress = ({
+  state,
+  phase,
+  isWaiting,
+}: NodeProgress): readonly [StateName, string] => {
+  if (state === 'FAILED') return ['bad', 'Failed'];
+  if (state === 'SUCCEEDED') return ['ok', 'Done'];
+  if (isWaiting) return ['warn', 'Waits for you'];
+  if (phase === null) return ['off', state === 'PENDING' ? 'Not started' : formatEnum(state)];
+  return ['busy', phaseLabels[phase] ?? formatEnum(phase)];
+};
+
+export type NodeMaintenance = { operation: MaintenanceOperation; node: NodeProgress };
+
+/** Returns the maintenance that works on the node, or else one that has not reached it yet. */
+export const findNodeMaintenance = (
+  operations: readonly MaintenanceOperation[],
+  nodeId: string,
+): NodeMaintenance | null => {
+  const open = operations.flatMap((operation) =>
+    getNodeProgress(operation).flatMap((node) =>
+      node.id === nodeId && !node.hasEnded ? { operation, node } : [],
+    ),
+  );
+  return open.find(({ node }) => node.phase !== null) ?? open[0] ?? null;
+};

@@ -7,10 +7,10 @@ import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { formatEnum, plural } from '../ui/format.ts';
+import { plural } from '../ui/format.ts';
 import { Section } from '../ui/page.tsx';
 import { Progress } from '../ui/progress.tsx';
-import { State, type StateName } from '../ui/state.tsx';
+import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import {
@@ -21,27 +21,12 @@ import {
   stopWaitingAction,
 } from './maintenance-actions.ts';
 import {
+  describeNodeProgress,
   getNextNodeWaitReason,
   getNodeProgress,
   type MaintenanceOperation,
   type NodeProgress,
 } from './node-progress.ts';
-
-const phaseLabels: Readonly<Record<string, string>> = {
-  DRAIN: 'Its tasks move away',
-  GO_AHEAD: 'Drained',
-  BACK: 'Should come back',
-  ACTIVATE: 'Takes tasks again soon',
-  WORKLOAD: 'Waits for its services',
-};
-
-const getNodeState = ({ state, phase, isWaiting }: NodeProgress): readonly [StateName, string] => {
-  if (state === 'FAILED') return ['bad', 'Failed'];
-  if (state === 'SUCCEEDED') return ['ok', 'Done'];
-  if (isWaiting) return ['warn', 'Waits for you'];
-  if (phase === null) return ['off', state === 'PENDING' ? 'Not started' : formatEnum(state)];
-  return ['busy', phaseLabels[phase] ?? formatEnum(phase)];
-};
 
 export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperation }) => {
   const request = useRequest();
@@ -60,7 +45,7 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
     {
       title: 'State',
       cell: (node) => {
-        const [is, text] = getNodeState(node);
+        const [is, text] = describeNodeProgress(node);
         return (
           <span data-phase={node.phase}>
             <State is={is}>{text}</State>

@@ -15,6 +15,7 @@ import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveList, useLiveQuery, useRequest } from '../live/live.tsx';
 import { Checkbox, Choice, Field, TextField } from '../ui/field.tsx';
 import { formatNames, plural } from '../ui/format.ts';
+import { emptyLoadBalancerDraft, LoadBalancerFields, toLoadBalancerInput } from './load-balancer-fields.tsx';
 
 const proceedLabels: Readonly<Record<ProceedOn, string>> = {
   GO_AHEAD: 'until you choose Continue',
@@ -66,6 +67,8 @@ export const StartMaintenanceDialog = ({
   const [workloadMinutes, setWorkloadMinutes] = useState('10');
   const [graceful, setGraceful] = useState(true);
   const [rebalance, setRebalance] = useState(false);
+  const [managersFirst, setManagersFirst] = useState(false);
+  const [loadBalancer, setLoadBalancer] = useState(emptyLoadBalancerDraft);
   const { data } = useLiveQuery(MaintenanceHooksDocument, {}, { topics: [] });
   const { items: nodes = [] } = useLiveList(
     MaintenanceNodesDocument,
@@ -111,12 +114,14 @@ export const StartMaintenanceDialog = ({
       workloadDeadlineSeconds: Number(workloadMinutes) * 60,
       graceful,
       rebalance,
+      managersFirst,
+      ...toLoadBalancerInput(loadBalancer),
     },
     {
       title: 'Start maintenance',
       subject: matchingNodes.length > 0 ? `of ${plural(matchingNodes.length, 'node')}` : '',
       meaning:
-        'Skep drains a few nodes at a time, waits while you work on them, activates them again, and waits for their services. Workers come first, the leader last.',
+        'Skep drains a few nodes at a time, waits while you work on them, activates them again, and waits for their services.',
       permission: 'maintenance:run',
       confirm: name,
     },
@@ -179,6 +184,12 @@ export const StartMaintenanceDialog = ({
         isOn={rebalance}
         onChange={setRebalance}
       />
+      <Checkbox
+        label="Managers first"
+        text="Choose this for an upgrade of Docker Engine. Otherwise workers come first, and the leader last."
+        isOn={managersFirst}
+        onChange={setManagersFirst}
+      />
       <Field label="A drained node waits">
         <select
           value={proceed}
@@ -212,6 +223,7 @@ export const StartMaintenanceDialog = ({
         onChange={setMaxUnavailable}
         required
       />
+      <LoadBalancerFields draft={loadBalancer} onChange={setLoadBalancer} />
       <details className="past">
         <summary>Time limits</summary>
         <div className="group">

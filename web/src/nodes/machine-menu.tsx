@@ -20,7 +20,11 @@ import type { NodeSummary } from './state.ts';
 export const getWhatIfHref = (nodes: readonly NodeSummary[]): string =>
   `/nodes/what-if?${new URLSearchParams({ lose: nodes.map(({ id }) => id).join(), cluster: nodes[0]?.cluster.id ?? '' })}`;
 
-export const useMachineMenu = (machines: readonly Machine[]): (MenuItem | null)[] => {
+/** @param lockReason disables the actions that change the availability or the role. */
+export const useMachineMenu = (
+  machines: readonly Machine[],
+  lockReason: string | null = null,
+): (MenuItem | null)[] => {
   const request = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
@@ -38,6 +42,7 @@ export const useMachineMenu = (machines: readonly Machine[]): (MenuItem | null)[
     text: nodeActions[name].text,
     disabledReason:
       checkPermission(nodeActions[name].permission) ??
+      lockReason ??
       findNodeActionBlocker(name, nodes) ??
       (() => findActionRefusal(createNodeAction(name, { request, nodes }))),
     onChoose: () => openDialog((close) => <NodeActionDialog name={name} nodes={nodes} onClose={close} />),

@@ -3,8 +3,11 @@
 import { useState } from 'react';
 import { PromotionCandidatesDocument } from '../../generated/documents.ts';
 import { ActionDialog, type SaferAlternative } from '../actions/action-dialog.tsx';
+import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
+import { PatchDialog } from '../maintenance/patch-dialog.tsx';
+import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Checkbox, TextField } from '../ui/field.tsx';
 import { createNodeAction, type NodeActionName } from './node-actions.ts';
@@ -26,6 +29,8 @@ export const NodeActionDialog = ({
 }) => {
   const request = useRequest();
   const openDialog = useDialog();
+  const cluster = useSituation().clusters.find(({ id }) => id === nodes[0]?.cluster.id);
+  const onlyNode = nodes.length === 1 ? nodes[0] : undefined;
   /** Finds a worker that could replace the demoted manager. */
   const promotionCandidates = useLiveQuery(
     PromotionCandidatesDocument,
@@ -48,7 +53,7 @@ export const NodeActionDialog = ({
   };
   const switchTo = (otherAction: NodeActionName, targets: readonly NodeSummary[]) => () =>
     openDialog((close) => <NodeActionDialog name={otherAction} nodes={targets} onClose={close} />);
-  const getAlternative = ({ guards, impact }: LiveOperation): SaferAlternative | null => {
+  const getAlternative = ({ guards, warnings, impact }: LiveOperation): SaferAlternative | null => {
     const candidate = promotionCandidates.data?.nodes.edges[0]?.node;
     if (name === 'demote' && candidate && guards.some(({ guard }) => guard === 'NO_FAULT_TOLERANCE'))
       return {
@@ -56,6 +61,24 @@ export const NodeActionDialog = ({
         text: 'Then one manager can still fail.',
         button: `Promote ${candidate.hostname}`,
         onChoose: switchTo('promote', [candidate]),
+      };
+    const leavesData =
+      guards.some(({ guard }) => guard === 'LOCAL_DATA') ||
+      warnings.some(({ code }) => code === 'LOCAL_DATA');
+    if (name === 'drain' && leavesData && cluster)
+      return {
+        title: 'Updating or rebooting? Keep the data',
+        text: 'Its services then wait for their node.',
+        button: onlyNode ? 'Patch this node' : 'Start maintenance',
+        isPreferred: true,
+        onChoose: () =>
+          openDialog((close) =>
+            onlyNode ? (
+              <PatchDialog node={onlyNode} onClose={close} />
+            ) : (
+              <StartMaintenanceDialog cluster={cluster} nodes={nodes.map(({ id }) => id)} onClose={close} />
+            ),
+          ),
       };
     if (name === 'drain' && impact?.servicesWithGap?.length)
       return {

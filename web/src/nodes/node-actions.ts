@@ -93,7 +93,7 @@ const descriptions: Readonly<Record<NodeActionName, readonly [one: string, many:
     'It becomes a manager: it votes and stores the state of the swarm, including secrets.',
     'They become managers: they vote and store the state of the swarm, including secrets.',
   ],
-  demote: ['Its tasks keep running. It stops voting.', 'Their tasks keep running. They stop voting.'],
+  demote: ['It becomes a worker and stops voting.', 'They become workers and stop voting.'],
   decommission: [
     'It is drained, demoted if needed, leaves the swarm and is removed.',
     'They are drained, demoted if needed, leave the swarm and are removed.',

@@ -10,6 +10,10 @@ import { useSituation } from '../frame/situation.tsx';
 import { JoinButton } from '../hosts/buttons.tsx';
 import { isAvailableToJoin } from '../hosts/state.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { NodeMaintenanceBanner } from '../maintenance/node-banner.tsx';
+import { findNodeMaintenance } from '../maintenance/node-progress.ts';
+import { PatchDialog } from '../maintenance/patch-dialog.tsx';
+import { useOpenMaintenances } from '../maintenance/use-open-maintenances.ts';
 import { ProblemsSection } from '../overview/problems.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -39,7 +43,7 @@ import { NodeTasks } from './node-tasks.tsx';
 import { NodeUsage } from './node-usage.tsx';
 import { describeNodeRole } from './state.ts';
 
-const NodeButtons = ({ node }: { node: NodeDetails }) => {
+const NodeButtons = ({ node, isInMaintenance }: { node: NodeDetails; isInMaintenance: boolean }) => {
   const openDialog = useDialog();
   const checkPermission = usePermission();
   const openAction = (name: keyof typeof nodeActions): void =>
@@ -48,13 +52,24 @@ const NodeButtons = ({ node }: { node: NodeDetails }) => {
   const toggleAction = node.availability === 'ACTIVE' ? 'pause' : 'activate';
   return (
     <>
-      <Button
-        icon={toggleAction === 'pause' ? 'pause' : 'play'}
-        disabledReason={checkPermission('node:availability')}
-        onClick={() => openAction(toggleAction)}
-      >
-        {nodeActions[toggleAction].title}
-      </Button>
+      {!isInMaintenance && (
+        <>
+          <Button
+            variant="main"
+            disabledReason={checkPermission('maintenance:run')}
+            onClick={() => openDialog((close) => <PatchDialog node={node} onClose={close} />)}
+          >
+            Patch this node
+          </Button>
+          <Button
+            icon={toggleAction === 'pause' ? 'pause' : 'play'}
+            disabledReason={checkPermission('node:availability')}
+            onClick={() => openAction(toggleAction)}
+          >
+            {nodeActions[toggleAction].title}
+          </Button>
+        </>
+      )}
       <Button
         icon="edit"
         disabledReason={checkPermission('node:label')}
@@ -72,7 +87,9 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
   const problems = useSituation().problems.filter(
     ({ subject: { id } }) => id === node?.id || id === host?.id,
   );
-  const menu = useMachineMenu([machine]);
+  const maintenance = findNodeMaintenance(useOpenMaintenances().operations, machine.id);
+  const isBeingPatched = maintenance !== null && maintenance.node.phase !== null;
+  const menu = useMachineMenu([machine], isBeingPatched ? 'Continue or stop its maintenance first' : null);
   const [stateName, stateText] = machine.state;
   const isDown = node?.status.state === 'DOWN';
   const since =
@@ -102,7 +119,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       actions={
         <>
           {node ? (
-            <NodeButtons node={node} />
+            <NodeButtons node={node} isInMaintenance={maintenance !== null} />
           ) : (
             host && isAvailableToJoin(host) && <JoinButton hosts={[host]} />
           )}
@@ -110,6 +127,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
         </>
       }
     >
+      <NodeMaintenanceBanner key={machine.id} maintenance={maintenance} />
       <ProblemsSection problems={problems} isOnSubjectPage />
       {host?.quarantine && problems.length === 0 && (
         <div className="warning bad" role="alert">
@@ -120,7 +138,7 @@ const MachinePage = ({ machine, node, host }: MachineProps) => {
       {node && !isDown && <NodeUsage id={node.id} cpus={node.resources.cpus} />}
       <div className="split">
         <div>
-          {isDown && (
+          {isDown && !isBeingPatched && (
             <NodeRecoveryGuide address={node.status.address} hasAgent={host?.status === 'CONNECTED'} />
           )}
           {node ? (

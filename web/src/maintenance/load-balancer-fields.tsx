@@ -1,0 +1,62 @@
+// The options of a maintenance for nodes behind a load balancer.
+import '../style/form.css';
+import { MaintenanceHooksDocument, type RollMaintenanceInput } from '../../generated/documents.ts';
+import { useLiveQuery } from '../live/live.tsx';
+import { Field, TextField } from '../ui/field.tsx';
+
+type LoadBalancerDraft = { settleSeconds: string; returnHook: string };
+
+export const emptyLoadBalancerDraft: LoadBalancerDraft = { settleSeconds: '0', returnHook: '' };
+
+export const toLoadBalancerInput = ({
+  settleSeconds,
+  returnHook,
+}: LoadBalancerDraft): Pick<RollMaintenanceInput, 'settleSeconds' | 'returnHook'> => ({
+  settleSeconds: Math.ceil(Number(settleSeconds)),
+  ...(returnHook !== '' && { returnHook }),
+});
+
+export const LoadBalancerFields = ({
+  draft,
+  onChange,
+}: {
+  draft: LoadBalancerDraft;
+  onChange: (draft: LoadBalancerDraft) => void;
+}) => {
+  const hooks = useLiveQuery(MaintenanceHooksDocument, {}, { topics: [] }).data?.maintenanceHooks ?? [];
+  return (
+    <details className="past">
+      <summary>Load balancer</summary>
+      <div className="group">
+        <TextField
+          label="Seconds to settle"
+          hint="Skep waits this long after a drain and after a return. Above 0, it stops if a published port does not return."
+          type="number"
+          min={0}
+          max={3_600}
+          value={draft.settleSeconds}
+          onChange={(settleSeconds) => onChange({ ...draft, settleSeconds })}
+        />
+        <Field
+          label="Return hook"
+          hint={
+            hooks.length > 0
+              ? 'Skep calls it when a node and its published ports are back.'
+              : 'The server has no hooks. Set SKEP_MAINTENANCE_HOOKS.'
+          }
+        >
+          <select
+            value={draft.returnHook}
+            disabled={hooks.length === 0}
+            onChange={({ currentTarget }) => onChange({ ...draft, returnHook: currentTarget.value })}
+          >
+            <option value="">None</option>
+            {hooks.map((hook) => (
+              <option key={hook}>{hook}</option>
+            ))}
+          </select>
+        </Field>
+      </div>
+    </details>
+  );
+};
