@@ -73,23 +73,26 @@ const Loss = ({ cluster, refs }: { cluster: string; refs: readonly string[] }) =
   const { lostNodes, quorumAfter, unaffectedServices, unchecked, storedData } = data.whatIf;
   const hostnames = lostNodes.map(({ hostname }) => hostname);
   return (
-    <Section title={`Without ${formatNames(hostnames, 'node', 8)}`}>
-      <ErrorList errors={errors} onRetry={reload} />
-      <p className={quorumAfter.tolerates < 0 ? 'warning bad' : undefined}>
-        {describeQuorumAfter(quorumAfter)}
-      </p>
-      <ImpactTable impact={data.whatIf} />
-      <p className="small quiet">No task runs there for {plural(unaffectedServices, 'service')}.</p>
+    <>
+      <Section title={`Without ${formatNames(hostnames, 'node', 8)}`}>
+        <ErrorList errors={errors} onRetry={reload} />
+        <p className={quorumAfter.tolerates < 0 ? 'warning bad' : undefined}>
+          {describeQuorumAfter(quorumAfter)}
+        </p>
+        <ImpactTable impact={data.whatIf} />
+        <p className="small quiet">No task runs there for {plural(unaffectedServices, 'service')}.</p>
+        <Unchecked items={unchecked} />
+      </Section>
       {storedData.length > 0 && (
-        <div className="warning">
-          <b>This data stays there, out of reach of the other nodes</b>
+        <Section title="Data that stays there">
           <ul aria-label="Data that stays">
-            {storedData.map(({ summary }) => <li key={summary}>{summary}</li>)}
+            {storedData.map(({ summary }) => (
+              <li key={summary}>{summary}</li>
+            ))}
           </ul>
-        </div>
+        </Section>
       )}
-      <Unchecked items={unchecked} />
-    </Section>
+    </>
   );
 };
 

@@ -27,7 +27,7 @@ export const PatchDialog = ({ node, onClose }: { node: NodeSummary; onClose: () 
       title: 'Patch',
       subject: node.hostname,
       meaning:
-        'Skep moves the tasks that can move, and waits while you update or restart the machine. Services with local data stay with it, and return with the node.',
+        'Skep moves the tasks that can move, and waits while you update or restart the machine. A service that runs only here stays with its local data, and returns with the node.',
       permission: 'maintenance:run',
     },
   );

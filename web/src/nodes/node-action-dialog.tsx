@@ -68,7 +68,7 @@ export const NodeActionDialog = ({
     if (name === 'drain' && leavesData && cluster)
       return {
         title: 'Updating or rebooting? Keep the data',
-        text: 'Its services then wait for their node.',
+        text: 'A service with its data on one node waits for that node.',
         button: onlyNode ? 'Patch this node' : 'Start maintenance',
         isPreferred: true,
         onChoose: () =>
