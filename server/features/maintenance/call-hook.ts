@@ -29,7 +29,13 @@ export const callHook = async (
   const idempotencyKey = `${run.operation.id}:${nodeId}${event === 'RETURNED' ? ':return' : ''}`;
   const signal = AbortSignal.any([run.signal, run.cancel]);
   try {
-    const status = await deps.hooks.call(hook, idempotencyKey, payload, signal);
+    const status = await deps.hooks.call(
+      hook,
+      idempotencyKey,
+      payload,
+      signal,
+      !plan.works[nodeId]?.skipsDrain,
+    );
     return `hook ${hook} answered ${status}`;
   } catch (error) {
     run.signal.throwIfAborted();

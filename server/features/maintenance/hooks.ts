@@ -39,6 +39,7 @@ export const createMaintenanceHooks = ({
     idempotencyKey: string,
     call: HookPayload,
     signal: AbortSignal,
+    isDrained = true,
   ): Promise<number> => {
     const address = addresses.get(name);
     const hookFailure = (reason: string): Failure =>
@@ -50,8 +51,10 @@ export const createMaintenanceHooks = ({
           )
         : new Failure(
             'HOOK_FAILED',
-            `hook ${name} ${reason}; ${call.node.hostname} stays in drain`,
-            `check the hook, then run: skep node update --availability active ${call.node.hostname}; or start the maintenance again`,
+            `hook ${name} ${reason}; ${call.node.hostname} ${isDrained ? 'stays in drain' : 'was not drained'}`,
+            !isDrained
+              ? 'check the hook, then start the maintenance again'
+              : `check the hook, then run: skep node update --availability active ${call.node.hostname}; or start the maintenance again`,
           );
     if (address === undefined) throw hookFailure('is no longer in the server’s configuration');
     const timeout = AbortSignal.timeout(timeoutSeconds * 1_000);

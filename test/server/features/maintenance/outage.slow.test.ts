@@ -11,12 +11,19 @@ const all = { selector: { all: true }, graceful: true, managersFirst: true };
 const accepted = { ...all, override: ['MANAGER_OUTAGE'], reason: 'kernel update' };
 const neverRestarted = { container: localVolume, restart: 'none', labels: { 'skep.kind': 'server' } };
 
+const bootEnv = { SKEP_AGENT_BOOT_ID: 'boot' };
+
 const startLab = async (
   hosts: number,
   managers: number,
   env: NodeJS.ProcessEnv = {},
 ): Promise<DrainFixture> => {
-  const lab = await startDrainFixture({ hosts, managers, env });
+  const lab = await startDrainFixture({
+    hosts,
+    managers,
+    env,
+    agentEnv: ({ index }) => (index === 1 ? bootEnv : {}),
+  });
   onTestFinished(() => lab.system.stop());
   env.SKEP_OWN_HOST = at(lab.system.members, 0).hostId;
   await lab.system.server.stop();
@@ -26,11 +33,14 @@ const startLab = async (
 };
 
 const restartWithServer = async ({ system }: DrainFixture): Promise<void> => {
-  const { host } = at(system.members, 0);
+  const { host, agent } = at(system.members, 0);
   await system.server.stop();
+  await agent.stop();
   await host.stop();
+  bootEnv.SKEP_AGENT_BOOT_ID += '+';
   await host.start();
   await system.server.start();
+  await agent.start();
 };
 
 describe(`a manager outage, on ${enginesLabel}`, () => {
