@@ -129,7 +129,9 @@ describe(`the effect of node changes (${enginesLabel})`, () => {
     await perform('updateNodeLabels', { cluster, nodes: workers, set: [{ key: 'tier', value: 'web' }] });
     await startService({ name: 'web', replicas: 2, ...constrained('node.labels.tier==web') });
     const removals = workers.map((host) => ({ host, role: 'worker', labels: { tier: null } }));
-    expect(await previewFleet(removals)).toMatchObject(stopping('web'));
+    expect(await previewFleet([...removals, { host: manager, role: 'manager' }])).toMatchObject(
+      stopping('web'),
+    );
     expect(
       (await previewFleet([...removals, { host: manager, role: 'manager', labels: { tier: 'web' } }])).codes,
     ).toEqual([]);
