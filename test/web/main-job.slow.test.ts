@@ -183,6 +183,7 @@ describe.skipIf(browserSkipReason)(
       await dialog.getByRole('checkbox', { name: /^Graceful/ }).uncheck();
       // The dialog remembers the two minutes of the previous drain, which are 12 seconds on the fast clock.
       await dialog.getByLabel('Time limit in minutes').fill('1440');
+      await dialog.getByRole('checkbox', { name: /^Let these services stop/ }).check();
       await confirmAction(dialog, 'Drain', 'another kernel');
       await page.locator('.toast').getByRole('link', { name: 'Details' }).click();
       await page.getByRole('heading', { level: 1, name: `Draining ${worker}` }).waitFor();
