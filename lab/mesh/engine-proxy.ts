@@ -4,7 +4,7 @@ import { createServer, type IncomingHttpHeaders, request, type Server } from 'no
 import { pipeline } from 'node:stream';
 
 /** Agents read /info every second. Each read starts several programs, which would saturate the emulated CPU. */
-const infoCacheMs = 15_000;
+const infoCacheMs = 60_000;
 
 type CachedInfo = { headers: IncomingHttpHeaders; body: Buffer; expiresAtMs: number };
 

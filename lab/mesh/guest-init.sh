@@ -65,7 +65,7 @@ run_host() {
 run_engine() {
   until [ -S /run/containerd/containerd.sock ]; do sleep 1; done
   exec dockerd --containerd /run/containerd/containerd.sock --data-root "/hosts/$1/data" --cgroup-parent "/n$1" \
-    --host "tcp://10.88.0.1$1:2375" --tls=false --bridge=none --ip6tables=false --storage-driver overlay2
+    --host "tcp://10.88.0.1$1:2375" --tls=false --ip6tables=false --storage-driver overlay2
 }
 
 # Usage: run_on_host N COMMAND...
