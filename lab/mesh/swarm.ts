@@ -64,12 +64,16 @@ export async function startMeshSwarm(lifetime: Lifetime, dir: string): Promise<M
     async () => createLab({ dir: labFolder, prefix: createProcessPrefix('vm'), subnet: guestSubnet }),
     ({ down }) => down(),
   );
-  const machine = await startVirtualMachine({
-    lab,
-    engineRoot,
-    imageFolder,
-    logPath: join(dir, 'console.log'),
-  });
+  const machine = await lifetime.manage(
+    () =>
+      startVirtualMachine({
+        lab,
+        engineRoot,
+        imageFolder,
+        logPath: join(dir, 'console.log'),
+      }),
+    async ({ exec }) => writeFile(join(dir, 'engines.log'), await exec('tail -n +1 /hosts/*/log')),
+  );
 
   const startHost = async (index: number): Promise<MeshHost> => {
     const hostname = `n${index}`;

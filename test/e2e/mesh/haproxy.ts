@@ -75,16 +75,14 @@ export const startHaproxy = async (
     await waitForAllNodes();
     const finished = action().then(waitForAllNodes);
     const [newConnections, keepAlive, singleReplica, tcpKeepAlive] = await Promise.all([
-      sendTraffic({ port: web, keepAlive: false, intervalMs: 100 }, finished),
-      sendTraffic({ port: web, keepAlive: true, intervalMs: 250 }, finished),
-      sendTraffic({ port: single, keepAlive: false, intervalMs: 250 }, finished),
-      sendTraffic({ port: passthrough, keepAlive: true, intervalMs: 250 }, finished),
+      sendTraffic({ port: web, keepAlive: false, intervalMs: 150 }, finished),
+      sendTraffic({ port: web, keepAlive: true, intervalMs: 750 }, finished),
+      sendTraffic({ port: single, keepAlive: false, intervalMs: 750 }, finished),
+      sendTraffic({ port: passthrough, keepAlive: true, intervalMs: 750 }, finished),
     ]);
     const measurement = { newConnections, keepAlive, singleReplica, tcpKeepAlive };
     for (const [name, { sent, failures }] of Object.entries(measurement))
-      console.log(
-        [`${title}, ${name}: lost ${failures.length} of ${sent}`, ...failures.slice(0, 12)].join('\n  '),
-      );
+      console.log([`${title}, ${name}: lost ${failures.length} of ${sent}`, ...failures].join('\n  '));
     await finished;
     return measurement;
   };

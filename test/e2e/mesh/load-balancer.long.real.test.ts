@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { createLifetime } from '../../../lab/lifetime.ts';
 import { type MeshHost, type MeshSwarm, startMeshSwarm } from '../../../lab/mesh/swarm.ts';
@@ -157,17 +157,23 @@ describe.skipIf(engines.kind !== 'real')('three managers behind HAProxy', { time
     expect([newConnections, keepAlive, singleReplica].map(({ failures }) => failures)).toEqual([[], [], []]);
   });
 
-  it('a roll with the docker CLI loses requests', async () => {
-    const { singleReplica } = await measure('docker', rollWithDocker);
-    expect(singleReplica.failures).not.toEqual([]);
-  });
-
   it('a preflight finds a node whose routing mesh is dead', async () => {
     const preflight = async (): Promise<string> =>
       (await skep(readArguments('## The check of published ports'))).out;
     expect(await preflight()).not.toContain('PUBLISHED_PORT_UNREACHABLE');
-    await hosts[1].exec('nsenter --net=/run/docker/netns/ingress_sbox sysctl -w net.ipv4.ip_forward=0');
+    const setForwarding = async (value: 0 | 1): Promise<void> => {
+      await hosts[1].exec(
+        `nsenter --net=/run/docker/netns/ingress_sbox sysctl -w net.ipv4.ip_forward=${value}`,
+      );
+    };
+    await setForwarding(0);
+    onTestFinished(() => setForwarding(1));
     const documented = readSnippets(page).filter(({ text }) => text.includes('PUBLISHED_PORT_UNREACHABLE'));
     expect(await preflight()).toContain(at(documented, 0).text);
+  });
+
+  it('a roll with the docker CLI loses requests', async () => {
+    const { singleReplica } = await measure('docker', rollWithDocker);
+    expect(singleReplica.failures).not.toEqual([]);
   });
 });
