@@ -1,6 +1,6 @@
 // What counts as a release of a stack, and to which one a rollback returns.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { enginesLabel } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { gracefulCommand } from '../../../support/services.ts';
 import {
   crashingService,
@@ -105,26 +105,25 @@ describe.concurrent(`the target of a rollback, on ${enginesLabel}`, () => {
     expect(await lab.listReleases('scaled_web')).toEqual(['2']);
   });
 
-  it('is planned with the restart of a task that a failed version started', async () => {
-    const worker = (release: string) => service(release, { deploy: { replicas: 4 } });
-    await lab.deploy('between', { worker: worker('1') });
-    await lab.tryDeploy('between', { worker: worker('2'), web: crashingService('2') });
-    await waitForUpdate('between_worker', 'completed');
-    await lab.changeWithDocker('between_worker', (spec) => {
-      Object.assign(spec.TaskTemplate.ContainerSpec, { Command: ['false'], Env: ['V=broken'] });
-      spec.TaskTemplate.RestartPolicy = { Condition: 'none' };
-      spec.UpdateConfig = { Parallelism: 1, Delay: 300e9, FailureAction: 'pause', Monitor: 300e9 };
-    });
-    await waitForTask('between_worker', 'failed');
-    await waitForUpdate('between_worker', 'paused');
-    // Swarm may replace a second task as it pauses.
-    expect(
-      (await lab.plan('between', { worker: worker('1') })).step.between_worker.restarts,
-    ).toBeGreaterThanOrEqual(2);
-    expect(
-      (await lab.plan('between', { worker: worker('2') })).step.between_worker.restarts,
-    ).toBeLessThanOrEqual(1);
-  });
+  // A simulated engine replaces all outdated tasks at once.
+  it.runIf(engines.kind === 'real')(
+    'is planned with the restart of a task that a failed version started',
+    async () => {
+      await lab.deploy('between', { worker: service('1'), web: service('1') });
+      await lab.tryDeploy('between', { worker: service('2'), web: crashingService('2') });
+      await waitForUpdate('between_worker', 'completed');
+      await lab.changeWithDocker('between_worker', ({ TaskTemplate, UpdateConfig }) => {
+        TaskTemplate.ContainerSpec.Env = ['V=3'];
+        TaskTemplate.Placement = { Constraints: ['node.labels.zone==none'] };
+        UpdateConfig.Order = 'start-first';
+      });
+      await waitForTask('between_worker', 'pending');
+      expect(await lab.listReleases('between_worker')).toEqual(['2']);
+      const countRestarts = async (release: string) =>
+        (await lab.plan('between', { worker: service(release) })).step.between_worker.restarts;
+      expect([await countRestarts('1'), await countRestarts('2')]).toEqual([1, 0]);
+    },
+  );
 
   it('is an outside release that ran, which still counts as a change outside the file', async () => {
     await lab.deploy('shepherd', { web: service('1') });
