@@ -2,10 +2,10 @@
 
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { matchesAllConstraints, matchesConstraint } from '../../swarm/nodes/constraints.ts';
-import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import { formatLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
 import { toCachedImpactService } from '../../swarm/services/impact-state.ts';

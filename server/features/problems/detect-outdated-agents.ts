@@ -3,9 +3,9 @@ import { quoteForShell } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { allowsUpdate } from '../../hosts/update-agents.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import { compareVersions } from '../../swarm/clusters/managers/suitable-managers.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
-import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import type { Finding } from './problem.ts';
 
 const listNames = (hosts: readonly Host[]): string[] => hosts.map(({ name }) => name).sort();

@@ -3,6 +3,7 @@
 import type { Clock } from '../../../shared/clock.ts';
 import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep } from '../../operations/next-step.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -11,7 +12,6 @@ import {
   type ClusterModel,
   type ServiceModel,
 } from '../../swarm/nodes/impact/cluster-model.ts';
-import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 import { analyzeChange } from '../../swarm/nodes/impact/impact.ts';
 import { hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
 import type { ImpactService, ImpactState } from '../../swarm/nodes/impact/state.ts';

@@ -1,8 +1,8 @@
 // Finds the nodes that have a label.
 import { Failure } from '../../platform/failure.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import { formatNames } from '../../swarm/nodes/impact/format-names.ts';
 
 /**
  * As in a constraint, the key may start with `node.labels.` or `engine.labels.`, and the value's case is

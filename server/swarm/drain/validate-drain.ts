@@ -3,7 +3,7 @@ import type { Guard, Warning } from '../../operations/operation.ts';
 import type { TaskEffect } from '../../operations/task-effect.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
-import { formatNames } from '../nodes/impact/format-names.ts';
+import { formatNames } from '../../platform/format-names.ts';
 import { previewRoll } from '../nodes/preview.ts';
 import { isActiveJobTask } from '../nodes/tasks.ts';
 import { isJob } from '../services/rollout/rollout-status.ts';

@@ -904,6 +904,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // maintenance/roll.slow.test.ts; NOT_BEGUN is a target's failure, and the last is a warning.
   // Those of a graceful drain and of the wait for services: drain/graceful.test.ts, maintenance/workload.slow.test.ts.
   rollMaintenance: [
+    'MANAGER_OUTAGE',
     'LOCAL_DATA',
     'REPLACEMENT_FAILED',
     'WORKLOAD_INCOMPLETE',

@@ -1,12 +1,12 @@
 // Turns the simulated placement of a service's tasks into its fate. All functions are pure.
 
 import type { LocalData, ServiceFate, ServiceImpact } from '../../../operations/service-impact.ts';
+import { formatNames } from '../../../platform/format-names.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { computePlacement, explainUnschedulable } from '../explain-placement.ts';
 import type { ClusterModel, ModelTask } from './cluster-model.ts';
 import { assessDataRisks, summarizeDataRisks } from './data-risks.ts';
 import type { Displacement } from './displace.ts';
-import { formatNames } from './format-names.ts';
 import { findLocalData, formatLocalData } from './local-data.ts';
 import type { Obstacle } from './obstacles.ts';
 import type { PlacementOutcome } from './simulate.ts';

@@ -10,9 +10,9 @@ import {
   type TaskEffect,
   warnIfAny,
 } from '../../../operations/task-effect.ts';
+import { formatNames } from '../../../platform/format-names.ts';
 import { warnAboutDataRisks } from './data-risks.ts';
 import type { DrainOptions } from './displace.ts';
-import { formatNames } from './format-names.ts';
 import type { ImpactAnalysis } from './impact.ts';
 import { disposableLabel, formatLocalData } from './local-data.ts';
 import { isGlobal } from './state.ts';

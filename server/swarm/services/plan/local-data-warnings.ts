@@ -6,6 +6,7 @@ import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { LocalData, ServiceImpact } from '../../../operations/service-impact.ts';
+import { formatNames } from '../../../platform/format-names.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { matchesAllConstraints } from '../../nodes/constraints.ts';
 import { buildClusterModel } from '../../nodes/impact/cluster-model.ts';
@@ -14,7 +15,6 @@ import {
   warnAboutDataRisks,
   warnAboutDroppedData,
 } from '../../nodes/impact/data-risks.ts';
-import { formatNames } from '../../nodes/impact/format-names.ts';
 import { analyzeChange } from '../../nodes/impact/impact.ts';
 import { formatLocalData } from '../../nodes/impact/local-data.ts';
 import { type ImpactService, isGlobal, toImpactService } from '../../nodes/impact/state.ts';

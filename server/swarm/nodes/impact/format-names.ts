@@ -1,2 +1,0 @@
-// Formats a list of names for a message.
-export { formatNames } from '../../../platform/format-names.ts';
