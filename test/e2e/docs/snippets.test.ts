@@ -38,9 +38,20 @@ describe('snippets', () => {
     expect(
       snippets.filter(
         ({ language }) =>
-          !['bash', 'js', 'python', 'ts', 'json', 'graphql', 'sh', 'ini', 'nginx', 'haproxy', 'text', 'yaml'].includes(
-            language,
-          ),
+          ![
+            'bash',
+            'js',
+            'python',
+            'ts',
+            'json',
+            'graphql',
+            'sh',
+            'ini',
+            'nginx',
+            'haproxy',
+            'text',
+            'yaml',
+          ].includes(language),
       ),
     ).toEqual([]);
   });
