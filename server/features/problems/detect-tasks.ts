@@ -5,7 +5,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
-import type { Cause } from '../../swarm/nodes/task-cause.ts';
+import { awaitRestartText, type Cause } from '../../swarm/nodes/task-cause.ts';
 import { getLifetimeMs, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
 import { suggestForcedUpdate } from '../../swarm/services/kinds/exited-server.ts';
 import { isOnActiveNode } from '../../swarm/services/kinds/run-status.ts';
@@ -238,6 +238,10 @@ export const detectTaskProblem = async (
   const stableCount = running - failingSlots.filter(({ isRunningNow }) => isRunningNow).length;
   if (stableCount >= desired) return null;
   const cause = await findMainCause(failingSlots, context);
+  const next =
+    worst.kind === 'RESTART_GIVEN_UP' && cause?.next?.text === awaitRestartText
+      ? suggestForcedUpdate('Docker does not restart it. Start it again', context.clusterId, name)
+      : cause?.next;
   return {
     ...identifyFinding(service, context),
     kind: worst.kind,
@@ -250,7 +254,7 @@ export const detectTaskProblem = async (
     since: new Date(Math.min(...failingSlots.map(({ since }) => since.getTime()))),
     ...(!isJob(service) && { summary: cause?.summary ?? notStartedMessage }),
     cause: cause?.text ?? notStartedMessage,
-    next: cause?.next ?? nextStep('See its tasks', sh`skep service ps ${name}`),
+    next: next ?? nextStep('See its tasks', sh`skep service ps ${name}`),
     graceMs: getGraceMs(service, failingSlots, context.now),
     ...((worst.kind === 'TASKS_MISSING' || worst.kind === 'RESTART_GIVEN_UP') &&
       findVacatedNodes(

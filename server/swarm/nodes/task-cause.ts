@@ -8,6 +8,9 @@ import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
+/** This advice holds only while Docker still restarts the task. */
+export const awaitRestartText = 'The service starts a new task by itself';
+
 /** `summary` is the start of `text`, without the explanation. */
 export type Cause = { summary: string; text: string; next: NextStep };
 
@@ -261,7 +264,7 @@ const rules: readonly (readonly [RegExp, DescribeCause])[] = [
     /No such container: \S+$/,
     (_, { node, service }) => [
       `its container was removed, or the engine of ${node} was restarted`,
-      nextStep('The service starts a new task by itself', sh`skep service ps ${service}`),
+      nextStep(awaitRestartText, sh`skep service ps ${service}`),
     ],
   ],
   [

@@ -9,6 +9,7 @@ import type { Finding } from '../../../../server/features/problems/problem.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
+import { getTaskCause } from '../../../../server/swarm/nodes/task-cause.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { Service } from '../../../../server/swarm/services/swarm-service.ts';
 import type { TaskExplainer } from '../../../../server/swarm/services/task-explainer.ts';
@@ -386,4 +387,23 @@ it('a restarted task briefly has no node, which is not the cause of its failure'
     failed(1, 16),
   ]);
   expect(fact).toMatchObject({ kind: 'CRASH_LOOP', cause: 'task: non-zero exit (1)' });
+});
+
+it('suggests a restart after a reboot only if Docker has given up', async () => {
+  const lost = failed(1, 60, 'No such container: web.1.x');
+  const cause = getTaskCause(lost, {
+    cluster: 'c',
+    node: 'n',
+    service: 'web',
+    memoryLimitBytes: null,
+    endpoints: service(),
+    explainFullSubnet: () => null,
+    now,
+  });
+  const explain = async () => cause && { ...cause, excluded: [], nodes: 0 };
+  const context = { clusterId: 'c', explainTask: { ...explainTask, explain }, now };
+  const getCommand = async (own: Task[]) =>
+    (await detectServiceProblems([service({ replicas: 1 })], () => own, context))[0]?.next.command;
+  expect(await getCommand([lost])).toBe('skep service update --force web');
+  expect(await getCommand([task(1, 'READY', 1), lost])).toBe('skep service ps web');
 });
