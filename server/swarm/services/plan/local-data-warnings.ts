@@ -24,6 +24,7 @@ import { getCachedImpactState, toImpactTasks } from '../impact-state.ts';
 import { type DataHome, findHomeNode } from '../inventory/homes.ts';
 import type { DataTracker } from '../inventory/tracker.ts';
 import type { SwarmState } from '../state.ts';
+import { warnAboutScaleUp } from './scale-warnings.ts';
 import {
   type FormatAdvice,
   getReplicas,
@@ -165,8 +166,9 @@ export const warnAboutServiceData = async (
   formatAdvice = formatCommandAdvice,
 ): Promise<Warning[]> => {
   const stopping = changes.filter((change) => mayReplaceTasks(change) || removesTasks(change));
-  const [starts] = await Promise.all([
+  const [starts, scaleUps] = await Promise.all([
     warnAboutStarts(deps.dataTracker, cluster, changes, formatAdvice),
+    Promise.all(changes.map((change) => warnAboutScaleUp(deps.workload, cluster, change))),
     deps.dataTracker.refreshTasks(
       cluster,
       stopping.flatMap(({ read }) => read?.tasks ?? []),
@@ -174,6 +176,7 @@ export const warnAboutServiceData = async (
   ]);
   return [
     ...starts,
+    ...scaleUps.flat(),
     ...(await warnAboutReplacements(deps, cluster, changes, formatAdvice)),
     ...warnAboutRemovals(deps, cluster, changes),
   ];

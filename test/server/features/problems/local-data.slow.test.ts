@@ -102,6 +102,13 @@ describe(`a service with local data (${enginesLabel})`, () => {
     );
   });
 
+  it('warns of two writers when it gets more replicas than nodes', async () => {
+    const { code, err } = await skep('service scale db=3 --dry-run');
+    expect(err).toContain('two tasks of db may write to the volume dbdata');
+    expect(code).toBe(0);
+    expect((await skep('service scale db=2 --dry-run')).err).not.toContain('two tasks');
+  });
+
   it('is a problem after a drain, and moves back with the printed command', async () => {
     await setAvailability(home, 'DRAIN');
     expect(await until(findProblem, 'the problem is listed', 60_000)).toMatchObject({

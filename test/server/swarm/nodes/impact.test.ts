@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { getCurrentQuorum } from '../../../../server/swarm/clusters/health/quorum.ts';
 import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe/observation.ts';
+import { findContestedMounts } from '../../../../server/swarm/nodes/impact/contested-mounts.ts';
 import type { ClusterChange } from '../../../../server/swarm/nodes/impact/displace.ts';
 import { computeImpact } from '../../../../server/swarm/nodes/impact/impact.ts';
 import { type HostResources, hasLocalData } from '../../../../server/swarm/nodes/impact/local-data.ts';
@@ -252,5 +253,26 @@ describe('shared storage', () => {
     expect(await analyze({ db }, reported, graceful)).toMatchObject({
       db: { isCertain: false, unchecked: ['where the cluster volume csi is available'] },
     });
+  });
+});
+
+describe('scaling up', () => {
+  const local = mounting(volume);
+  it.each<[string, string, number, object, boolean]>([
+    ['more replicas than nodes', 'a', 4, local, true],
+    ['a node for each replica', 'a', 3, local, false],
+    ['replicas that each had their own volume', 'abc', 4, local, true],
+    ['replicas that already share a volume', 'aabc', 5, local, false],
+    ['a constraint to one node', 'a', 2, { ...local, Placement: { Constraints: ['node.id==a'] } }, true],
+    ['a limit of one replica per node', 'a', 4, { ...local, Placement: { MaxReplicas: 1 } }, false],
+    ['a volume for each slot', 'a', 4, mounting({ ...volume, Source: 'v{{.Task.Slot}}' }), false],
+    ['a read-only volume', 'a', 4, mounting({ ...volume, ReadOnly: true }), false],
+    ['a second replica on NFS', 'a', 2, mounting(nfsVolume), true],
+    ['further replicas on NFS', 'ab', 4, mounting(nfsVolume), false],
+  ])('checks for a second writer with %s', (_, on, replicas, TaskTemplate, expected) => {
+    const placement = { nodes, tasks: [...on].map((nodeId) => ({ nodeId })), resources: new Map() };
+    expect(findContestedMounts(placement, toImpactService('db', { TaskTemplate }), replicas).length > 0).toBe(
+      expected,
+    );
   });
 });
