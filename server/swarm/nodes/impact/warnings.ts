@@ -56,12 +56,14 @@ export const toDrainEffect = (
   const pinned = getNames(withGap.filter(({ serviceId }) => pinnedServiceIds?.has(serviceId)));
   const moving = getNames(withGap.filter(({ serviceId }) => !pinnedServiceIds?.has(serviceId)));
   const stopping = getNames(analysis.services.filter((item) => isGlobal(item) && item.minRunning === 0));
-  // With start-first, two tasks would write to the same data at the next update.
+  // With start-first, two tasks would write to the same data at the next update. That includes anonymous data, once
+  // it is in a named volume.
   const [stateless] = getNames(
     withGap.filter(
       (item) =>
         moving.includes(item.name) &&
         item.localData.length === 0 &&
+        !item.droppedData?.length &&
         !item.exclusiveMounts?.length &&
         !isUnplaceable(item) &&
         !plainServiceIds?.has(item.serviceId),

@@ -1,6 +1,7 @@
 // The impact analysis on constructed clusters. impact.long.real.test.ts compares it with real engines.
 
 import { describe, expect, it } from 'vitest';
+import type { AnonymousData } from '../../../../server/operations/service-impact.ts';
 import { getCurrentQuorum } from '../../../../server/swarm/clusters/health/quorum.ts';
 import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe/observation.ts';
 import { findContestedMounts } from '../../../../server/swarm/nodes/impact/contested-mounts.ts';
@@ -212,8 +213,11 @@ describe('shared storage', () => {
   const graceful = { kind: 'DRAIN', nodeIds: ['a'], graceful: true } as const;
   const reported = { a: {}, b: {}, c: {} };
   const startFirst = { UpdateConfig: { Order: 'start-first', Parallelism: 1 } };
-  const formatWarnings = async (db: Deployed): Promise<string> => {
-    const services = Object.values(await analyze({ db }, reported, graceful));
+  const formatWarnings = async (db: Deployed, droppedData: AnonymousData[] = []): Promise<string> => {
+    const services = Object.values(await analyze({ db }, reported, graceful)).map((service) => ({
+      ...service,
+      droppedData,
+    }));
     const quorum = { before: getCurrentQuorum(nodes), after: getCurrentQuorum(nodes) };
     return JSON.stringify(toDrainEffect({ services, quorum, unchecked: [] }, graceful).warnings);
   };
@@ -222,6 +226,13 @@ describe('shared storage', () => {
     expect(await formatWarnings({ on: 'a', template: mounting(nfsVolume) })).not.toContain('start-first');
     const template = mounting({ ...nfsVolume, ReadOnly: true });
     expect(await formatWarnings({ on: 'a', template })).toContain('--update-order start-first');
+  });
+
+  it('does not recommend start-first for a service that loses anonymous data', async () => {
+    const data = { kind: 'VOLUME', source: 'f00', nodeId: 'a', hostname: 'a', path: '/d' } as const;
+    const warnings = await formatWarnings({ on: 'a' }, [data]);
+    expect(warnings).toContain('ANONYMOUS_DATA');
+    expect(warnings).not.toContain('start-first');
   });
 
   it('warns of two writers only for a single replica that would overlap on one volume', async () => {
