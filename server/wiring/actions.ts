@@ -79,6 +79,7 @@ import type { ClusterDiscovery } from '../swarm/clusters/observe/discover.ts';
 import { removeTemporaryChangesAction } from '../swarm/drain/clean-up.ts';
 import { decommissionNodesAction } from '../swarm/drain/decommission.ts';
 import { drainNodesAction } from '../swarm/drain/drain.ts';
+import { warnAboutNodeRemoval } from '../swarm/drain/removal-warnings.ts';
 import { dissolveClusterAction } from '../swarm/membership/dissolve.ts';
 import type { MembershipDeps } from '../swarm/membership/join.ts';
 import { joinHostsAction } from '../swarm/membership/join.ts';
@@ -179,10 +180,10 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     drainNodesAction(deps),
     updateNodeLabelsAction(deps),
     joinHostsAction(deps),
-    leaveSwarmAction(deps),
+    leaveSwarmAction(deps, warnAboutNodeRemoval.bind(null, deps)),
     recoverClusterAction(deps),
     dissolveClusterAction(deps),
-    removeNodesAction(deps),
+    removeNodesAction(deps, warnAboutNodeRemoval.bind(null, deps)),
     unlockHostsAction(deps),
     decommissionNodesAction(deps),
     removeTemporaryChangesAction(deps),

@@ -33,7 +33,6 @@ import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
-import { warnAboutStoredData } from '../services/inventory/stays-warning.ts';
 import type { DataTracker } from '../services/inventory/tracker.ts';
 import { releaseServiceLocks } from '../services/write-temporary.ts';
 import {
@@ -44,6 +43,7 @@ import {
   forEachNodeInTurn,
 } from './drain-plan.ts';
 import { startDrain } from './graceful.ts';
+import { warnAboutNodeRemoval } from './removal-warnings.ts';
 import { requireReplacements } from './require-replacements.ts';
 import { revertDrain } from './revert-drain.ts';
 import { validateDrain } from './validate-drain.ts';
@@ -113,7 +113,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
     return {
       guards: [...roles.guards, ...guards.validate(operation, state.nodes, drained), ...preview.guards],
       warnings: [
-        ...(await warnAboutStoredData(deps.dataTracker, plan.clusterId, targets)),
+        ...(await warnAboutNodeRemoval(deps, plan.clusterId, targets)),
         ...roles.warnings,
         ...targets.filter((node) => getRemovalMode(node) === 'DOWN').map(mayStillRunWarning),
         ...forced.map(({ id, hostname }) => ({

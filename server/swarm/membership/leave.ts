@@ -24,7 +24,12 @@ import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { parseSwarmSettings } from '../clusters/settings.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
-import { asRemoved, type NodeEffectDeps, predictNodeEffect } from '../nodes/node-effect.ts';
+import {
+  asRemoved,
+  type NodeEffectDeps,
+  predictNodeEffect,
+  type WarnAboutRemoval,
+} from '../nodes/node-effect.ts';
 import { sortForDemotion } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { isDemotionReachable, validateDemotion } from '../nodes/validate-roles.ts';
@@ -135,7 +140,10 @@ const leaveHostByForce = async (
   await awaitDown(deps, run, cluster.id, nodeId);
 };
 
-export const leaveSwarmAction = (deps: MembershipDeps & NodeEffectDeps) => {
+export const leaveSwarmAction = (
+  deps: MembershipDeps & NodeEffectDeps,
+  warnAboutRemoval: WarnAboutRemoval,
+) => {
   const { clusters, hosts, agentConnections, read } = deps;
 
   const validateLeave = async (
@@ -166,13 +174,10 @@ export const leaveSwarmAction = (deps: MembershipDeps & NodeEffectDeps) => {
     const ids = new Set(members.map(({ nodeId }) => nodeId));
     const { nodes } = await deps.change.readForRoles(cluster.id);
     const result = await validateLeave(cluster.id, nodes, ids);
-    const effect = await predictNodeEffect(
-      deps,
-      cluster.id,
-      nodes,
-      nodes.filter(({ id }) => ids.has(id)).map(asRemoved),
-    );
-    return { ...result, effect, warnings: [...result.warnings, ...nonMemberWarnings] };
+    const targets = nodes.filter(({ id }) => ids.has(id));
+    const effect = await predictNodeEffect(deps, cluster.id, nodes, targets.map(asRemoved));
+    const removalWarnings = await warnAboutRemoval(cluster.id, targets);
+    return { ...result, effect, warnings: [...removalWarnings, ...result.warnings, ...nonMemberWarnings] };
   };
 
   return defineAction({

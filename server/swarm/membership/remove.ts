@@ -15,7 +15,12 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { checkLastActiveNode } from '../nodes/drain-guards.ts';
-import { asRemoved, type NodeEffectDeps, predictNodeEffect } from '../nodes/node-effect.ts';
+import {
+  asRemoved,
+  type NodeEffectDeps,
+  predictNodeEffect,
+  type WarnAboutRemoval,
+} from '../nodes/node-effect.ts';
 import { nodesInputSchema, requireNodes, resolveNodes, toNamedNodeTargets } from '../nodes/plan.ts';
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
@@ -91,7 +96,10 @@ export const removeNode = async (
   });
 };
 
-export const removeNodesAction = (deps: MembershipDeps & NodeEffectDeps & { find: FindNodes }) => {
+export const removeNodesAction = (
+  deps: MembershipDeps & NodeEffectDeps & { find: FindNodes },
+  warnAboutRemoval: WarnAboutRemoval,
+) => {
   const { hosts, clusters, change } = deps;
 
   const checkNode = (node: NodeObservation, force: boolean): void => {
@@ -150,7 +158,9 @@ export const removeNodesAction = (deps: MembershipDeps & NodeEffectDeps & { find
       const targets = requireNodes(state, nodeIds);
       for (const node of targets) checkNode(node, force);
       const effect = await predictNodeEffect(deps, clusterId, state.nodes, targets.map(asRemoved));
-      return { ...validateRemoval(state.nodes, targets), effect };
+      const { warnings = [], ...result } = validateRemoval(state.nodes, targets);
+      const removalWarnings = await warnAboutRemoval(clusterId, targets);
+      return { ...result, effect, warnings: [...removalWarnings, ...warnings] };
     },
     execute: (run, { clusterId, force }) =>
       run.forEachTarget(async (target) => {

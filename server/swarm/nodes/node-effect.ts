@@ -16,6 +16,9 @@ import type { WorkloadReader } from './workload.ts';
 
 export type NodeEffectDeps = { workload: WorkloadReader };
 
+/** Returns the warnings about what depends on nodes that leave the cluster. */
+export type WarnAboutRemoval = (clusterId: string, nodes: readonly NodeObservation[]) => Promise<Warning[]>;
+
 export const withRole = (node: NodeObservation, role: NodeObservation['role']): NodeObservation => ({
   ...node,
   role,

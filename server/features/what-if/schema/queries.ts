@@ -70,7 +70,7 @@ const WhatIfRef = builder.objectRef<WhatIfResult>('WhatIf').implement({
         lostNodes.flatMap(({ id }) => dataTracker.listStoredData(id)),
     }),
     unaffectedServices: t.int({
-      description: 'How many services have no task on these nodes.',
+      description: 'How many services neither run on these nodes nor wait for them.',
       resolve: ({ serviceCount, services }) => serviceCount - services.length,
     }),
     unchecked: t.stringList({ description: 'What Skep could not check.', resolve: listUnchecked }),

@@ -68,11 +68,15 @@ export const buildClusterModel = async (state: ImpactState) => {
   );
   const tasksByNode: ModelTask[][] = nodes.map(() => []);
   const taskCounts = new Uint32Array(nodes.length);
+  const waitingTasks = new Map<ServiceModel, number>();
   const placed: ImpactTask[] = [];
   await mapInSlices(state.tasks, (task) => {
     const position = positions.get(task.nodeId ?? '');
-    if (position === undefined || !hasNotEnded(task)) return;
+    if (!hasNotEnded(task)) return;
     const service = services.get(task.serviceId ?? '');
+    if (service && task.nodeId === null && !task.isEnding)
+      waitingTasks.set(service, (waitingTasks.get(service) ?? 0) + 1);
+    if (position === undefined) return;
     placed.push(task.generic || !service?.spec.generic ? task : { ...task, generic: service.spec.generic });
     if (task.isEnding) return;
     taskCounts[position] = (taskCounts[position] ?? 0) + 1;
@@ -98,6 +102,8 @@ export const buildClusterModel = async (state: ImpactState) => {
     services,
     tasksByNode,
     taskCounts,
+    /** How many tasks of a service have no node. */
+    waitingTasks,
     capacities,
     getNode,
     raftMembers: nodes.filter(isRaftMember),

@@ -8,9 +8,10 @@ import { type ClusterChange, findDisplacements } from './displace.ts';
 import { assessService } from './fate.ts';
 import { defaultEffort, simulatePlacement } from './simulate.ts';
 import type { ImpactState } from './state.ts';
+import { findStrandedServices } from './stranded.ts';
 
 export type ImpactAnalysis = {
-  /** The services of which a task stops, the worst first. All others are unaffected. */
+  /** The services of which a task stops or waits for a lost node, the worst first. All others are unaffected. */
   services: ServiceImpact[];
   quorum: { before: Quorum; after: Quorum };
   /** What could not be checked for the whole cluster. Each service has its own list too. */
@@ -53,6 +54,7 @@ export const analyzeChange = async (
   const services = await mapInSlices(displacements, (displacement) =>
     assessService(context, displacement, outcomes.get(displacement.service)),
   );
+  if (change.kind === 'LOSE') services.push(...findStrandedServices(model, change.nodeIds));
   return { services: services.sort(compareServiceImpacts), quorum, unchecked: [...model.state.unchecked] };
 };
 

@@ -109,6 +109,13 @@ describe(`a service with local data (${enginesLabel})`, () => {
     expect((await skep('service scale db=2 --dry-run')).err).not.toContain('two tasks');
   });
 
+  it('is named before its host leaves the swarm', async () => {
+    const { hostname } = home.host;
+    expect((await skep(`swarm leave --host ${hostname} --dry-run`)).err).toContain(
+      `data stays on ${hostname}: volume dbdata`,
+    );
+  });
+
   it('is a problem after a drain, and moves back with the printed command', async () => {
     await setAvailability(home, 'DRAIN');
     expect(await until(findProblem, 'the problem is listed', 60_000)).toMatchObject({
@@ -173,6 +180,30 @@ describe(`a service with local data (${enginesLabel})`, () => {
     await paste('Move it back:');
     await runsOn(home);
     await problemEnds();
+  });
+
+  it('is named by what-if and before a removal while it waits for a node that is down', async () => {
+    const { hostname } = home.host;
+    await home.host.powerOff();
+    await until(
+      async () =>
+        (await skep(`cluster what-if --lose ${hostname}`)).out.includes(
+          `Stays down: it can run only on ${hostname}`,
+        ),
+      'what-if names it',
+      120_000,
+    );
+    expect((await skep(`cluster what-if --lose ${other.host.hostname}`)).out).toContain(
+      'Unaffected services: 1',
+    );
+    for (const command of ['node rm', 'decommission']) {
+      const { code, err } = await skep(`${command} ${hostname} --dry-run`);
+      expect(err).toContain(`data stays on ${hostname}: volume dbdata`);
+      expect(err).toContain('db can run on no other node, and will stay down');
+      expect(code).toBe(0);
+    }
+    await home.host.start();
+    await runsOn(home);
   });
 
   it('is a problem after its node fails, until the move is accepted', async () => {
