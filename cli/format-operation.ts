@@ -56,7 +56,8 @@ export const describeDryRun = (operation: OperationFieldsFragment): string =>
 
 /** Describes an operation that did not succeed: its error code, message, hint, guards and failed targets. */
 export const describeFailure = (operation: OperationFieldsFragment): string => {
-  const { id, action, state, failure, guards, targets, dryRun } = operation;
+  const { id, action, state, failure, guards, overrides, targets, dryRun } = operation;
+  const blocking = guards.filter(({ guard }) => !overrides.includes(guard));
   const lines: string[] = [];
   if (failure) {
     const failed = targets.filter((target) => target.state === 'FAILED').length;
@@ -65,12 +66,13 @@ export const describeFailure = (operation: OperationFieldsFragment): string => {
     const message = isListed ? `${failed} of ${targets.length} targets failed` : failure.message;
     lines.push(`Error: ${state} ${failure.code}: ${toCliWording(message)}`);
     // For guards, the lines below show how to override them with CLI flags instead.
-    if (failure.hint && guards.length === 0) lines.push(...formatHint(failure.hint));
+    if (failure.hint && blocking.length === 0) lines.push(...formatHint(failure.hint));
   } else lines.push(`${toCliWording(action)} is ${state}`);
-  for (const { guard, message } of guards)
+  for (const { guard, message } of blocking)
     lines.push(`Guard ${toKebabCase(guard)}: ${toCliWording(message)}`);
-  if (guards.length > 0) {
+  if (blocking.length > 0) {
     lines.push(...formatImpactLines(operation));
+    // The next call needs the earlier overrides too.
     const names = [...new Set(guards.map(({ guard }) => toKebabCase(guard)))].join(',');
     lines.push(`To do it anyway: --override ${names} --reason '…'`);
   }

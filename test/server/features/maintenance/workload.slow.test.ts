@@ -139,6 +139,26 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     });
   });
 
+  it('warns of the pin that stays after a cancellation while the node is down', async () => {
+    await lab.create('db', [1], { container: localVolume });
+    const { host } = lab.system.members[1] ?? expect.unreachable();
+    const id = await lab.start(
+      'rollMaintenance',
+      toInput({ nodes: [lab.ids[1]], graceful: true, proceed: 'GO_AHEAD' }),
+    );
+    await lab.waitForStep(id, 'go-ahead');
+    await host.powerOff();
+    await lab.cancel(id);
+    const { warnings } = await lab.finish(id);
+    await host.start();
+    await until(
+      async () => !(await lab.inspect('db')).Spec.TaskTemplate.Placement.Constraints?.length,
+      'the pin is removed',
+      60_000,
+    );
+    expect(warnings.map(({ code }: any) => code)).toContain('TEMPORARY_CHANGE_LEFT');
+  });
+
   it('keeps the pin while the node is away after a failure, and removes it once the task runs there', async () => {
     const spec = await lab.create('db', [1], { container: localVolume });
     const { host } = lab.system.members[1] ?? expect.unreachable();
