@@ -33,6 +33,15 @@ export type WorkloadReader = ReturnType<typeof createWorkloadReader>;
 const previewTimeoutMs = 10_000;
 const containersTimeoutMs = 3_000;
 
+/** The installer gives the agent's container this name. It has to stay on its host. */
+const agentContainerName = 'skep-agent';
+
+const omitAgentContainer = ({ running, standalone, names }: StandaloneContainers): StandaloneContainers => ({
+  running,
+  standalone: standalone - Number(names.includes(agentContainerName)),
+  names: names.filter((name) => name !== agentContainerName),
+});
+
 export const createWorkloadReader = ({
   hosts,
   agentConnections,
@@ -147,7 +156,7 @@ export const createWorkloadReader = ({
       if (!host || !agentConnections.get(host.id)) return null;
       return deps.commands
         .read(host.id, { kind: 'ReadContainers' }, containersTimeoutMs)
-        .then(({ running, standalone, names }) => ({ running, standalone, names }))
+        .then(omitAgentContainer)
         .catch(ignoreFailure);
     },
   };

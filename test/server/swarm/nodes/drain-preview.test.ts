@@ -145,6 +145,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
   it('counts plain containers, which stay, and reports nodes for which they are unknown', async () => {
     const [engine, other] = [at(system.machines.world?.engines() ?? [], 1), at(system.members, 2)];
     engine.runContainer('registry');
+    engine.runContainer('skep-agent');
     await createService(manager, { name: 'web', replicas: 2 });
     await running(2);
     const one = await preview([at(ids, 1)]);
@@ -152,7 +153,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
       impact: { standaloneContainers: 1 },
       warnings: [{ code: 'CONTAINERS_STAY', target: at(ids, 1) }],
     });
-    expect(one.warnings[0].message).toContain('registry');
+    expect(one.warnings[0].message).toMatch(/: registry$/);
     await other.agent.stop();
     const both = await until(async () => {
       const seen = await preview(ids.slice(1));
@@ -173,7 +174,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     const done = await perform('drainNodes', { cluster, nodes: [at(ids, 1)] });
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
     const left = await createEngineApi(engine).get('/containers/json');
-    expect(left.map(({ Names }: any) => Names[0])).toEqual(['/registry']);
+    expect(left.map(({ Names }: any) => Names[0])).toEqual(['/registry', '/skep-agent']);
   });
 
   it('setNodeAvailability DRAIN has the same preview, and PAUSE moves nothing', async () => {
