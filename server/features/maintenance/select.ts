@@ -8,6 +8,7 @@ import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintenanceInput, MaintenancePlan, NodeSelector } from './plan.ts';
+import { sortForMaintenance } from './rules.ts';
 
 const matchesSelector = ({ role, labels }: NodeSelector, node: ObservedNode): boolean =>
   (role == null || node.role === role) && labels.every(({ key, value }) => node.labels[key] === value);
@@ -25,7 +26,10 @@ export const resolveMaintenanceNodes = (
   const cluster = findCluster(clusters, input.cluster, scopeOf, requester);
   const nodes = refs
     ? find.all(refs, cluster.id, requester).nodes
-    : [...cluster.nodes.values()].filter((node) => selector != null && matchesSelector(selector, node));
+    : sortForMaintenance(
+        [...cluster.nodes.values()].filter((node) => selector != null && matchesSelector(selector, node)),
+        input.managersFirst,
+      );
   if (nodes.length === 0) throw new Failure('NOT_FOUND', 'the selector matches no node', hints.listNodes.api);
   const unknownHook = [hook, returnHook].find((name) => name != null && !hooks.names.includes(name));
   if (unknownHook)

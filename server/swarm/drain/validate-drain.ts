@@ -56,11 +56,12 @@ export const validateDrain = async (
   const options = moves
     ? { graceful, plainServiceIds: new Set(moves.plain), pinnedServiceIds: new Set(moves.pinned) }
     : {};
-  const effect = await previewRoll(deps.workload, clusterId, nodes, batches, options);
+  const isTemporary = request.purpose === 'MAINTENANCE';
+  const effect = await previewRoll(deps.workload, clusterId, nodes, batches, { ...options, isTemporary });
   return {
     effect: {
       ...effect,
-      isTemporary: request.purpose === 'MAINTENANCE',
+      isTemporary,
       warnings: [
         ...effect.warnings,
         ...(moves?.warnings ?? []),

@@ -16,6 +16,8 @@ import { type ImpactService, isGlobal } from './state.ts';
 export type DrainOptions = {
   /** Tasks move by their service's update policy before the nodes are drained. */
   graceful?: boolean;
+  /** The nodes return, as after a maintenance. */
+  isTemporary?: boolean;
   /** The services that a graceful drain moves the plain way. */
   plainServiceIds?: ReadonlySet<string>;
   /** The services whose tasks stop and return with their node. */

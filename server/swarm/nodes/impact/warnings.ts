@@ -50,7 +50,7 @@ export const warnAboutLocalData = (
 
 export const toDrainEffect = (
   analysis: ImpactAnalysis,
-  { graceful = false, pinnedServiceIds, plainServiceIds }: DrainOptions = {},
+  { graceful = false, isTemporary, pinnedServiceIds, plainServiceIds }: DrainOptions = {},
 ): TaskEffect => {
   const withGap = analysis.services.filter(hasGap);
   const pinned = getNames(withGap.filter(({ serviceId }) => pinnedServiceIds?.has(serviceId)));
@@ -75,7 +75,10 @@ export const toDrainEffect = (
   const gapAdvice = graceful
     ? startFirstAdvice
     : '. A graceful drain (--graceful) moves tasks by their update policy';
-  const dataAdvice = graceful ? 'Move the data first' : 'A graceful drain (--graceful) refuses that';
+  const gracefulAdvice = isTemporary
+    ? 'A graceful maintenance (--graceful) keeps a service with its data, or refuses if it cannot'
+    : 'A graceful drain (--graceful) refuses that';
+  const dataAdvice = graceful ? 'Move the data first' : gracefulAdvice;
   return {
     analysis,
     warnings: [

@@ -116,6 +116,15 @@ describe(`a service with local data (${enginesLabel})`, () => {
     );
   });
 
+  it('is named by the dry run of a maintenance, which lists the nodes in its order', async () => {
+    const roll = 'maintenance roll --all --override manager-outage --reason patch --dry-run';
+    const listNodes = ({ out }: { out: string }) => out.match(/(?<=^Node: )\S+/gm) ?? [];
+    const plain = await skep(roll);
+    expect(plain.err).toContain('(--graceful) keeps a service with its data');
+    expect(listNodes(plain).at(-1)).toBe(manager.hostname);
+    expect(listNodes(await skep(`${roll} --managers-first`)).at(0)).toBe(manager.hostname);
+  });
+
   it('is a problem after a drain, and moves back with the printed command', async () => {
     await setAvailability(home, 'DRAIN');
     expect(await until(findProblem, 'the problem is listed', 60_000)).toMatchObject({
