@@ -27,6 +27,18 @@ type Context = Deps & { cluster: Cluster; getModel(): Promise<ClusterModel> };
 
 const maxPromotionCandidates = 20;
 
+const listHarmedServices = async (
+  model: ClusterModel,
+  nodes: readonly NodeObservation[],
+): Promise<string[]> => {
+  const { services } = await analyzeChange(model, { kind: 'UPDATE_NODES', nodes }, true);
+  return getNames(
+    services.filter(
+      ({ fate, droppedData }) => getFateRank(fate) > getFateRank('DEGRADED') || droppedData?.length,
+    ),
+  );
+};
+
 const choosePromotion = async (
   { state, cluster, getModel }: Context,
   step: NextStep,
@@ -46,16 +58,7 @@ const choosePromotion = async (
   const harmed = new Set<string>();
   for (const worker of workers.slice(0, maxPromotionCandidates)) {
     const promoted = withRole(worker, 'MANAGER');
-    const { services } = await analyzeChange(
-      model,
-      { kind: 'UPDATE_NODES', nodes: [...chosen, promoted] },
-      true,
-    );
-    const names = getNames(
-      services.filter(
-        ({ fate, droppedData }) => getFateRank(fate) > getFateRank('DEGRADED') || droppedData?.length,
-      ),
-    );
+    const names = await listHarmedServices(model, [...chosen, promoted]);
     for (const name of names) harmed.add(name);
     if (names.length === 0) chosen.push(promoted);
     if (chosen.length === count)
@@ -68,6 +71,9 @@ const choosePromotion = async (
       );
   }
   if (harmed.size === 0) return step;
+  // A service may survive each promotion alone, but not all of them.
+  const together = workers.slice(0, count).map((worker) => withRole(worker, 'MANAGER'));
+  for (const name of await listHarmedServices(model, together)) harmed.add(name);
   return nextStep(
     `Add ${count === 1 ? 'a machine as a manager' : 'two machines as managers'}, because promoting workers would stop or move ${formatNames([...harmed].sort(), 3)}`,
     `skep host add --hosts ${count}`,

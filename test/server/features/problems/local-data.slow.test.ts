@@ -281,6 +281,19 @@ describe(`a service with local data (${enginesLabel})`, () => {
     await problemEnds();
   });
 
+  it('is named against a promotion together with a service that needs one of the workers', async () => {
+    await createService(manager, {
+      name: 'web',
+      replicas: 2,
+      template: { Placement: { Constraints: ['node.role==worker'] } },
+    });
+    await until(async () => /web .* 2\/2/.test((await skep('service ls')).out), 'web runs', 60_000);
+    await until(
+      async () => (await skep('problems')).out.includes('would stop or move pair, web'),
+      'both services are named',
+    );
+  });
+
   // The real engines have no CSI plugin.
   it.skipIf(engines.kind === 'real')('is drained the plain way if it has a cluster volume', async () => {
     await removeServices(manager);
