@@ -122,7 +122,7 @@ export const createWorkloadCheck = (
     );
     const status =
       running >= needed
-        ? 'has new tasks that must keep running for a moment'
+        ? 'must keep running for a moment'
         : isGlobal
           ? 'has no running task on the node'
           : `runs ${running} of ${needed} tasks${node === 'LEAVING' ? ' on other nodes' : ''}`;

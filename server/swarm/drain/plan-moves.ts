@@ -44,7 +44,7 @@ export const maxConcurrentReads = 8;
 
 const toLocalDataGuard = ({ name, localData }: ServiceImpact, obstacle: string): Guard => ({
   guard: 'LOCAL_DATA',
-  message: `${name} would leave ${localData.map(({ kind, source, hostname }) => `${kind === 'BIND' ? 'the folder' : 'the volume'} ${source} on ${hostname}`).join(' and ')} behind${obstacle}; if it needs no old data, run: skep service update --label-add ${disposableLabel}=true ${name}`,
+  message: `${name} would leave ${localData.map(({ kind, source, hostname }) => `${kind === 'BIND' ? 'the folder' : 'the volume'} ${source} on ${hostname}`).join(' and ')} behind${obstacle}; if it needs no old data, label it in its stack file, or run: skep service update --label-add ${disposableLabel}=true ${name}`,
 });
 
 const runsOnlyOn = ({ tasks }: ServiceRead, nodeIds: ReadonlySet<string>): boolean =>
