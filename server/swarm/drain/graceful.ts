@@ -31,6 +31,8 @@ export type GracefulPlan = BaselinePlan & {
   moveFailures?: Record<string, FailureInfo>;
   /** The ids of the services that are pinned to a node, by node id. It reveals a pin that another client removed. */
   pins?: Record<string, string[]>;
+  /** The ids of the services that were moved away from their data, by an override. */
+  leftData?: string[];
 };
 
 export type DrainStart = {
@@ -57,7 +59,14 @@ export const planAndPin = async (
     retryRead(run, async () => {
       const state = await deps.change.readForChange(clusterId);
       const batches = [requireNodes(state, [nodeId])];
-      return planMoves(deps, { clusterId, actor: run.operation.actor, purpose, nodes: state.nodes, batches });
+      return planMoves(deps, {
+        clusterId,
+        actor: run.operation.actor,
+        purpose,
+        nodes: state.nodes,
+        batches,
+        leftData: plan.leftData,
+      });
     });
   let moves = await readMoves();
   if (moves.plain.length > 0) {
@@ -66,6 +75,7 @@ export const planAndPin = async (
   }
   checkGuards(moves, run.operation);
   moves.warnings.forEach(run.warn);
+  plan.leftData = [...new Set([...(plan.leftData ?? []), ...moves.leavingData])];
   const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
   const pinned = plan.pins?.[nodeId] ?? [];
   const unpinned = moves.pinned.filter((serviceId) => !pinned.includes(serviceId));

@@ -27,6 +27,7 @@ export type Moves = {
   moved: string[];
   pinned: string[];
   plain: string[];
+  leavingData: string[];
   guards: Guard[];
   warnings: Warning[];
 };
@@ -38,6 +39,8 @@ export type MovesRequest = {
   nodes: readonly NodeObservation[];
   /** Each batch is drained as a whole, and is back before the next one. */
   batches: readonly (readonly NodeObservation[])[];
+  /** The services that have left their data on an earlier node of this operation. */
+  leftData?: readonly string[] | undefined;
 };
 
 export const maxConcurrentReads = 8;
@@ -106,7 +109,7 @@ const readCandidate = async (
 /** @throws Failure NOT_ALLOWED, UPDATE_PAUSED, BUSY, or that of a read. */
 export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Promise<Moves> => {
   const { purpose, batches } = request;
-  const moves: Moves = { moved: [], pinned: [], plain: [], guards: [], warnings: [] };
+  const moves: Moves = { moved: [], pinned: [], plain: [], leavingData: [], guards: [], warnings: [] };
   const limit = createConcurrencyLimit(maxConcurrentReads);
   const candidates = new Map<string, Promise<Candidate | null>>();
   const leaveToDrain = ({ serviceId, name }: ServiceImpact, reason: string): void => {
@@ -142,8 +145,13 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     const candidate = await candidates.get(serviceId);
     if (!candidate) return;
     const { read, denial } = candidate;
-    const isPinned = hasData && purpose === 'MAINTENANCE' && !denial && runsOnlyOn(read, nodeIds);
+    // An earlier move may have gathered all replicas here. A pin would stop a service that was meant to stay up.
+    const movesAgain =
+      request.leftData?.includes(serviceId) && impact.tasksStopping > 1 && impact.tasksUnplaced === 0;
+    const isPinned =
+      hasData && purpose === 'MAINTENANCE' && !denial && !movesAgain && runsOnlyOn(read, nodeIds);
     if (hasData && !isPinned) {
+      moves.leavingData.push(serviceId);
       const obstacle = denial?.message ?? 'it also runs on other nodes';
       moves.guards.push(
         toLocalDataGuard(impact, purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : ''),

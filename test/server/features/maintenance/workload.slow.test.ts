@@ -131,6 +131,15 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     expect(await lab.getAvailabilities()).toEqual(['active', 'drain', 'active']);
   });
 
+  it('moves replicas again that it has gathered on one node, and still pins a single one', async () => {
+    await lab.create('app', [1, 2], { container: localVolume, placement: workers });
+    await lab.create('db', [2], { container: localVolume });
+    const input = toInput({ graceful: true, override: ['LOCAL_DATA'], reason: 'uploads' });
+    expect(await lab.perform('rollMaintenance', input)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await lab.getNodes('app')).toEqual([1, 1]);
+    expect(await lab.getNodes('db')).toEqual([2]);
+  });
+
   it('refuses a service with local data on several nodes', async () => {
     await lab.create('db', [1, 2], { container: localVolume });
     expect(await lab.perform('rollMaintenance', toInput({ graceful: true }))).toMatchObject({
