@@ -123,6 +123,8 @@ export type MaintenancePlan = GracefulPlan & {
   workloadDeadlineSeconds?: number;
   rebalance?: boolean;
   managersFirst?: boolean;
+  /** The ids of the servers that ran when the maintenance started. */
+  runningAtStart?: string[];
   /** Who paused the maintenance and when, or null. No further node is started while it is paused. */
   paused: { at: string; by: string } | null;
   /** The state of each started node, by node id. */

@@ -18,6 +18,7 @@ import { defaultWorkloadDeadlineSeconds, type MaintenancePlan, maintenanceInputS
 import { previewMaintenance } from './preview.ts';
 import { getFaultToleranceWarnings, isNodeUnavailable } from './rules.ts';
 import { resolveMaintenanceNodes } from './select.ts';
+import { listRunningServers, warnOfStoppedServers } from './stopped-services.ts';
 
 /**
  * Maintains several nodes concurrently. The next node is chosen only after the previous one is observed in
@@ -126,7 +127,9 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       };
     },
     execute: async (run, plan) => {
+      plan.runningAtStart ??= listRunningServers(deps, plan.clusterId);
       await runRollingMaintenance(deps, run, plan);
+      if (!run.cancel.aborted) await warnOfStoppedServers(deps, run, plan.clusterId, plan.runningAtStart);
       if (plan.rebalance) await rebalanceAtEnd(deps, run, plan);
     },
   });

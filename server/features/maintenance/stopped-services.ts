@@ -97,3 +97,30 @@ export const createServiceRestarter = (
     }
   };
 };
+
+/** Returns the ids of the servers that have a running task. */
+export const listRunningServers = ({ state }: MaintenanceDeps, clusterId: string): string[] =>
+  state.services(clusterId).flatMap((service) => {
+    const tasks = state.tasks(clusterId, service.id);
+    return tasks.some((task) => task.state === 'RUNNING') &&
+      getServiceKind({ service, tasks }).kind === 'server'
+      ? [service.id]
+      : [];
+  });
+
+/** A server that stops before its node's turn is in no baseline, so no step waits for it. */
+export const warnOfStoppedServers = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  clusterId: string,
+  serviceIds: readonly string[],
+): Promise<void> => {
+  const runningIds = new Set(listRunningServers(deps, clusterId));
+  for (const id of serviceIds.filter((serviceId) => !runningIds.has(serviceId))) {
+    const read = await deps.services.one(clusterId, id).catch(ignoreFailure);
+    if (!read?.service.replicas || listLiveTasks(read).length > 0 || getServiceKind(read).kind !== 'server')
+      continue;
+    const message = `${read.service.name} has stopped during the maintenance, and Docker does not restart it; for the cause and the next step, run: skep problems`;
+    run.warn({ code: 'WORKLOAD_INCOMPLETE', message, target: id });
+  }
+};

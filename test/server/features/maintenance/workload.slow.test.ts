@@ -4,6 +4,7 @@ import { readAudit } from '../../../support/audit-log.ts';
 import { type DrainFixture, localVolume, startDrainFixture } from '../../../support/drain-fixture.ts';
 import { enginesLabel } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { until } from '../../../support/until.ts';
 
 describe(`the services in a maintenance, on ${enginesLabel}`, () => {
@@ -16,6 +17,11 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     });
   const setCommand = (name: string, Command: readonly string[]) =>
     lab.updateWithDocker(name, ({ TaskTemplate }) => Object.assign(TaskTemplate.ContainerSpec, { Command }));
+  const waitForProblem = (kind: string) =>
+    until(async () => {
+      const { problems } = await lab.system.graphql('{ problems { kind nextStep { command } } }');
+      return problems.find((problem: any) => problem.kind === kind);
+    }, `${kind} is listed`);
   const failingCommand = ['sh', '-c', 'exit 3'];
   const workers = { Constraints: ['node.role==worker'] };
 
@@ -138,6 +144,27 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     expect(await lab.perform('rollMaintenance', input)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await lab.getNodes('app')).toEqual([1, 1]);
     expect(await lab.getNodes('db')).toEqual([2]);
+  });
+
+  it('warns of a server on another node that has stopped for good meanwhile', async () => {
+    await lab.create('app', [2]);
+    await until(
+      async () => (await createAdminCli(lab.system)('service ls')).out.includes('1/1'),
+      'Skep has read the task',
+    );
+    const id = await lab.start('rollMaintenance', toInput({ nodes: [lab.ids[1]], proceed: 'GO_AHEAD' }));
+    await lab.waitForStep(id, 'go-ahead');
+    await lab.updateWithDocker('app', (spec) => {
+      spec.Labels = { 'skep.kind': 'server' };
+      spec.TaskTemplate.RestartPolicy = { Condition: 'none' };
+      spec.TaskTemplate.ContainerSpec.Command = failingCommand;
+      spec.UpdateConfig = { Order: 'stop-first', FailureAction: 'continue' };
+    });
+    await waitForProblem('RESTART_GIVEN_UP');
+    await proceed(id);
+    expect(JSON.stringify((await lab.finish(id)).warnings)).toContain(
+      'app has stopped during the maintenance',
+    );
   });
 
   it('refuses a service with local data on several nodes', async () => {
