@@ -148,6 +148,7 @@ export const detectDataProblems = (
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
       cause: `${isPast ? 'before Skep watched it, ' : ''}it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}. What it writes now stays on ${places}`,
       next: suggestWayBack(cluster, service, homes, tasks),
+      destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {
         name: 'acceptDataMove',
         input: { cluster: cluster.id, service: name },

@@ -105,7 +105,7 @@ export const linkCauses = (
       .flatMap((cluster) => (cluster.readError && isCutOff(cluster, deps) ? [cluster.id] : [])),
   );
   return mapInSlices(findings, (finding) => {
-    const { unavailableNodeIds: _, ...rest } = finding;
+    const { unavailableNodeIds: _, destinationNodeIds, ...rest } = finding;
     const { kind, clusterId, subject, next } = finding;
     const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
     if (!cluster) return rest;
@@ -122,7 +122,10 @@ export const linkCauses = (
     const outageId = managers.length <= 2 ? managers.find(({ id }) => inMaintenance.has(id))?.id : undefined;
     const isPlanned = (nodeIds.length > 0 && unplannedIds.length === 0) || outageId !== undefined;
     const awaitedId =
-      outageId ?? (isPlanned ? nodeIds : listAwaitedNodeIds(next)).find((id) => inMaintenance.has(id)) ?? '';
+      outageId ??
+      destinationNodeIds?.find((id) => inMaintenance.get(id)?.action === 'rollMaintenance') ??
+      (isPlanned ? nodeIds : listAwaitedNodeIds(next)).find((id) => inMaintenance.has(id)) ??
+      '';
     const operation = service || outageId ? inMaintenance.get(awaitedId) : undefined;
     return {
       ...rest,

@@ -108,6 +108,8 @@ export type Symptom = Pick<Problem, 'id' | 'severity' | 'subject' | 'stack' | 'w
 export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered' | 'symptomCount' | 'silencedUntil'> & {
   /** The nodes whose absence explains it. */
   unavailableNodeIds?: readonly string[];
+  /** The nodes to which the next step moves tasks. */
+  destinationNodeIds?: readonly string[];
   /** The id of the problem that explains this one, if that problem is listed. */
   coveredBy?: string | null;
   /**

@@ -167,6 +167,20 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     );
   });
 
+  it('suggests the way back to data only after the maintenance of its node', async () => {
+    await lab.create('db', [1], { container: localVolume });
+    const id = await lab.start('rollMaintenance', toInput({ nodes: [lab.ids[1]], proceed: 'GO_AHEAD' }));
+    await lab.waitForStep(id, 'go-ahead');
+    const { nextStep } = await waitForProblem('DATA_LEFT_BEHIND');
+    await proceed(id);
+    await lab.finish(id);
+    expect(nextStep.command).toBe('skep maintenance show');
+    await until(
+      async () => (await waitForProblem('DATA_LEFT_BEHIND')).nextStep.command.includes('--constraint-add'),
+      'the way back is suggested',
+    );
+  });
+
   it('refuses a service with local data on several nodes', async () => {
     await lab.create('db', [1, 2], { container: localVolume });
     expect(await lab.perform('rollMaintenance', toInput({ graceful: true }))).toMatchObject({
