@@ -30,10 +30,12 @@ export const warnOfLeftData = async (
     changing.flatMap(({ id }) => (id === null ? [] : deps.state.tasks(clusterId, id))),
   );
   const anonymousData = deps.dataTracker.listAnonymousData(clusterId);
+  const homes = deps.dataTracker.listHomes(clusterId);
   const candidates = await mapInSlices(changing, ({ name, does, reason, write }) => {
     const [found, spec] = [live.get(name), write?.spec ?? null];
     const hasData =
       anonymousData.has(found?.id ?? '') ||
+      (spec !== null && homes.has(found?.id ?? '')) ||
       (spec !== null && toImpactService('', spec).mounts.some(({ holdsData }) => holdsData));
     if (!hasData || (spec === null && does !== 'REMOVE')) return [];
     const replacesAll =

@@ -32,6 +32,7 @@ import {
   type ServiceChange,
   warnAboutStarts,
 } from './start-warnings.ts';
+import { warnAboutUnmounts } from './unmount-warnings.ts';
 
 export type LocalDataDeps = {
   state: SwarmState;
@@ -175,6 +176,7 @@ export const warnAboutServiceData = async (
     ),
   ]);
   return [
+    ...changes.flatMap((change) => warnAboutUnmounts(deps.dataTracker, cluster.id, change)),
     ...starts,
     ...scaleUps.flat(),
     ...(await warnAboutReplacements(deps, cluster, changes, formatAdvice)),

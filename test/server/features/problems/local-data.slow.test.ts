@@ -125,6 +125,21 @@ describe(`a service with local data (${enginesLabel})`, () => {
     expect(listNodes(await skep(`${roll} --managers-first`)).at(0)).toBe(manager.hostname);
   });
 
+  it('is named before an update removes or renames its volume, but not if it keeps it', async () => {
+    const warning = 'no longer mounts the volume dbdata';
+    const preview = async (flags: string): Promise<string> => {
+      const { code, err } = await skep(`service update ${flags} db --dry-run`);
+      expect(code, err).toBe(0);
+      return err;
+    };
+    expect(await preview('--mount-rm /data')).toContain(warning);
+    expect(await preview('--mount-add src=renamed,dst=/data')).toContain(warning);
+    expect(await preview('--mount-add src=logs,dst=/logs')).not.toContain(warning);
+    expect(await preview('--mount-rm /data --label-add skep.disposable-volumes=dbdata')).not.toContain(
+      warning,
+    );
+  });
+
   it('is a problem after a drain, and moves back with the printed command', async () => {
     await setAvailability(home, 'DRAIN');
     expect(await until(findProblem, 'the problem is listed', 60_000)).toMatchObject({
