@@ -14,14 +14,13 @@ import type { ServiceRead } from '../read.ts';
 type PlacementChange = {
   desired: ServiceOptionsInput | null;
   replicas: number | null;
-  before: Pick<ServiceRead, 'service' | 'tasks'> | null;
+  before: Pick<ServiceRead, 'service' | 'stored'> | null;
 };
 
 const getRequirementsAfter = ({ desired, before }: PlacementChange): TaskRequirements => {
   const template = (desired ? (toSpecChange(desired).TaskTemplate ?? {}) : {}) as Json;
-  const newest = before?.tasks.toSorted((a, b) => (a.createdAt < b.createdAt ? 1 : -1))[0];
   const requirements = getTaskRequirements(
-    mergeSpecChange(newest?.spec ?? {}, template),
+    mergeSpecChange((before?.stored.spec.TaskTemplate ?? {}) as Json, template),
     desired?.ports ?? before?.service.ports ?? [],
   );
   // A different image may support different platforms.

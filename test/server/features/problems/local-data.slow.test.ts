@@ -232,6 +232,8 @@ describe(`a service with local data (${enginesLabel})`, () => {
 
   it('is a problem after its node fails, until the move is accepted', async () => {
     await untie();
+    // The running task still has the old constraint in its own spec.
+    expect((await skep('service scale db=2 --dry-run')).err).toContain('2 of 3 nodes can run it');
     expect((await perform('acceptDataMove', { cluster, service: 'db' })).failure).toMatchObject({
       code: 'NOT_FOUND',
     });
