@@ -4,7 +4,7 @@ import type { Run } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { catchFailure, ignoreFailure } from '../../platform/failure.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
-import type { Baseline } from '../../swarm/drain/baseline.ts';
+import type { Baseline, BaselineDeps } from '../../swarm/drain/baseline.ts';
 import type { MovesRequest } from '../../swarm/drain/plan-moves.ts';
 import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
 import { getServiceLock } from '../../swarm/services/deps.ts';
@@ -99,7 +99,7 @@ export const createServiceRestarter = (
 };
 
 /** Returns the ids of the servers that have a running task. */
-export const listRunningServers = ({ state }: MaintenanceDeps, clusterId: string): string[] =>
+export const listRunningServers = ({ state }: BaselineDeps, clusterId: string): string[] =>
   state.services(clusterId).flatMap((service) => {
     const tasks = state.tasks(clusterId, service.id);
     return tasks.some((task) => task.state === 'RUNNING') &&
