@@ -198,6 +198,11 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     );
     await lab.waitForStep(id, 'go-ahead');
     await host.powerOff();
+    await until(
+      async () =>
+        (await lab.system.graphql('{ clusters { counts { ready } } }')).clusters[0].counts.ready === 2,
+      'the node is Down',
+    );
     await lab.cancel(id);
     const { warnings } = await lab.finish(id);
     await host.start();
@@ -226,16 +231,14 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     expect((await lab.inspect('db')).Spec.TaskTemplate.Placement.Constraints).toEqual([
       `node.ID==${lab.ids[1]}`,
     ]);
+    const countRemovals = async (): Promise<number> =>
+      (await readAudit(lab.system.graphql, { action: 'removeTemporaryChanges' })).filter(
+        ({ outcome }) => outcome === 'SUCCEEDED',
+      ).length;
+    const earlierRemovals = await countRemovals();
     await host.start();
     await lab.setAvailability(1, 'active');
-    await until(
-      async () =>
-        (await readAudit(lab.system.graphql, { action: 'removeTemporaryChanges' })).some(
-          ({ outcome }) => outcome === 'SUCCEEDED',
-        ),
-      'the pin is removed',
-      120_000,
-    );
+    await until(async () => (await countRemovals()) > earlierRemovals, 'the pin is removed', 120_000);
     await lab.expectRestored(spec);
     expect(await lab.getNodes('db')).toEqual([1]);
   });
