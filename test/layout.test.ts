@@ -1,4 +1,4 @@
-// Checks the layout rules of CONTRIBUTING.md against the imports of the sources.
+// Checks the layout rules of docs/development/code.md against the imports of the sources.
 
 import { existsSync } from 'node:fs';
 import { isBuiltin } from 'node:module';

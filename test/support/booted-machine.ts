@@ -13,7 +13,7 @@ const run = promisify(execFile);
 const systemd = '/lib/systemd/systemd';
 /**
  * The root directory of the system to boot: the local one, or that of another distribution (see
- * CONTRIBUTING.md).
+ * docs/development/testing.md).
  */
 const systemRoot = process.env.SKEP_BOOT_ROOT ?? '/';
 

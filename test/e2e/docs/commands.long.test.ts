@@ -129,8 +129,8 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     expect(told).toContain('OK: nothing was changed');
   });
 
-  it('CONTRIBUTING.md: a failpoint', async () => {
-    const [box = ''] = readShellBlocks('CONTRIBUTING.md', '## Test with faults');
+  it('docs/development/faults.md: a failpoint', async () => {
+    const [box = ''] = readShellBlocks('docs/development/faults.md', '## Failpoints');
     const data = mkdtempSync(join(folder, 'faults-'));
     const port = String(await reservePort());
     const { told, ended } = type(box, { SKEP_DATA_DIR: data, SKEP_PORT: port }, root);
@@ -143,8 +143,8 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     expect(await ended).not.toBe(0);
   });
 
-  it('CONTRIBUTING.md: chaos', { timeout: 300_000 }, async () => {
-    const [box = ''] = readShellBlocks('CONTRIBUTING.md', '### Chaos');
+  it('docs/development/faults.md: chaos', { timeout: 300_000 }, async () => {
+    const [box = ''] = readShellBlocks('docs/development/faults.md', '## Chaos');
     const real = engines.kind === 'real' ? 'real' : 'simulated';
     const lines = box.trim().split('\n');
     const commands = repetitions(lines.slice(0, 1), lines.slice(1));

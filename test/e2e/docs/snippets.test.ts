@@ -82,7 +82,7 @@ describe('snippets', () => {
 
   /** Typed by those who run the tests, and by the machine that does. */
   const typedOutside = [
-    'CONTRIBUTING.md ## Working',
+    'CONTRIBUTING.md ## Set up',
     // packages/systemd.long.real.test.ts packs elsewhere.
     'docs/install.md # Install',
     'README.md ## Try it',

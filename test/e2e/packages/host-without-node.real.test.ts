@@ -1,5 +1,5 @@
 // Runs the install command as a user with sudo on a machine with systemd and without Node. SKEP_BOOT_ROOT
-// runs it on another distribution (see CONTRIBUTING.md).
+// runs it on another distribution (see docs/development/testing.md).
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
