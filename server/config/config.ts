@@ -58,7 +58,7 @@ const parseHooks = (list: string, context: z.RefinementCtx): ReadonlyMap<string,
 const environment = z.object({
   /** Data folder: database, keys, sealed audit log. */
   SKEP_DATA_DIR: z.string().min(1).default('data'),
-  /** PostgreSQL for [two servers](operating.md#two-servers): `postgres://skep@db1,db2/skep`; default: SQLite. */
+  /** PostgreSQL for [two servers](two-servers.md): `postgres://skep@db1,db2/skep`; default: SQLite. */
   SKEP_DATABASE: z
     .string()
     .superRefine((url, context) => {

@@ -149,7 +149,7 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
     operationId: t.exposeID('operationId', { nullable: true }),
     previousHash: t.exposeString('previousHash'),
     hash: t.exposeString('hash', {
-      description: 'SHA-256, hex, over all other columns. See docs/operating.md.',
+      description: 'SHA-256, hex, over all other columns. See docs/audit-log.md.',
     }),
   }),
 });

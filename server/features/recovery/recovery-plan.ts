@@ -24,7 +24,7 @@ export type RecoveryPlan = {
 };
 export type RecoveryDeps = LossDeps & { hosts: Hosts };
 
-/** docs/operating.md has the same commands. */
+/** docs/recovery.md has the same commands. */
 const restoreCommand = [
   'systemctl stop docker.socket docker',
   'mv --backup=numbered -T /var/lib/docker/swarm /var/lib/docker/swarm.old',

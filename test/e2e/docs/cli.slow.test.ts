@@ -1,4 +1,4 @@
-// Runs the code blocks of docs/cli.md and docs/monitoring.md in order, as a reader pastes them.
+// Runs the code blocks of docs/cli.md and the monitoring pages in order, as a reader pastes them.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { skepFile } from '../../support/skep.ts';
 import { readSnippets } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-const boxes = ['docs/cli.md', 'docs/monitoring.md']
+const boxes = ['docs/cli.md', 'docs/notifications.md', 'docs/metrics.md', 'docs/webhooks.md']
   .flatMap(readSnippets)
   .filter(({ language }) => language === 'bash')
   .map(({ path, line, text }): [string, string] => [`${path}:${line}`, text]);

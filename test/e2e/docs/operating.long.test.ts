@@ -1,4 +1,4 @@
-// Runs the commands of docs/operating.md for upgrade, rollback, backup, restore and moving, in order.
+// Runs the commands of the manual for upgrade, rollback, backup, restore and moving, in order.
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,6 @@ import {
 } from '../../support/releases.ts';
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url));
-const snippets = (heading: string): string[] => readShellBlocks('docs/operating.md', heading);
 
 let dir: string;
 let port: number;
@@ -110,12 +109,12 @@ it('upgrade and rollback', async () => {
   const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const old = program;
   program = createLaterRelease(dir, 'CREATE TABLE later (id TEXT);');
-  expect(await runAll(...snippets('## Upgrade'))).toContain(version);
+  expect(await runAll(...readShellBlocks('docs/upgrade.md', '# Upgrade'))).toContain(version);
   expect(await restores()).toBe(0);
   await isWhole();
   await graphql('mutation { createEnrolment(input: { name: "lost" }) { secret } }');
   program = old;
-  await runAll(...snippets('### Going back'));
+  await runAll(...readShellBlocks('docs/upgrade.md', '## Going back'));
   expect(await restores()).toBe(1);
   await isWhole();
 });
@@ -148,7 +147,7 @@ it('explains what to do about a lost key or a corrupt database', async () => {
 it('backup, restore and moving', async () => {
   unpackRelease(newestRelease, data());
   await runAll('systemctl start skep-server');
-  const output = await runAll(...snippets('## Backup'));
+  const output = await runAll(...readShellBlocks('docs/backup.md', '# Backup'));
   expect(output).toContain('is a valid backup');
   expect(readdirSync(join(dir, 'backup')).sort()).toEqual([
     expect.stringMatching(/^skep-\d{8}T\d{6}Z\.tar\.gz$/),
@@ -163,7 +162,10 @@ it('backup, restore and moving', async () => {
     output: expect.stringContaining('is a folder; name the file in it'),
   });
 
-  await runAll(...snippets('## Restore'), 'skep-server backup --verify /backup/opened.tar.gz');
+  await runAll(
+    ...readShellBlocks('docs/backup.md', '## Restore'),
+    'skep-server backup --verify /backup/opened.tar.gz',
+  );
   expect(await restores()).toBe(1);
   await isWhole();
   expect(readdirSync(data())).toEqual(
@@ -171,14 +173,14 @@ it('backup, restore and moving', async () => {
   );
 
   // With a real engine: test/e2e/packages/containers.long.real.test.ts.
-  const [backUp = '', restore = ''] = snippets('### In containers');
+  const [backUp = '', restore = ''] = readShellBlocks('docs/backup.md', '## In containers');
   await runAll(backUp);
   expect(statSync(join(dir, 'backup/skep.tar.gz')).mode & 0o777).toBe(0o600);
   await runAll(restore);
   expect(await restores()).toBe(2);
   await isWhole();
 
-  const [leave = '', arrive = ''] = snippets('## Move to another machine');
+  const [leave = '', arrive = ''] = readShellBlocks('docs/operating.md', '## Move to another machine');
   await runAll(leave);
   const generation = generationNow();
   rmSync(data(), { recursive: true });

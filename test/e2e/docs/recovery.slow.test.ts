@@ -1,4 +1,4 @@
-// docs/swarm.md: a cluster that lost its majority continues with one manager. On SIMULATED engines.
+// docs/recovery.md: a cluster that lost its majority continues with one manager. On SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { waitForClusterState } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
@@ -20,7 +20,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
   afterAll(() => system?.stop());
 
   it('is refused until a majority is permanently lost', async () => {
-    const [box = ''] = readShellBlocks('docs/swarm.md', '## Recover a cluster without a majority');
+    const [box = ''] = readShellBlocks('docs/recovery.md', '## Recover a cluster without a majority');
     const [advice = '', recover = ''] = box.replaceAll('production', 'test').split('\n');
     const refused = async (code: string) => {
       const told = await reader.paste(recover);

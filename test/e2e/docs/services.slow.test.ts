@@ -51,7 +51,7 @@ describe('docs/services.md, on SIMULATED engines', () => {
   });
 
   it('shows the names of a network’s services', async () => {
-    const { networks } = await system.graphql(snippet('docs/services.md', 'Discovery'), { cluster });
+    const { networks } = await system.graphql(snippet('docs/networks.md', 'Discovery'), { cluster });
     const { services } = networks.edges.find(({ node }: any) => node.name === 'backend').node;
     const names = services[0].discovery.map(({ name, kind }: any) => [name, kind]);
     expect(names).toEqual(
@@ -63,7 +63,7 @@ describe('docs/services.md, on SIMULATED engines', () => {
   });
 
   it('moves services to the new version of a secret', async () => {
-    const { rotateSecret } = await system.graphql(snippet('docs/services.md', 'Rotate'), {
+    const { rotateSecret } = await system.graphql(snippet('docs/secrets.md', 'Rotate'), {
       cluster,
       value: 'battery staple',
     });

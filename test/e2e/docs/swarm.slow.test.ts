@@ -12,7 +12,9 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
   let system: System;
   let reader: ManualShell;
 
-  const [create, ...changes] = readBashExamples('docs/swarm.md');
+  const [create, ...changes] = ['docs/swarm.md', 'docs/nodes.md', 'docs/swarm-keys.md'].flatMap(
+    readBashExamples,
+  );
   /** @returns what it printed */
   const paste = async (example = '', exitCode = 0): Promise<string> => {
     const { code, output } = await reader.paste(example);
@@ -50,7 +52,7 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
   });
 
   it('tests the connections between hosts', async () => {
-    const [preflight] = readShellBlocks('docs/swarm.md', '## Check hosts before they join');
+    const [preflight] = readShellBlocks('docs/preflight.md', '## Check hosts before they join');
     // The ports of simulated engines cannot be tested.
     await paste(preflight, 7);
   });

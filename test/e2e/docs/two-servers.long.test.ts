@@ -1,4 +1,4 @@
-// Runs the commands of docs/operating.md for two servers on two machines. It starts from one self-signed
+// Runs the commands of docs/two-servers.md on two machines. It starts from one self-signed
 // server on SQLite, with hosts added by the install command, and then kills the active server.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -135,7 +135,7 @@ it('two servers are set up, the first is killed, and skep keeps working', async 
   await untilConnected(1);
   await type(`skep swarm init --advertise-addr ${older.address}`);
 
-  const [setUp = '', addAddresses = ''] = readShellBlocks('docs/operating.md', '## Two servers');
+  const [setUp = '', addAddresses = ''] = readShellBlocks('docs/two-servers.md', '# Two servers');
   expect(setUp.trim().split('\n').length).toBeLessThanOrEqual(6);
   const moved = await type(
     localise(setUp)

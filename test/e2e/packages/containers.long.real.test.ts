@@ -1,4 +1,4 @@
-// Runs the container examples of docs/install.md and docs/operating.md verbatim and in order, on one host
+// Runs the container examples of docs/install.md and docs/backup.md verbatim and in order, on one host
 // that has a Docker Engine and the checkout.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
@@ -23,10 +23,7 @@ const isBuild = (line: string): boolean => line.startsWith('docker build');
 const linesOf = (box: string, wanted: (line: string) => boolean): string =>
   box.split('\n').filter(wanted).join('\n');
 const withoutBuild = (box: string): string => linesOf(box, (line) => !isBuild(line));
-const [backup = '', restore = '', ...moreOfOperating] = readShellBlocks(
-  'docs/operating.md',
-  '### In containers',
-);
+const [backup = '', restore = '', ...moreOfOperating] = readShellBlocks('docs/backup.md', '## In containers');
 const [startService = '', ...moreOfServices] = readShellBlocks(
   'docs/install.md',
   '## The server as a service of its own swarm',

@@ -1,5 +1,5 @@
 // Runs the units on a machine booted by systemd: first the systemd commands of docs/install.md, then upgrade,
-// backup, restore and moving from docs/operating.md.
+// backup, restore and moving, as their pages describe.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -158,16 +158,16 @@ describe.skipIf(getSystemdSkipReason() !== null)(
         await until(() => type('skep node ls'), 'the server answers', 60_000);
         await audit();
       };
-      const [upgrade = ''] = readShellBlocks('docs/operating.md', '## Upgrade');
+      const [upgrade = ''] = readShellBlocks('docs/upgrade.md', '# Upgrade');
       await type(upgrade);
       await answers();
       // The second is of a passphrase that this machine has not.
-      const [backup = '', , verify = ''] = readShellBlocks('docs/operating.md', '## Backup');
+      const [backup = '', , verify = ''] = readShellBlocks('docs/backup.md', '# Backup');
       expect(await type(`${backup}\n${verify}`)).toContain('is a valid backup');
       // The agent returns some seconds after the server.
       await isConnected();
       await type("skep node update --label-add lost=yes self --reason 'after the backup'");
-      const [, restore = ''] = readShellBlocks('docs/operating.md', '## Restore');
+      const [, restore = ''] = readShellBlocks('docs/backup.md', '## Restore');
       await type(restore);
       await answers();
       expect(await audit()).not.toContain('after the backup');

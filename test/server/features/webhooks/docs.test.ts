@@ -1,4 +1,4 @@
-// Webhooks in docs/monitoring.md: the example receivers run against real deliveries; alarms and message are those of the code.
+// Webhooks in docs/webhooks.md: the example receivers run against real deliveries; alarms and message are those of the code.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
@@ -21,7 +21,7 @@ import { until } from '../../../support/until.ts';
 
 const read = (path: string): string =>
   readFileSync(fileURLToPath(new URL(`../../../../docs/${path}`, import.meta.url)), 'utf8');
-const page = read('monitoring.md');
+const page = read('webhooks.md');
 
 it('the page lists the alarms; otherwise run: npm run docs', async () => {
   const rows = alarmKinds.map((kind) => {
@@ -29,8 +29,8 @@ it('the page lists the alarms; otherwise run: npm run docs', async () => {
     return `| \`${kind}\` | ${means} | \`${begins}\`${ends === null ? '' : `, \`${ends}\``} |\n`;
   });
   const table = `| alarm | meaning | messages |\n| --- | --- | --- |\n${rows.join('')}`;
-  await expect(replaceTable(read('monitoring.md'), 'alarms', table)).toMatchFileSnapshot(
-    '../../../../docs/monitoring.md',
+  await expect(replaceTable(read('webhooks.md'), 'alarms', table)).toMatchFileSnapshot(
+    '../../../../docs/webhooks.md',
   );
 });
 
@@ -180,8 +180,7 @@ describe('receivers, on no engines', () => {
   );
 
   it('the message has the fields that the page shows, in their order', async () => {
-    const message =
-      readSnippets('docs/monitoring.md').find(({ language }) => language === 'json')?.text ?? '';
+    const message = readSnippets('docs/webhooks.md').find(({ language }) => language === 'json')?.text ?? '';
     const { webhooks } = await system.graphql('{ webhooks { deliveries { edges { node { body } } } } }');
     const { body } = webhooks.flatMap(({ deliveries }: any) => deliveries.edges)[0].node;
     const [shown, real] = [JSON.parse(message), JSON.parse(body)];
