@@ -4,6 +4,7 @@ import type { Clock } from '../../shared/clock.ts';
 import type { Actor } from '../audit/actor.ts';
 import { defineAction, type Run } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
+import { defineMutation } from '../operations/mutation.ts';
 import { needsPermission } from '../operations/needs-permission.ts';
 import { Failure, interrupted, nameTaken } from '../platform/failure.ts';
 import { type Account, type Accounts, newAccountId } from './accounts.ts';
@@ -86,20 +87,24 @@ const hashNewPassword = ({ passwords }: AccountDeps, { secrets }: Run): Promise<
   throw interrupted('the server restarted before it could set the password');
 };
 
+export const createAccountMutation = defineMutation(
+  'createAccount',
+  'key:admin',
+  z.object({
+    name,
+    password: newPasswordSchema,
+    role: z.enum(roleNames),
+    permissions: optional(permissionsSchema, []),
+    clusters: optional(clustersSchema),
+  }),
+);
+
 export const createAccountAction = (deps: AccountDeps) =>
   defineAction({
-    name: 'createAccount',
-    permission: 'key:admin',
+    ...createAccountMutation,
     affectsTasks: false,
     writesServerData: true,
     secrets: ['password'],
-    input: z.object({
-      name,
-      password: newPasswordSchema,
-      role: z.enum(roleNames),
-      permissions: optional(permissionsSchema, []),
-      clusters: optional(clustersSchema),
-    }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.name }],
     resolve: async ({ password: _, ...input }, { actor }) => {
       const plan = { id: newAccountId(), name: input.name, ...normalizeGrants(input) };
@@ -122,25 +127,29 @@ export const createAccountAction = (deps: AccountDeps) =>
       }),
   });
 
+export const updateAccountMutation = defineMutation(
+  'updateAccount',
+  'key:admin',
+  z
+    .object({
+      account,
+      role: z.enum(roleNames).nullish(),
+      permissions: permissionsSchema.nullish(),
+      clusters: clustersSchema.nullish(),
+      allClusters: z.boolean().nullish(),
+      disabled: optional(z.boolean()),
+    })
+    .refine(({ clusters, allClusters }) => !clusters || !allClusters, {
+      message: 'cannot be used together with clusters',
+      path: ['allClusters'],
+    }),
+);
+
 export const updateAccountAction = (deps: AccountDeps) =>
   defineAction({
-    name: 'updateAccount',
-    permission: 'key:admin',
+    ...updateAccountMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z
-      .object({
-        account,
-        role: z.enum(roleNames).nullish(),
-        permissions: permissionsSchema.nullish(),
-        clusters: clustersSchema.nullish(),
-        allClusters: z.boolean().nullish(),
-        disabled: optional(z.boolean()),
-      })
-      .refine(({ clusters, allClusters }) => !clusters || !allClusters, {
-        message: 'cannot be used together with clusters',
-        path: ['allClusters'],
-      }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref, role, permissions, clusters, allClusters, disabled }, { actor }) => {
       const found = requireManagedAccount(deps, ref, actor);
@@ -163,13 +172,13 @@ export const updateAccountAction = (deps: AccountDeps) =>
       }),
   });
 
+export const deleteAccountMutation = defineMutation('deleteAccount', 'key:admin', z.object({ account }));
+
 export const deleteAccountAction = (deps: AccountDeps) =>
   defineAction({
-    name: 'deleteAccount',
-    permission: 'key:admin',
+    ...deleteAccountMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ account }),
     namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref }, { actor }) => {
       const found = requireManagedAccount(deps, ref, actor);
@@ -183,22 +192,26 @@ export const deleteAccountAction = (deps: AccountDeps) =>
       }),
   });
 
+export const setPasswordMutation = defineMutation(
+  'setPassword',
+  'session:create',
+  z.object({
+    account: account.nullish(),
+    password: newPasswordSchema,
+    currentPassword: z.string().max(200).nullish(),
+  }),
+);
+
 /**
  * Users set their own password with the current one. Setting another's requires key:admin and at least that
  * account's permissions.
  */
 export const setPasswordAction = (deps: AccountDeps) =>
   defineAction({
-    name: 'setPassword',
-    permission: 'session:create',
+    ...setPasswordMutation,
     affectsTasks: false,
     writesServerData: true,
     secrets: ['password', 'currentPassword'],
-    input: z.object({
-      account: account.nullish(),
-      password: newPasswordSchema,
-      currentPassword: z.string().max(200).nullish(),
-    }),
     namedTargets: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
     resolve: async ({ account: ref, currentPassword }, { actor, sourceAddress }) => {
       const { principals, accounts } = deps;

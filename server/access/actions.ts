@@ -4,6 +4,7 @@ import type { Clock } from '../../shared/clock.ts';
 import { defineAction } from '../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
+import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
 import { type ApiKeys, newKeyId } from './api-keys.ts';
 import {
@@ -21,28 +22,34 @@ import type { Tickets } from './tickets.ts';
 
 const maxKeyLifetimeMs = 365 * 24 * 3_600_000;
 
+export const createApiKeyMutation = defineMutation(
+  'createApiKey',
+  'key:admin',
+  z.object({
+    name: z.string().trim().min(1).max(100),
+    role: z.enum(roleNames),
+    permissions: optional(permissionsSchema, []),
+    clusters: optional(clustersSchema),
+    stacks: optional(stacksSchema),
+    expiresAt: z.date().nullish(),
+  }),
+);
+
 /** A key cannot have permissions that its creator lacks. */
 export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock: Clock) =>
   defineAction({
-    name: 'createApiKey',
-    permission: 'key:admin',
-    affectsTasks: false,
-    writesServerData: true,
-    input: z.object({
-      name: z.string().trim().min(1).max(100),
-      role: z.enum(roleNames),
-      permissions: optional(permissionsSchema, []),
-      clusters: optional(clustersSchema),
-      stacks: optional(stacksSchema),
-      expiresAt: z
-        .date()
-        .nullish()
+    ...createApiKeyMutation,
+    // The default and the limit of the expiry depend on the clock.
+    input: createApiKeyMutation.input.extend({
+      expiresAt: createApiKeyMutation.input.shape.expiresAt
         .transform((date) => date ?? new Date(clock.now().getTime() + maxKeyLifetimeMs))
         .refine(
           (date) => date > clock.now() && date.getTime() <= clock.now().getTime() + maxKeyLifetimeMs,
           'must be in the next 365 days',
         ),
     }),
+    affectsTasks: false,
+    writesServerData: true,
     resolve: async (input, { actor }) => {
       const grants = normalizeGrants(input);
       assertCanGrant(principals, actor, grants, 'a key');
@@ -72,13 +79,17 @@ export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock:
       }),
   });
 
+export const revokeApiKeyMutation = defineMutation(
+  'revokeApiKey',
+  'key:admin',
+  z.object({ id: z.string().min(1) }),
+);
+
 export const revokeApiKeyAction = (keys: ApiKeys, principals: Principals) =>
   defineAction({
-    name: 'revokeApiKey',
-    permission: 'key:admin',
+    ...revokeApiKeyMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],
     resolve: async ({ id }, { actor }) => {
       const key = keys.find(id);
@@ -96,16 +107,16 @@ export const revokeApiKeyAction = (keys: ApiKeys, principals: Principals) =>
     execute: (run, { id }) => run.forEachTarget(() => keys.revoke(id)),
   });
 
+export const createSignInLinkMutation = defineMutation('createSignInLink', 'session:create', z.object({}));
+
 /**
  * Creates a link for a browser, which cannot present a key. The browser acts as the key or user that created
  * the link.
  */
 export const createSignInLinkAction = (principals: Principals, tickets: Tickets) =>
   defineAction({
-    name: 'createSignInLink',
-    permission: 'session:create',
+    ...createSignInLinkMutation,
     affectsTasks: false,
-    input: z.object({}),
     resolve: async (_, { actor }) => {
       const { kind, id, name } = actor;
       const clusterId = principals.getClusterScope(actor)?.[0] ?? null;

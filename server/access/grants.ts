@@ -3,8 +3,9 @@
 import * as z from 'zod';
 import type { Account as Row } from '../../prisma/generated/client.ts';
 import type { Actor } from '../audit/actor.ts';
+import { isPermission, permissions } from '../operations/permissions.ts';
 import { Failure } from '../platform/failure.ts';
-import { isPermission, permissions, type RoleName, roles } from './permissions.ts';
+import { type RoleName, roles } from './permissions.ts';
 import type { Principal, Principals } from './principals.ts';
 
 export type Grants = Pick<Principal, 'role' | 'permissions' | 'clusters'>;

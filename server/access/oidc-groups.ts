@@ -2,8 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { parse, YAMLParseError } from 'yaml';
 import * as z from 'zod';
+import { isPermission, type Permission, permissions } from '../operations/permissions.ts';
 import type { Grants } from './grants.ts';
-import { isPermission, type Permission, permissions, type RoleName, roleNames } from './permissions.ts';
+import { type RoleName, roleNames } from './permissions.ts';
 
 export type GroupRule = {
   group: string;

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { Actor } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
+import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
 import type { AccountDeps } from './account-actions.ts';
 import { assertCanManage, isWithinScope } from './grants.ts';
@@ -24,13 +25,17 @@ export const canAccessSession = (
   );
 };
 
+export const revokeSessionMutation = defineMutation(
+  'revokeSession',
+  'session:create',
+  z.object({ id: z.string().min(1) }),
+);
+
 export const revokeSessionAction = ({ sessions, principals, users, tickets }: Deps) =>
   defineAction({
-    name: 'revokeSession',
-    permission: 'session:create',
+    ...revokeSessionMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'SESSION', name: id }],
     resolve: async ({ id }, { actor }) => {
       const session = sessions.find(id);

@@ -10,6 +10,7 @@ import '../swarm/secrets/schema.ts';
 import '../swarm/networks/schema.ts';
 import '../swarm/registries/schema.ts';
 import '../swarm/services/schema.ts';
+import '../swarm/drain/schema.ts';
 import '../swarm/objects/schema.ts';
 import '../features/usage/schema.ts';
 import '../features/volumes/schema.ts';

@@ -6,6 +6,7 @@ import type { Requester } from '../audit/actor.ts';
 import { defineAction, type ValidationResult } from '../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
+import { defineMutation, type Mutation } from '../operations/mutation.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import type { AgentConnections } from './agents/agent-connections.ts';
 import { allowSchema } from './agents/allow-input.ts';
@@ -66,24 +67,28 @@ export const findHostsOfOneCluster = (
   return { found, clusterId };
 };
 
+export const createEnrolmentMutation = defineMutation(
+  'createEnrolment',
+  'host:enrol',
+  z.object({
+    name: optional(hostNameSchema),
+    hosts: optional(z.int().min(1).max(1_000), 1),
+    minutes: optional(
+      z
+        .int()
+        .min(1)
+        .max(7 * 24 * 60),
+      enrolmentMinutes,
+    ),
+    allow: optional(allowSchema, []),
+  }),
+);
+
 export const createEnrolmentAction = (enrolments: Enrolments) =>
   defineAction({
-    name: 'createEnrolment',
-    permission: 'host:enrol',
+    ...createEnrolmentMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({
-      name: optional(hostNameSchema),
-      hosts: optional(z.int().min(1).max(1_000), 1),
-      minutes: optional(
-        z
-          .int()
-          .min(1)
-          .max(7 * 24 * 60),
-        enrolmentMinutes,
-      ),
-      allow: optional(allowSchema, []),
-    }),
     resolve: async (input) => {
       const id = newEnrolmentId();
       const targets = [{ kind: 'ENROLMENT', id, name: input.name ?? id }];
@@ -109,32 +114,25 @@ export const createEnrolmentAction = (enrolments: Enrolments) =>
 type HostActionDeps = { hosts: Hosts; scopeOf: GetClusterScope };
 
 /** Defines an action on a single host, identified by its id. */
-const defineHostAction = <Extra extends object>(
+const defineHostAction = <Input extends { id: string }>(
   { hosts, scopeOf }: HostActionDeps,
   {
-    name,
-    permission = 'host:update',
-    extraInput,
+    mutation,
     takesLock = true,
     validate,
     work,
   }: {
-    name: string;
-    permission?: string;
-    /** Additional input fields. */
-    extraInput: z.ZodType<Extra>;
+    mutation: Mutation<z.ZodType<Input>>;
     /** If false, the action runs at once, regardless of other operations on the host. */
     takesLock?: boolean;
-    validate?: (plan: { id: string } & Extra) => Promise<ValidationResult | undefined>;
-    work: (plan: { id: string } & Extra, operationId: string) => Promise<unknown>;
+    validate?: (plan: Input) => Promise<ValidationResult | undefined>;
+    work: (plan: Input, operationId: string) => Promise<unknown>;
   },
 ) =>
   defineAction({
-    name,
-    permission,
+    ...mutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.intersection(z.object({ id: z.string().min(1) }), extraInput),
     namedTargets: ({ id }) => [{ kind: 'HOST', name: id }],
     resolve: async (plan, requester) => {
       const host = findHost(hosts, plan.id, scopeOf(requester));
@@ -149,17 +147,24 @@ const defineHostAction = <Extra extends object>(
     execute: (run, plan) => run.forEachTarget(async () => void (await work(plan, run.operation.id))),
   });
 
-const emptySchema = z.object({});
+const hostInputSchema = z.object({ id: z.string().min(1) });
+
+export const renameHostMutation = defineMutation(
+  'renameHost',
+  'host:update',
+  hostInputSchema.extend({ name: hostNameSchema }),
+);
 
 export const renameHostAction = (deps: HostActionDeps) =>
   defineHostAction(deps, {
-    name: 'renameHost',
-    extraInput: z.object({ name: hostNameSchema }),
+    mutation: renameHostMutation,
     validate: async ({ id, name }) => {
       if ((deps.hosts.findByName(name)?.id ?? id) !== id) throw nameTaken(name, 'host');
     },
     work: ({ id, name }, operationId) => deps.hosts.change(id, { name }, operationId),
   });
+
+export const revokeHostMutation = defineMutation('revokeHost', 'host:update', hostInputSchema);
 
 /**
  * Disconnects the host's agent and rejects it from now on. The engine and its swarm membership are not
@@ -169,8 +174,7 @@ export const revokeHostAction = (
   deps: HostActionDeps & Pick<HostDeps, 'agentConnections' | 'commands' | 'clock'>,
 ) =>
   defineHostAction(deps, {
-    name: 'revokeHost',
-    extraInput: emptySchema,
+    mutation: revokeHostMutation,
     // Operations on the host must not delay the revocation, which ends them.
     takesLock: false,
     work: async ({ id }, operationId) => {
@@ -182,12 +186,16 @@ export const revokeHostAction = (
     },
   });
 
+export const releaseHostMutation = defineMutation(
+  'releaseHost',
+  'host:enrol',
+  hostInputSchema.extend({ engine: optional(z.string().min(1)) }),
+);
+
 /** Ends a quarantine. `engine` is the engine id to bind the host to, or null to keep the current one. */
 export const releaseHostAction = (deps: HostActionDeps) =>
   defineHostAction(deps, {
-    name: 'releaseHost',
-    permission: 'host:enrol',
-    extraInput: z.object({ engine: optional(z.string().min(1)) }),
+    mutation: releaseHostMutation,
     validate: async ({ id, engine }) => {
       const host = deps.hosts.find(id);
       if (!host?.quarantine) throw new Failure('HOST_NOT_QUARANTINED', `host ${id} is not in quarantine`);
@@ -210,14 +218,15 @@ export const releaseHostAction = (deps: HostActionDeps) =>
     },
   });
 
+export const forgetHostMutation = defineMutation('forgetHost', 'host:update', hostInputSchema);
+
 /**
  * Removes a host but keeps its audit records. This is refused while its agent is connected, because Skep
  * would lose track of a host that still exists.
  */
 export const forgetHostAction = (deps: HostActionDeps & { agentConnections: AgentConnections }) =>
   defineHostAction(deps, {
-    name: 'forgetHost',
-    extraInput: emptySchema,
+    mutation: forgetHostMutation,
     validate: async ({ id }) => {
       if (deps.agentConnections.get(id))
         throw new Failure(

@@ -2,6 +2,7 @@
 // starts.
 import * as z from 'zod';
 import { defineAction, type Run } from '../operations/action.ts';
+import { defineMutation } from '../operations/mutation.ts';
 import type { Target } from '../operations/operation.ts';
 import { waitFor } from '../operations/wait.ts';
 import { Failure } from '../platform/failure.ts';
@@ -61,12 +62,16 @@ const updateAgent = async (
     );
 };
 
+export const updateAgentsMutation = defineMutation(
+  'updateAgents',
+  'host:update',
+  z.object({ hosts: z.array(z.string().min(1)).min(1).max(10_000).nullish() }),
+);
+
 export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
   defineAction({
-    name: 'updateAgents',
-    permission: 'host:update',
+    ...updateAgentsMutation,
     affectsTasks: false,
-    input: z.object({ hosts: z.array(z.string().min(1)).min(1).max(10_000).nullish() }),
     namedTargets: ({ hosts }) => (hosts ?? []).map((name) => ({ kind: 'HOST', name })),
     resolve: async ({ hosts: hostIds }, requester) => {
       const scope = deps.scopeOf(requester);

@@ -5,6 +5,7 @@ import type { Actor, Requester } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
 import type { Failure } from '../platform/failure.ts';
 import type { Guard, Impact, Operation, Progress, Target, Warning } from './operation.ts';
+import type { Permission } from './permissions.ts';
 import type { TaskEffect } from './task-effect.ts';
 
 /** The cluster and targets of an action, resolved to ids when the intent is recorded. */
@@ -146,8 +147,9 @@ type Validation<Plan> =
  * return value goes to the caller once and is never stored, so it can be a secret.
  */
 export type Action<Input, Plan, Secret = void> = Validation<Plan> & {
+  /** These three come from the action's `Mutation`. */
   name: string;
-  permission: string;
+  permission: Permission;
   input: z.ZodType<Input>;
   /**
    * The input fields that contain secrets. They are redacted before anything is stored, hashed or published,

@@ -4,9 +4,16 @@ import * as z from 'zod';
 import { isFinal } from '../../shared/operation-states.ts';
 import { Failure } from '../platform/failure.ts';
 import { type Authorize, defineAction } from './action.ts';
+import { defineMutation } from './mutation.ts';
 import type { Operations } from './operations.ts';
 
 const permission = 'operation:cancel';
+
+export const cancelOperationMutation = defineMutation(
+  'cancelOperation',
+  permission,
+  z.object({ id: z.string().min(1) }),
+);
 
 /**
  * @param getOperations is lazy, because the operations service is created from its actions, including this
@@ -14,11 +21,9 @@ const permission = 'operation:cancel';
  */
 export const cancelOperationAction = (getOperations: () => Operations, authorize: Authorize) =>
   defineAction({
-    name: 'cancelOperation',
-    permission,
+    ...cancelOperationMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, { actor }) => {
       const operation = await getOperations().find(id);

@@ -8,4 +8,5 @@ import './schema/filter.ts';
 import './schema/queries.ts';
 import './schema/events.ts';
 import './schema/operation-mutation.ts';
+import './schema/input-fields.ts';
 import './schema/mutations.ts';

@@ -3,13 +3,18 @@ import * as z from 'zod';
 import type { AuditSealer } from '../audit/sealer.ts';
 import { Failure } from '../platform/failure.ts';
 import { defineAction } from './action.ts';
+import { defineMutation } from './mutation.ts';
+
+export const sealAuditMutation = defineMutation(
+  'sealAudit',
+  'audit:seal',
+  z.object({ before: z.coerce.date() }),
+);
 
 export const sealAuditAction = (sealHistory: AuditSealer) =>
   defineAction({
-    name: 'sealAudit',
-    permission: 'audit:seal',
+    ...sealAuditMutation,
     affectsTasks: false,
-    input: z.object({ before: z.coerce.date() }),
     resolve: async ({ before }) => {
       const upTo = await sealHistory.findLastBefore(before);
       if (upTo === null)

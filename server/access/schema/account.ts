@@ -1,6 +1,12 @@
 // The GraphQL schema for accounts, which sign in with a name and a password.
 import { builder, withPermission } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
+import {
+  createAccountMutation,
+  deleteAccountMutation,
+  setPasswordMutation,
+  updateAccountMutation,
+} from '../account-actions.ts';
 import type { Account } from '../accounts.ts';
 import { isWithinScope } from '../grants.ts';
 import { clustersFieldOptions, RoleEnum } from './enums.ts';
@@ -37,8 +43,7 @@ builder.queryField('accounts', (t) =>
   }),
 );
 
-operationMutation('createAccount', {
-  permission: 'key:admin',
+operationMutation(createAccountMutation, {
   description:
     'Creates an account, which signs in to the console with its name and password. You cannot give it more rights than you have. NAME_TAKEN.',
   fields: (t) => ({
@@ -50,8 +55,7 @@ operationMutation('createAccount', {
   }),
 });
 
-operationMutation('updateAccount', {
-  permission: 'key:admin',
+operationMutation(updateAccountMutation, {
   description:
     'Changes the rights of an account, or disables or enables it. Fields you leave out stay. Its sessions end, unless you only enable it.',
   fields: (t) => ({
@@ -64,14 +68,12 @@ operationMutation('updateAccount', {
   }),
 });
 
-operationMutation('deleteAccount', {
-  permission: 'key:admin',
+operationMutation(deleteAccountMutation, {
   description: 'Deletes an account and ends its sessions. API keys that it created stay valid.',
   fields: (t) => ({ account: t.string({ required: true, description: 'Name or id.' }) }),
 });
 
-operationMutation('setPassword', {
-  permission: 'session:create',
+operationMutation(setPasswordMutation, {
   description:
     'Sets the password of an account and ends its sessions. Setting another person’s password requires key:admin and at least the rights of that account.',
   fields: (t) => ({

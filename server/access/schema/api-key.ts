@@ -2,8 +2,9 @@
 
 import { ActorKindEnum } from '../../audit/schema/enums.ts';
 import { builder, deprecateId } from '../../graphql/builder.ts';
+import { type Permission, permissions } from '../../operations/permissions.ts';
 import type { ApiKey } from '../api-keys.ts';
-import { type Permission, permissions, roleNames, roles } from '../permissions.ts';
+import { roleNames, roles } from '../permissions.ts';
 import type { Principal } from '../principals.ts';
 import { clustersFieldOptions, RoleEnum } from './enums.ts';
 import { isOwnerFieldOptions, roleFieldOptions } from './role-fields.ts';

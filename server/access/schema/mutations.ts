@@ -1,13 +1,18 @@
 // The mutations for API keys and sign-in links.
-import { operationMutation, payloadMutation } from '../../operations/schema/operation-mutation.ts';
-import { isPermission, permissions } from '../permissions.ts';
+
+import { isPermission, permissions } from '../../operations/permissions.ts';
+import {
+  operationMutation,
+  type PayloadFields,
+  payloadMutation,
+} from '../../operations/schema/operation-mutation.ts';
+import { createApiKeyMutation, createSignInLinkMutation, revokeApiKeyMutation } from '../actions.ts';
 import { ApiKeyRef } from './api-key.ts';
 import { RoleEnum } from './enums.ts';
 
 const permissionNames = Object.keys(permissions).filter(isPermission);
 
-payloadMutation<{ id: string; key: string }>('createApiKey', {
-  permission: 'key:admin',
+payloadMutation(createApiKeyMutation, {
   description: 'Creates an API key. You cannot give it more rights than you have.',
   fields: (t) => ({
     name: t.string({ required: true }),
@@ -20,7 +25,7 @@ payloadMutation<{ id: string; key: string }>('createApiKey', {
     }),
     expiresAt: t.field({ type: 'DateTime', description: 'At most 365 days ahead. Default: 365 days.' }),
   }),
-  payload: (t) => ({
+  payload: (t: PayloadFields<{ id: string; key: string }>) => ({
     apiKey: t.field({
       type: ApiKeyRef,
       nullable: true,
@@ -34,18 +39,16 @@ payloadMutation<{ id: string; key: string }>('createApiKey', {
   }),
 });
 
-operationMutation('revokeApiKey', {
-  permission: 'key:admin',
+operationMutation(revokeApiKeyMutation, {
   description: 'Revokes a key and closes its connections at once.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
 
-payloadMutation<{ ticket: string; expiresAt: Date }>('createSignInLink', {
-  permission: 'session:create',
+payloadMutation(createSignInLinkMutation, {
   description:
     'Creates a link that signs a browser in to the console as you. It works once, within five minutes.',
   fields: () => ({}),
-  payload: (t) => ({
+  payload: (t: PayloadFields<{ ticket: string; expiresAt: Date }>) => ({
     ticket: t.string({
       nullable: true,
       description:

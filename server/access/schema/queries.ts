@@ -1,7 +1,7 @@
 // The queries for the viewer, permissions and API keys.
 import { builder, withPermission } from '../../graphql/builder.ts';
+import { isPermission, permissions } from '../../operations/permissions.ts';
 import { isWithinScope } from '../grants.ts';
-import { isPermission, permissions } from '../permissions.ts';
 import { ApiKeyRef, PermissionRef, Viewer } from './api-key.ts';
 
 builder.queryFields((t) => ({

@@ -4,7 +4,7 @@ import { ActorRef } from '../../audit/schema/record.ts';
 import { builder } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
 import { toActor } from '../principals.ts';
-import { canAccessSession } from '../revoke-session.ts';
+import { canAccessSession, revokeSessionMutation } from '../revoke-session.ts';
 import type { Session } from '../sessions.ts';
 import { RoleEnum } from './enums.ts';
 import { isOwnerFieldOptions, roleFieldOptions, toReportedRole } from './role-fields.ts';
@@ -66,8 +66,7 @@ builder.queryField('sessions', (t) =>
   }),
 );
 
-operationMutation('revokeSession', {
-  permission: 'session:create',
+operationMutation(revokeSessionMutation, {
   description:
     'Ends a session and closes its connections at once. Sessions of others also require key:admin. If it was a person’s last session, their operations that still wait do not begin.',
   fields: (t) => ({ id: t.id({ required: true }) }),

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
 import { scrubSecrets } from '../../../shared/secrets.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -75,12 +76,12 @@ const executeSteps = async (deps: ApplyFleetDeps, run: Run, plan: ApplyPlan): Pr
   skipPendingTargets(run);
 };
 
+export const applyFleetMutation = defineMutation('applyFleet', 'fleet:apply', inputSchema);
+
 export const applyFleetAction = (deps: ApplyFleetDeps & StepValidationDeps) => {
   const { planFleet } = deps;
   return defineAction({
-    name: 'applyFleet',
-    permission: 'fleet:apply',
-    input: inputSchema,
+    ...applyFleetMutation,
     secrets: ['stacks'],
     namedTargets: ({ document }) => {
       const parsed = planFleet.getCached(document);

@@ -2,10 +2,17 @@
 import * as z from 'zod';
 import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import { fleetLockKey } from './apply.ts';
 import type { ApplyFleetDeps } from './execute-step.ts';
+
+export const forgetFleetMutation = defineMutation(
+  'forgetFleet',
+  'fleet:apply',
+  z.object({ cluster: z.string().min(1) }),
+);
 
 export const forgetFleetAction = ({
   declarations,
@@ -13,11 +20,9 @@ export const forgetFleetAction = ({
   scopeOf,
 }: Pick<ApplyFleetDeps, 'declarations' | 'clusters'> & { scopeOf: GetClusterScope }) =>
   defineAction({
-    name: 'forgetFleet',
-    permission: 'fleet:apply',
+    ...forgetFleetMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ cluster: z.string().min(1) }),
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async ({ cluster: ref }, requester) => {
       const { id, name } = findCluster(clusters, ref, scopeOf, requester);

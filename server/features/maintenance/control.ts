@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
+import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -73,16 +74,14 @@ const controlInputSchema = z.object({ operation: z.string().min(1) });
 
 /** @param change applies the request to the plan. */
 const defineControlAction = (
-  name: string,
+  mutation: Mutation<typeof controlInputSchema>,
   deps: MaintenanceControlDeps,
   change: (plan: MaintenancePlan, request: ControlRequest) => void,
 ) =>
   defineAction({
-    name,
-    permission,
+    ...mutation,
     affectsTasks: false,
     writesServerData: true,
-    input: controlInputSchema,
     namedTargets: ({ operation }) => [{ kind: 'OPERATION', name: operation }],
     resolve: async ({ operation }, requester) => {
       const maintenance = await findMaintenance(deps, operation, requester);
@@ -100,14 +99,18 @@ const defineControlAction = (
       }),
   });
 
+export const pauseMaintenanceMutation = defineMutation('pauseMaintenance', permission, controlInputSchema);
+
 /** Nodes in progress are finished, but no further node starts. Pausing is idempotent. */
 export const pauseMaintenanceAction = (deps: MaintenanceControlDeps) =>
-  defineControlAction('pauseMaintenance', deps, (plan, request) => {
+  defineControlAction(pauseMaintenanceMutation, deps, (plan, request) => {
     plan.paused ??= request;
   });
 
+export const resumeMaintenanceMutation = defineMutation('resumeMaintenance', permission, controlInputSchema);
+
 export const resumeMaintenanceAction = (deps: MaintenanceControlDeps) =>
-  defineControlAction('resumeMaintenance', deps, (plan) => {
+  defineControlAction(resumeMaintenanceMutation, deps, (plan) => {
     plan.paused = null;
   });
 
@@ -124,13 +127,17 @@ const grantGoAhead = (
   if (work?.phase === 'WORKLOAD' && endsWait) work.waitEndedBy ??= request.by;
 };
 
+export const proceedMaintenanceMutation = defineMutation(
+  'proceedMaintenance',
+  permission,
+  proceedInputSchema,
+);
+
 export const proceedMaintenanceAction = (deps: MaintenanceControlDeps) =>
   defineAction({
-    name: 'proceedMaintenance',
-    permission,
+    ...proceedMaintenanceMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: proceedInputSchema,
     namedTargets: ({ operation, nodes }) => [
       { kind: 'OPERATION', name: operation },
       ...(nodes ?? []).map((name) => ({ kind: 'NODE', name })),

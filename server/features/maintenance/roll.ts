@@ -2,6 +2,7 @@
 // at a time and without losing quorum.
 // https://docs.docker.com/engine/swarm/admin_guide/#maintain-the-quorum-of-managers
 import { defineAction, type Run } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
@@ -83,11 +84,15 @@ const rebalanceAtEnd = async (deps: MaintenanceDeps, run: Run, plan: Maintenance
   await rebalanceServices(deps, run, { clusterId: plan.clusterId, deadlineSeconds });
 };
 
+export const rollMaintenanceMutation = defineMutation(
+  'rollMaintenance',
+  'maintenance:run',
+  maintenanceInputSchema,
+);
+
 export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
   defineAction({
-    name: 'rollMaintenance',
-    permission: 'maintenance:run',
-    input: maintenanceInputSchema,
+    ...rollMaintenanceMutation,
     namedTargets: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     resolve: async (input, requester) => resolveMaintenanceNodes(deps, input, requester),
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),

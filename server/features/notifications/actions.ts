@@ -6,6 +6,7 @@ import type { Requester } from '../../audit/actor.ts';
 import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
@@ -82,18 +83,22 @@ const warnOfUnknownStacks = (
     }));
 };
 
+export const createNotificationChannelMutation = defineMutation(
+  'createNotificationChannel',
+  'webhook:write',
+  z.object({
+    name: webhookNameSchema,
+    type: optional(z.enum(channelTypes)),
+    url: urlSchema,
+    ...channelFields,
+  }),
+);
+
 export const createChannelAction = (deps: ChannelDeps) =>
   defineAction({
-    name: 'createNotificationChannel',
-    permission: 'webhook:write',
+    ...createNotificationChannelMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({
-      name: webhookNameSchema,
-      type: optional(z.enum(channelTypes)),
-      url: urlSchema,
-      ...channelFields,
-    }),
     secrets,
     namedTargets: ({ name }) => [{ kind: targetKind, name }],
     resolve: async (input, requester) => {
@@ -202,14 +207,18 @@ const applyUpdate = ({ channel, url }: Channel, update: ChannelUpdate): ChannelS
   return updated;
 };
 
+export const updateNotificationChannelMutation = defineMutation(
+  'updateNotificationChannel',
+  'webhook:write',
+  updateSchema,
+);
+
 export const updateChannelAction = (deps: ChannelDeps) => {
   const readUpdate = (sealed: string, id: string): ChannelUpdate => JSON.parse(unseal(deps, sealed, id));
   return defineAction({
-    name: 'updateNotificationChannel',
-    permission: 'webhook:write',
+    ...updateNotificationChannelMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: updateSchema,
     secrets,
     namedTargets,
     resolve: async (input, requester) => {
@@ -242,13 +251,17 @@ export const updateChannelAction = (deps: ChannelDeps) => {
   });
 };
 
+export const testNotificationChannelMutation = defineMutation(
+  'testNotificationChannel',
+  'webhook:write',
+  idSchema,
+);
+
 export const testChannelAction = (deps: ChannelDeps) =>
   defineAction({
-    name: 'testNotificationChannel',
-    permission: 'webhook:write',
+    ...testNotificationChannelMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: idSchema,
     namedTargets,
     resolve: async ({ id }, requester) => ({
       ...resolveChannel(deps, id, requester),
@@ -262,13 +275,17 @@ export const testChannelAction = (deps: ChannelDeps) =>
       }),
   });
 
+export const deleteNotificationChannelMutation = defineMutation(
+  'deleteNotificationChannel',
+  'webhook:write',
+  idSchema,
+);
+
 export const deleteChannelAction = (deps: ChannelDeps) =>
   defineAction({
-    name: 'deleteNotificationChannel',
-    permission: 'webhook:write',
+    ...deleteNotificationChannelMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: idSchema,
     namedTargets,
     resolve: async ({ id }, requester) => ({ ...resolveChannel(deps, id, requester), plan: { id } }),
     execute: (run, { id }) => run.forEachTarget(() => deps.webhooks.remove(id)),

@@ -4,6 +4,7 @@ import type { Requester } from '../../audit/actor.ts';
 import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
@@ -76,13 +77,13 @@ const resolveSubject = (
   return { ...base, kind: 'NODE', subjectId: id, subjectName: found.nodes.get(id)?.hostname ?? id };
 };
 
+export const createSilenceMutation = defineMutation('createSilence', 'problem:silence', inputSchema);
+
 export const createSilenceAction = (deps: SilenceDeps) =>
   defineAction({
-    name: 'createSilence',
-    permission: 'problem:silence',
+    ...createSilenceMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: inputSchema,
     resolve: async (input, requester) => {
       const subject = resolveSubject(deps, input, requester);
       const id = uuidv7();
@@ -119,13 +120,17 @@ export const createSilenceAction = (deps: SilenceDeps) =>
       }),
   });
 
+export const deleteSilenceMutation = defineMutation(
+  'deleteSilence',
+  'problem:silence',
+  z.object({ id: z.string().min(1) }),
+);
+
 export const deleteSilenceAction = (deps: SilenceDeps) =>
   defineAction({
-    name: 'deleteSilence',
-    permission: 'problem:silence',
+    ...deleteSilenceMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'SILENCE', name: id }],
     resolve: async ({ id }, requester) => {
       const scope = deps.scopeOf(requester);

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
 import { findServiceByRef } from '../../swarm/services/deps.ts';
@@ -16,11 +17,11 @@ const inputSchema = z.object({
   deadlineSeconds: deadlineSchema,
 });
 
+export const rebalanceClusterMutation = defineMutation('rebalanceCluster', 'service:write', inputSchema);
+
 export const rebalanceClusterAction = (deps: RebalanceDeps) =>
   defineAction({
-    name: 'rebalanceCluster',
-    permission: 'service:write',
-    input: inputSchema,
+    ...rebalanceClusterMutation,
     namedTargets: ({ services }) => (services ?? []).map((name) => ({ kind: 'SERVICE', name })),
     resolve: async ({ cluster: ref, services: refs, deadlineSeconds }, requester) => {
       const cluster = findWritableCluster(deps, ref, requester);

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import type { Action, ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { createKeyedMutex } from '../../platform/keyed-mutex.ts';
@@ -91,6 +92,8 @@ type DeployInput = Pick<Input, 'credentials' | 'rerunJobs' | 'baseVersion'> & {
 const createLostInputFailure = (): Failure =>
   interrupted('the server restarted before this began, and no longer has its files');
 
+export const deployStackMutation = defineMutation('deployStack', 'service:write', inputSchema);
+
 export const deployStackAction = (
   deps: { db: Database; parseStack: ParseStack } & LocalDataDeps & QueueDeps & StacksDeps,
 ): Action<Input, DeployPlan> => {
@@ -109,9 +112,7 @@ export const deployStackAction = (
     return { source, observedServices, reloadSource: isBehindOthers && dependsOnState ? loadSource : null };
   };
   return {
-    name: 'deployStack',
-    permission: 'service:write',
-    input: inputSchema as unknown as z.ZodType<Input>,
+    ...deployStackMutation,
     secrets: stackSourceSecretFields,
     namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
     resolve: async (input, requester) => {

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import type { Actor } from '../../audit/actor.ts';
 import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Target, Warning } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
@@ -134,10 +135,10 @@ const warnOfLostSecrets = (targets: readonly Target[]): Warning[] => {
   return names.length === 0 ? [] : [{ code: 'SECRETS_NOT_STORED', message, target: null }];
 };
 
+export const removeStackMutation = defineMutation('removeStack', 'service:write', inputSchema);
+
 export const removeStackAction = (deps: StacksDeps & RemoveDeps & LocalDataDeps): Action<Input, Plan> => ({
-  name: 'removeStack',
-  permission: 'service:write',
-  input: inputSchema as unknown as z.ZodType<Input>,
+  ...removeStackMutation,
   namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack, detach, deadlineSeconds }, requester) => {
     const { id: clusterId } = findWritableCluster(deps, ref, requester);

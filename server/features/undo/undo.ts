@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Run } from '../../operations/action.ts';
 import { defineAction } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import {
@@ -51,6 +52,12 @@ const toFleetStep = ({ mutation, input, kind, things }: UndoStep, index: number)
   differences: [],
 });
 
+export const undoOperationMutation = defineMutation(
+  'undoOperation',
+  permission,
+  z.object({ id: z.string().min(1) }),
+);
+
 export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
   const { operations, authorize } = deps;
   const planUndo = createUndoPlanner(deps);
@@ -83,9 +90,7 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
   };
 
   return defineAction({
-    name: 'undoOperation',
-    permission,
-    input: z.object({ id: z.string().min(1) }),
+    ...undoOperationMutation,
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, { actor }) => {
       const operation = await find(id);

@@ -7,6 +7,7 @@ import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
@@ -209,11 +210,11 @@ const pruneHost = async (
   );
 };
 
+export const pruneHostsMutation = defineMutation('pruneHosts', 'host:prune', inputSchema);
+
 export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => ({
-  name: 'pruneHosts',
-  permission: 'host:prune',
+  ...pruneHostsMutation,
   affectsTasks: false,
-  input: inputSchema as z.ZodType<Input>,
   namedTargets: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
   resolve: async (input, requester) => {
     const isOnlyLogs = input.logs.length > 0;

@@ -7,6 +7,7 @@ import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { Failure, interrupted, nameTaken } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Seal } from '../../platform/seal.ts';
@@ -130,18 +131,24 @@ export const unseal = ({ seal }: WebhookDeps, sealed: string, id: string): strin
   throw interrupted('the server’s key has changed since');
 };
 
+export const createWebhookMutation = defineMutation(
+  'createWebhook',
+  'webhook:write',
+  z.object({
+    name: webhookNameSchema,
+    url: z.string(),
+    alarms: alarmKindsSchema,
+    clusters: optional(webhookClustersSchema),
+  }),
+);
+
 export const createWebhookAction = (deps: WebhookDeps) =>
   defineAction({
-    name: 'createWebhook',
-    permission: 'webhook:write',
+    ...createWebhookMutation,
+    // The allowed URLs depend on a setting.
+    input: createWebhookMutation.input.safeExtend({ url: createWebhookUrlSchema(deps.linkLocalAllowed) }),
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({
-      name: webhookNameSchema,
-      url: createWebhookUrlSchema(deps.linkLocalAllowed),
-      alarms: alarmKindsSchema,
-      clusters: optional(webhookClustersSchema),
-    }),
     secrets: ['url'],
     namedTargets: ({ name }) => [{ kind: 'WEBHOOK', name }],
     resolve: async ({ url, ...input }, requester) => {
@@ -189,31 +196,38 @@ export const createWebhookAction = (deps: WebhookDeps) =>
       }),
   });
 
+export const updateWebhookMutation = defineMutation(
+  'updateWebhook',
+  'webhook:write',
+  z
+    .object({
+      id: z.string().min(1),
+      name: optional(webhookNameSchema),
+      url: optional(z.string()),
+      alarms: optional(alarmKindsSchema),
+      clusters: optional(webhookClustersSchema),
+      allClusters: optional(z.boolean(), false),
+      enabled: optional(z.boolean()),
+    })
+    .refine(({ clusters, allClusters }) => clusters === null || !allClusters, {
+      path: ['allClusters'],
+      message: 'cannot be used together with clusters',
+    })
+    .refine(
+      ({ id: _, allClusters, ...rest }) => allClusters || Object.values(rest).some((value) => value !== null),
+      { path: ['id'], message: 'has no change' },
+    ),
+);
+
 export const updateWebhookAction = (deps: WebhookDeps) =>
   defineAction({
-    name: 'updateWebhook',
-    permission: 'webhook:write',
+    ...updateWebhookMutation,
+    // The allowed URLs depend on a setting.
+    input: updateWebhookMutation.input.safeExtend({
+      url: optional(createWebhookUrlSchema(deps.linkLocalAllowed)),
+    }),
     affectsTasks: false,
     writesServerData: true,
-    input: z
-      .object({
-        id: z.string().min(1),
-        name: optional(webhookNameSchema),
-        url: optional(createWebhookUrlSchema(deps.linkLocalAllowed)),
-        alarms: optional(alarmKindsSchema),
-        clusters: optional(webhookClustersSchema),
-        allClusters: optional(z.boolean(), false),
-        enabled: optional(z.boolean()),
-      })
-      .refine(({ clusters, allClusters }) => clusters === null || !allClusters, {
-        path: ['allClusters'],
-        message: 'cannot be used together with clusters',
-      })
-      .refine(
-        ({ id: _, allClusters, ...rest }) =>
-          allClusters || Object.values(rest).some((value) => value !== null),
-        { path: ['id'], message: 'has no change' },
-      ),
     secrets: ['url'],
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ url, ...input }, requester) => {
@@ -248,16 +262,20 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
 const maxSecrets = 5;
 const hourMs = 3_600_000;
 
+export const rotateWebhookSecretMutation = defineMutation(
+  'rotateWebhookSecret',
+  'webhook:write',
+  z.object({
+    id: z.string().min(1),
+    overlapHours: optional(z.number().min(0).max(720), 24),
+  }),
+);
+
 export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
   defineAction({
-    name: 'rotateWebhookSecret',
-    permission: 'webhook:write',
+    ...rotateWebhookSecretMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({
-      id: z.string().min(1),
-      overlapHours: optional(z.number().min(0).max(720), 24),
-    }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async (input, requester) => ({
       ...resolveWebhookTarget(
@@ -294,13 +312,17 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
       }),
   });
 
+export const deleteWebhookMutation = defineMutation(
+  'deleteWebhook',
+  'webhook:write',
+  z.object({ id: z.string().min(1) }),
+);
+
 export const deleteWebhookAction = (deps: WebhookDeps) =>
   defineAction({
-    name: 'deleteWebhook',
-    permission: 'webhook:write',
+    ...deleteWebhookMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
       ...resolveWebhookTarget(findWebhook(deps, id, requester), deps.scopeOf(requester)),

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { isWithinScope } from '../../access/grants.ts';
 import { defineAction } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWebhook, resolveWebhookTarget, type WebhookDeps } from './actions.ts';
 import { testMessageType } from './alarms.ts';
@@ -30,13 +31,17 @@ export const sendTestMessage = async (
     );
 };
 
+export const testWebhookMutation = defineMutation(
+  'testWebhook',
+  'webhook:write',
+  z.object({ id: z.string().min(1) }),
+);
+
 export const testWebhookAction = (deps: WebhookDeps) =>
   defineAction({
-    name: 'testWebhook',
-    permission: 'webhook:write',
+    ...testWebhookMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ id: z.string().min(1) }),
     namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
       ...resolveWebhookTarget(findWebhook(deps, id, requester), deps.scopeOf(requester)),
@@ -57,13 +62,17 @@ export const testWebhookAction = (deps: WebhookDeps) =>
     },
   });
 
+export const redeliverMutation = defineMutation(
+  'redeliver',
+  'webhook:write',
+  z.object({ delivery: z.string().min(1) }),
+);
+
 export const redeliverAction = (deps: WebhookDeps) =>
   defineAction({
-    name: 'redeliver',
-    permission: 'webhook:write',
+    ...redeliverMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ delivery: z.string().min(1) }),
     namedTargets: ({ delivery }) => [{ kind: 'WEBHOOK_DELIVERY', name: delivery }],
     resolve: async ({ delivery }, requester) => {
       const found = await deps.deliveries.find(delivery);

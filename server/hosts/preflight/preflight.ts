@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findHost, type GetClusterScope, getReachableHost } from '../actions.ts';
 import type { HostDeps } from '../deps.ts';
@@ -229,13 +230,13 @@ const runPreflight = async (
   };
 };
 
+export const preflightMutation = defineMutation('preflight', 'host:preflight', inputSchema);
+
 export const preflightAction = (deps: Deps) => {
   const checkDataPaths = createCheckDataPaths(deps);
   return defineAction({
-    name: 'preflight',
-    permission: 'host:preflight',
+    ...preflightMutation,
     affectsTasks: false,
-    input: inputSchema,
     namedTargets: ({ hosts }) => hosts.map(({ host }) => ({ kind: 'HOST', name: host })),
     resolve: async (plan, requester) => {
       const scope = deps.scopeOf(requester);

@@ -1,10 +1,21 @@
 // The mutations for hosts and enrolments.
-import { operationMutation, payloadMutation } from '../../operations/schema/operation-mutation.ts';
+import {
+  operationMutation,
+  type PayloadFields,
+  payloadMutation,
+} from '../../operations/schema/operation-mutation.ts';
+import {
+  createEnrolmentMutation,
+  forgetHostMutation,
+  releaseHostMutation,
+  renameHostMutation,
+  revokeHostMutation,
+} from '../actions.ts';
 import { extraAgentPermissions } from '../agents/allow-input.ts';
+import { updateAgentsMutation } from '../update-agents.ts';
 import { EnrolmentRef } from './enrolment.ts';
 
-payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolment', {
-  permission: 'host:enrol',
+payloadMutation(createEnrolmentMutation, {
   description: 'Creates a secret for adding hosts. By default, one host can use it for 15 minutes.',
   fields: (t) => ({
     name: t.string({
@@ -16,7 +27,7 @@ payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolmen
       description: `What the hosts allow after \`installCommand\`. A preset replaces their setting: full (gives the server root on them), restricted (the default for new hosts) or read-only. These values add to it: ${extraAgentPermissions.join(', ')}.`,
     }),
   }),
-  payload: (t) => ({
+  payload: (t: PayloadFields<{ id: string; secret: string; allow: string[] }>) => ({
     enrolment: t.field({
       type: EnrolmentRef,
       nullable: true,
@@ -44,19 +55,16 @@ payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolmen
   }),
 });
 
-operationMutation('renameHost', {
-  permission: 'host:update',
+operationMutation(renameHostMutation, {
   description: 'Renames a host. NAME_TAKEN.',
   fields: (t) => ({ id: t.id({ required: true }), name: t.string({ required: true }) }),
 });
-operationMutation('revokeHost', {
-  permission: 'host:update',
+operationMutation(revokeHostMutation, {
   description:
     'Disconnects a host’s agent and rejects it from now on. The engine and its swarm membership stay as they are.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
-operationMutation('releaseHost', {
-  permission: 'host:enrol',
+operationMutation(releaseHostMutation, {
   description:
     'Ends a host’s quarantine, so that Skep accepts its agent again. If the key was really copied, revoke the host and enrol it again instead. Codes: HOST_NOT_QUARANTINED, ENGINE_CLAIMED. Warning: ENGINE_NOT_SEEN (the agent reported another id).',
   fields: (t) => ({
@@ -66,14 +74,12 @@ operationMutation('releaseHost', {
     }),
   }),
 });
-operationMutation('forgetHost', {
-  permission: 'host:update',
+operationMutation(forgetHostMutation, {
   description:
     'Removes a disconnected host from the list. Its audit records stay. HOST_CONNECTED: its agent is connected.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
-operationMutation('updateAgents', {
-  permission: 'host:update',
+operationMutation(updateAgentsMutation, {
   description:
     'Updates agents to the server’s version, one at a time. Each must reconnect before the next begins; after a failure, the rest are SKIPPED. Only for hosts that allow `update`. Codes: NOT_ALLOWED, HOST_OFFLINE.',
   fields: (t) => ({

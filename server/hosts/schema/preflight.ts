@@ -2,6 +2,7 @@
 
 import { builder } from '../../graphql/builder.ts';
 import { payloadMutation } from '../../operations/schema/operation-mutation.ts';
+import { preflightMutation } from '../preflight/preflight.ts';
 import { getReadiness } from '../preflight/readiness.ts';
 import { ReadinessRef } from './readiness.ts';
 
@@ -22,8 +23,7 @@ const PreflightRole = builder.enumType('PreflightRole', {
   values: ['WORKER', 'MANAGER'] as const,
 });
 
-payloadMutation('preflight', {
-  permission: 'host:preflight',
+payloadMutation(preflightMutation, {
   description:
     'Checks whether hosts can form or join a swarm. Agents test the ports between each pair of hosts in both directions, and report engine versions, clocks, addresses and MTUs. They open 2377, 7946 and the data path port for at most ten seconds and answer only this check. Between members of a swarm, they test the data path port and its MTU; a fault stays in `problems` until a later check clears it. They also connect to the published TCP ports of the named members. Changes nothing on the hosts. A dry run only says whether the check can run. Codes: HOST_OFFLINE.',
   fields: (t) => ({

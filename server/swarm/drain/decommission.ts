@@ -11,6 +11,7 @@ import {
   type ValidationWithEffect,
 } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
@@ -68,6 +69,8 @@ type RemovalMode = 'DOWN' | 'CUT_OFF' | 'LEAVES' | 'LEFT' | 'FORCED';
 
 /** The permissions for the individual steps, which the caller needs in addition to the action's own. */
 const stepPermissions = ['node:availability', 'node:demote', 'host:leave'];
+
+export const decommissionNodesMutation = defineMutation('decommissionNodes', 'node:remove', inputSchema);
 
 export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dataTracker: DataTracker }) => {
   const { change, guards, hosts, clock } = deps;
@@ -244,9 +247,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
   };
 
   return defineAction({
-    name: 'decommissionNodes',
-    permission: 'node:remove',
-    input: inputSchema,
+    ...decommissionNodesMutation,
     namedTargets: toNamedNodeTargets,
     resolve: async (
       { force, deadlineSeconds, graceful, ...nodes },

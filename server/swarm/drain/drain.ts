@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { defineAction, type ResolvedAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { checkGuards } from '../../operations/validation.ts';
@@ -27,6 +28,8 @@ import { validateDrain } from './validate-drain.ts';
 
 const inputSchema = drainInputSchema.extend({ parallel: optional(z.boolean(), false) });
 type Plan = DrainPlan & { parallel: boolean };
+
+export const drainNodesMutation = defineMutation('drainNodes', 'node:availability', inputSchema);
 
 export const drainNodesAction = (deps: DrainDeps) => {
   const { change, workload, clock } = deps;
@@ -77,9 +80,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
   };
 
   return defineAction({
-    name: 'drainNodes',
-    permission: 'node:availability',
-    input: inputSchema,
+    ...drainNodesMutation,
     namedTargets: toNamedNodeTargets,
     resolve: async (
       { deadlineSeconds, parallel, graceful, ...nodes },

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationWithEffect } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { toNodeScalars } from '../clusters/changes/publish.ts';
@@ -26,6 +27,8 @@ const isMember = (host: Host, cluster: Cluster): boolean =>
   getHostClusterId(host) === cluster.id &&
   host.report?.swarm != null &&
   host.report.swarm.localState !== 'INACTIVE';
+
+export const dissolveClusterMutation = defineMutation('dissolveCluster', 'cluster:force', inputSchema);
 
 export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
   const { clusters, hosts, agentConnections, read, clock } = deps;
@@ -126,9 +129,7 @@ export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => 
     );
 
   return defineAction({
-    name: 'dissolveCluster',
-    permission: 'cluster:force',
-    input: inputSchema,
+    ...dissolveClusterMutation,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (input, requester) => {
       const cluster = findCluster(clusters, input.cluster, deps.scopeOf, requester);

@@ -17,6 +17,7 @@ import {
   type ValidationResult,
 } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { PermissionHintDeps } from '../../operations/needs-permission.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
@@ -168,6 +169,8 @@ const validateJoin = async (
   };
 };
 
+export const joinHostsMutation = defineMutation('joinHosts', 'host:join', inputSchema);
+
 export const joinHostsAction = (deps: MembershipDeps) => {
   const { clusters, hosts, commands, read, change } = deps;
 
@@ -253,10 +256,8 @@ export const joinHostsAction = (deps: MembershipDeps) => {
     );
 
   return defineAction({
-    name: 'joinHosts',
-    permission: 'host:join',
+    ...joinHostsMutation,
     affectsTasks: false,
-    input: inputSchema,
     namedTargets: ({ hosts: requested }) => requested.map(({ host }) => ({ kind: 'HOST', name: host })),
     resolve: async (plan, requester): Promise<ResolvedAction<Plan>> => {
       const cluster = findCluster(clusters, plan.cluster, deps.scopeOf, requester);

@@ -12,6 +12,7 @@ import {
   type ValidationWithEffect,
 } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
@@ -140,6 +141,8 @@ const leaveHostByForce = async (
   await awaitDown(deps, run, cluster.id, nodeId);
 };
 
+export const leaveSwarmMutation = defineMutation('leaveSwarm', 'host:leave', inputSchema);
+
 export const leaveSwarmAction = (
   deps: MembershipDeps & NodeEffectDeps,
   warnAboutRemoval: WarnAboutRemoval,
@@ -181,9 +184,7 @@ export const leaveSwarmAction = (
   };
 
   return defineAction({
-    name: 'leaveSwarm',
-    permission: 'host:leave',
-    input: inputSchema,
+    ...leaveSwarmMutation,
     namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),
     resolve: async (requested, requester) => {
       const { found, clusterId } = findHostsOfOneCluster(hosts, requested.hosts, deps.scopeOf(requester));

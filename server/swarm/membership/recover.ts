@@ -6,6 +6,7 @@ import { findHost, getReachableHost } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationWithEffect } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -87,6 +88,8 @@ const inferListenAddr = (cluster: Cluster, nodeId: string): string => {
   const port = /:(\d+)$/.exec(cluster.nodes.get(nodeId)?.managerStatus?.address ?? '')?.[1];
   return port === undefined ? defaultListenAddr : `0.0.0.0:${port}`;
 };
+
+export const recoverClusterMutation = defineMutation('recoverCluster', 'cluster:force', inputSchema);
 
 export const recoverClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
   const { clusters, hosts, agentConnections, commands, read } = deps;
@@ -207,9 +210,7 @@ export const recoverClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
     );
 
   return defineAction({
-    name: 'recoverCluster',
-    permission: 'cluster:force',
-    input: inputSchema,
+    ...recoverClusterMutation,
     namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (requested, requester) => {
       const cluster = findCluster(clusters, requested.cluster, deps.scopeOf, requester);

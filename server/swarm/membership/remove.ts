@@ -6,6 +6,7 @@ import { hints } from '../../../shared/hints.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
@@ -96,6 +97,8 @@ export const removeNode = async (
   });
 };
 
+export const removeNodesMutation = defineMutation('removeNodes', 'node:remove', inputSchema);
+
 export const removeNodesAction = (
   deps: MembershipDeps & NodeEffectDeps & { find: FindNodes },
   warnAboutRemoval: WarnAboutRemoval,
@@ -139,9 +142,7 @@ export const removeNodesAction = (
   });
 
   return defineAction({
-    name: 'removeNodes',
-    permission: 'node:remove',
-    input: inputSchema,
+    ...removeNodesMutation,
     namedTargets: toNamedNodeTargets,
     resolve: async ({ force, ...nodes }, requester) =>
       resolveNodes(

@@ -8,6 +8,7 @@ import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { readUnlockKey } from '../clusters/actions/unlock-key.ts';
@@ -34,6 +35,8 @@ const keyNeededFailure = (reason: string): Failure =>
   new Failure('UNLOCK_KEY_NEEDED', `Skep cannot read the unlock key: ${reason}`, hints.giveUnlockKey.api);
 
 const isLocked = (host: Host | null): boolean => host?.report?.swarm?.localState === 'LOCKED';
+
+export const unlockHostsMutation = defineMutation('unlockHosts', 'cluster:update', inputSchema);
 
 export const unlockHostsAction = (deps: MembershipDeps) => {
   const { clusters, hosts, agentConnections, commands, read, clock } = deps;
@@ -90,10 +93,8 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
     );
 
   return defineAction({
-    name: 'unlockHosts',
-    permission: 'cluster:update',
+    ...unlockHostsMutation,
     affectsTasks: false,
-    input: inputSchema,
     secrets: ['unlockKey'],
     namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),
     resolve: async (requested, requester) => {

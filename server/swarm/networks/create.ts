@@ -12,6 +12,7 @@ import { getHostClusterId } from '../../hosts/host.ts';
 import { describeHostsInSubnet } from '../../hosts/preflight/address-pool.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
@@ -194,6 +195,8 @@ export type NetworkDeps = ObjectDeps & AccessDeps;
 
 const findUnknownFields = ({ spec }: Plan): Finding[] => classifyUnknownFields(networkFields, spec ?? {});
 
+export const createNetworkMutation = defineMutation('createNetwork', 'network:write', inputSchema);
+
 export const createNetworkAction = (deps: NetworkDeps) => {
   const { clusters, scopeOf } = deps;
 
@@ -221,10 +224,8 @@ export const createNetworkAction = (deps: NetworkDeps) => {
   };
 
   return defineAction({
-    name: 'createNetwork',
-    permission: 'network:write',
+    ...createNetworkMutation,
     affectsTasks: false,
-    input: inputSchema,
     namedTargets: ({ name }) => [{ kind: 'NETWORK', name }],
     resolve: async (requested, requester) => {
       findCluster(clusters, requested.cluster, scopeOf, requester);

@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
@@ -12,12 +13,12 @@ import { findNetwork, listAttachedServices, readNetworks } from './network.ts';
 
 const inputSchema = z.object({ cluster: z.string().min(1), network: z.string().trim().min(1) });
 
+export const removeNetworkMutation = defineMutation('removeNetwork', 'network:write', inputSchema);
+
 export const removeNetworkAction = (deps: ObjectDeps) =>
   defineAction({
-    name: 'removeNetwork',
-    permission: 'network:write',
+    ...removeNetworkMutation,
     affectsTasks: false,
-    input: inputSchema,
     namedTargets: ({ network }) => [{ kind: 'NETWORK', name: network }],
     resolve: async ({ cluster, network: ref }, requester) => {
       findWritableCluster(deps, cluster, requester);

@@ -3,6 +3,7 @@
 // https://docs.docker.com/engine/swarm/manage-nodes/#change-node-availability
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { NodeUpdater } from './change.ts';
 import { checkLastActiveNode, type DrainGuards } from './drain-guards.ts';
@@ -32,6 +33,12 @@ export const setAvailability = (
     ({ availability }) => availability === desired,
   );
 
+export const setNodeAvailabilityMutation = defineMutation(
+  'setNodeAvailability',
+  'node:availability',
+  inputSchema,
+);
+
 export const setNodeAvailabilityAction = ({
   find,
   change,
@@ -39,9 +46,7 @@ export const setNodeAvailabilityAction = ({
   ...deps
 }: NodeEffectDeps & { find: FindNodes; change: NodeUpdater; guards: DrainGuards }) =>
   defineAction({
-    name: 'setNodeAvailability',
-    permission: 'node:availability',
-    input: inputSchema,
+    ...setNodeAvailabilityMutation,
     namedTargets: toNamedNodeTargets,
     // Operations that take nodes out of service are serialized. Otherwise each could count on the other's
     // node as the last active one.

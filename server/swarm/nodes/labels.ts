@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { noEffect } from '../../operations/task-effect.ts';
 import type { NodeUpdater } from './change.ts';
 import { type CachedServices, isUnusedByConstraints, withLabels } from './label-moves.ts';
@@ -64,15 +65,15 @@ export const hasLabels = (
 ): boolean =>
   set.every(({ key, value }) => labels[key] === value) && remove.every((key) => !Object.hasOwn(labels, key));
 
+export const updateNodeLabelsMutation = defineMutation('updateNodeLabels', 'node:label', inputSchema);
+
 export const updateNodeLabelsAction = ({
   find,
   change,
   ...deps
 }: NodeEffectDeps & { find: FindNodes; change: NodeUpdater; state: CachedServices }) =>
   defineAction({
-    name: 'updateNodeLabels',
-    permission: 'node:label',
-    input: inputSchema,
+    ...updateNodeLabelsMutation,
     namedTargets: toNamedNodeTargets,
     resolve: async ({ set, remove, ...nodes }, requester) =>
       resolveNodes(find, nodes, requester, { set, remove }),

@@ -1,6 +1,7 @@
 // Promotes and demotes nodes. The raft arithmetic is in clusters/health/quorum.ts.
 // https://docs.docker.com/engine/swarm/manage-nodes/#promote-or-demote-a-node
 import { defineAction, type Run } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/validation.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -195,11 +196,11 @@ const warnAlreadyInRole = (run: Run, target: Target, role: string): void =>
     target: target.id,
   });
 
+export const promoteNodesMutation = defineMutation('promoteNodes', 'node:promote', nodesInputSchema);
+
 export const promoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
   defineAction({
-    name: 'promoteNodes',
-    permission: 'node:promote',
-    input: nodesInputSchema,
+    ...promoteNodesMutation,
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
     isReachable: ({ clusterId }) => deps.change.isReachable(clusterId),
@@ -238,11 +239,11 @@ export const promoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
     },
   });
 
+export const demoteNodesMutation = defineMutation('demoteNodes', 'node:demote', nodesInputSchema);
+
 export const demoteNodesAction = (deps: RoleDeps & NodeEffectDeps) =>
   defineAction({
-    name: 'demoteNodes',
-    permission: 'node:demote',
-    input: nodesInputSchema,
+    ...demoteNodesMutation,
     namedTargets: toNamedNodeTargets,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
     isReachable: (plan) => isDemotionReachable(deps, plan),

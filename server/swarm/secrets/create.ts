@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
@@ -21,21 +22,32 @@ const fieldsSchema = z.object({
   cluster: z.string().min(1),
   name: secretOrConfigNameSchema,
   labels: labelsInputSchema,
-  /** Applies only to secrets. */
-  driver: pluginSchema,
   templateDriver: pluginSchema,
 });
 
+type CreateInput = z.infer<typeof fieldsSchema> & { driver?: string | null };
+
+export const createSecretMutation = defineMutation(
+  'createSecret',
+  'secret:write',
+  withValueFields(fieldsSchema.extend({ driver: pluginSchema }), secretOrConfigKinds.SECRET.maxBytes),
+);
+export const createConfigMutation = defineMutation(
+  'createConfig',
+  'config:write',
+  withValueFields(fieldsSchema, secretOrConfigKinds.CONFIG.maxBytes),
+);
+
 export const createSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfigKind) => {
-  const { singular, maxBytes } = secretOrConfigKinds[kind];
+  const { singular } = secretOrConfigKinds[kind];
+  const mutation: Mutation<z.ZodType<CreateInput>> =
+    kind === 'SECRET' ? createSecretMutation : createConfigMutation;
   return defineAction({
-    name: `create${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
-    permission: `${singular}:write`,
+    ...mutation,
     affectsTasks: false,
-    input: withValueFields(fieldsSchema, maxBytes),
     secrets: ['value'],
     namedTargets: ({ name }) => [{ kind, name }],
-    resolve: async ({ cluster, name, labels, driver, templateDriver }, requester) => {
+    resolve: async ({ cluster, name, labels, driver = null, templateDriver }, requester) => {
       findCluster(deps.clusters, cluster, deps.scopeOf, requester);
       return {
         clusterId: cluster,

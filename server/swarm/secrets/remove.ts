@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import type { CommandBody } from '../../../protocol/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
+import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
@@ -18,10 +19,6 @@ import {
 } from './secret-or-config.ts';
 
 const refSchema = z.string().trim().min(1);
-const inputSchemas = {
-  SECRET: z.object({ cluster: z.string().min(1), secret: refSchema }),
-  CONFIG: z.object({ cluster: z.string().min(1), config: refSchema }),
-};
 type RemoveInput = { cluster: string; secret?: string; config?: string };
 
 /**
@@ -52,14 +49,25 @@ export const removeSecretOrConfig = async (
   });
 };
 
+export const removeSecretMutation = defineMutation(
+  'removeSecret',
+  'secret:write',
+  z.object({ cluster: z.string().min(1), secret: refSchema }),
+);
+export const removeConfigMutation = defineMutation(
+  'removeConfig',
+  'config:write',
+  z.object({ cluster: z.string().min(1), config: refSchema }),
+);
+
 export const removeSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfigKind) => {
   const { singular, plural } = secretOrConfigKinds[kind];
   const getRef = (input: RemoveInput): string => input[singular] ?? '';
+  const mutation: Mutation<z.ZodType<RemoveInput>> =
+    kind === 'SECRET' ? removeSecretMutation : removeConfigMutation;
   return defineAction({
-    name: `remove${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
-    permission: `${singular}:write`,
+    ...mutation,
     affectsTasks: false,
-    input: inputSchemas[kind] as z.ZodType<RemoveInput>,
     namedTargets: (input) => [{ kind, name: getRef(input) }],
     resolve: async (input, requester) => {
       const { cluster } = input;

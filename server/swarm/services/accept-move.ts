@@ -1,21 +1,26 @@
 // The acceptDataMove action: records that a service is meant to run without the data that it has left behind.
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
 import { formatLocalData } from '../nodes/impact/local-data.ts';
 import { resolveService, type ServicesDeps } from './deps.ts';
 import type { DataTracker } from './inventory/tracker.ts';
 
+export const acceptDataMoveMutation = defineMutation(
+  'acceptDataMove',
+  'service:write',
+  z.object({ cluster: z.string().min(1), service: z.string().min(1) }),
+);
+
 export const acceptDataMoveAction = (deps: ServicesDeps & { dataTracker: DataTracker }) => {
   const listLeftBehind = (clusterId: string, serviceId: string) =>
     (deps.dataTracker.listHomes(clusterId).get(serviceId) ?? []).filter(({ move }) => move !== null);
   return defineAction({
-    name: 'acceptDataMove',
-    permission: 'service:write',
+    ...acceptDataMoveMutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.object({ cluster: z.string().min(1), service: z.string().min(1) }),
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: (input, requester) => resolveService(deps, input, requester, {}),
     validate: async ({ clusterId, serviceId }, { targets }) => {

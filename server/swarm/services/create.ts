@@ -7,6 +7,7 @@ import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { defineAction, type Run, type UpdateStep } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
@@ -109,6 +110,8 @@ const buildSpec = (
 /** A command in flight is executed or expires within this time. */
 const inFlightTimeoutMs = 35_000;
 
+export const createServiceMutation = defineMutation('createService', 'service:write', inputSchema);
+
 export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
   const { services } = deps;
 
@@ -172,9 +175,7 @@ export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
   };
 
   return defineAction({
-    name: 'createService',
-    permission: 'service:write',
-    input: inputSchema,
+    ...createServiceMutation,
     secrets: ['env', 'credentials'],
     namedTargets: ({ name }) => [{ kind: 'SERVICE', name }],
     resolve: async (

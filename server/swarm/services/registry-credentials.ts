@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { getDockerConfigKey, getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-targets.ts';
@@ -107,11 +108,15 @@ const warnAboutOldCredentials = async (
   run.warn({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: plan.registry });
 };
 
+export const saveRegistryCredentialsMutation = defineMutation(
+  'saveRegistryCredentials',
+  'registry:write',
+  saveInputSchema,
+);
+
 export const saveRegistryCredentialsAction = (deps: RenewalDeps) =>
   defineAction({
-    name: 'saveRegistryCredentials',
-    permission: 'registry:write',
-    input: saveInputSchema,
+    ...saveRegistryCredentialsMutation,
     secrets: ['password'],
     namedTargets: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name, username, updateServices }, requester) => {
@@ -168,12 +173,16 @@ export const saveRegistryCredentialsAction = (deps: RenewalDeps) =>
     },
   });
 
+export const removeRegistryCredentialsMutation = defineMutation(
+  'removeRegistryCredentials',
+  'registry:write',
+  z.object(commonInputFields),
+);
+
 export const removeRegistryCredentialsAction = (deps: RegistryDeps) =>
   defineAction({
-    name: 'removeRegistryCredentials',
-    permission: 'registry:write',
+    ...removeRegistryCredentialsMutation,
     affectsTasks: false,
-    input: z.object(commonInputFields),
     namedTargets: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name }, requester) => {
       const { id, name: cluster } = findCluster(deps.clusters, ref, deps.scopeOf, requester);

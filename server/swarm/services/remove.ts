@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
 import { defineAction } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
@@ -37,11 +38,11 @@ export type RemoveDeps = ServicesDeps & {
 
 const pollIntervalMs = 250;
 
+export const removeServiceMutation = defineMutation('removeService', 'service:write', inputSchema);
+
 export const removeServiceAction = (deps: RemoveDeps & LocalDataDeps) =>
   defineAction({
-    name: 'removeService',
-    permission: 'service:write',
-    input: inputSchema,
+    ...removeServiceMutation,
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ deadlineSeconds, ...refs }, requester) =>
       resolveService(deps, refs, requester, { deadlineSeconds, nodeIds: [] as string[] }),

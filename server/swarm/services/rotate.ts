@@ -7,6 +7,7 @@ import { findSuccessorInUse } from '../../../shared/rotation.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { defineAction, type ValidationWithEffect } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
@@ -44,10 +45,6 @@ const commonInputSchema = z.object({
   deadlineSeconds: deadlineSchema,
 });
 const refSchema = z.string().trim().min(1, 'is empty');
-const inputSchemas = {
-  SECRET: commonInputSchema.extend({ secret: refSchema }),
-  CONFIG: commonInputSchema.extend({ config: refSchema }),
-};
 type Input = z.infer<typeof commonInputSchema> & { value: string; secret?: string; config?: string };
 
 /**
@@ -88,9 +85,21 @@ const findSuccessor = (
     ({ id }) => findServicesUsing(services, id).length > 0,
   )?.name;
 
+export const rotateSecretMutation = defineMutation(
+  'rotateSecret',
+  'secret:write',
+  withValueFields(commonInputSchema.extend({ secret: refSchema }), secretOrConfigKinds.SECRET.maxBytes),
+);
+export const rotateConfigMutation = defineMutation(
+  'rotateConfig',
+  'config:write',
+  withValueFields(commonInputSchema.extend({ config: refSchema }), secretOrConfigKinds.CONFIG.maxBytes),
+);
+
 export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, kind: SecretOrConfigKind) => {
-  const { singular, plural, maxBytes } = secretOrConfigKinds[kind];
-  const name = `rotate${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
+  const { singular, plural } = secretOrConfigKinds[kind];
+  const mutation: Mutation<z.ZodType<Input>> =
+    kind === 'SECRET' ? rotateSecretMutation : rotateConfigMutation;
   const getRef = (input: Input): string => input[singular] ?? '';
 
   /** A second rotation under the first name would otherwise succeed quietly, without reaching any service. */
@@ -169,15 +178,13 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
   };
 
   return defineAction({
-    name,
-    permission: `${singular}:write`,
-    input: withValueFields(inputSchemas[kind] as typeof inputSchemas.SECRET, maxBytes),
+    ...mutation,
     secrets: ['value'],
     namedTargets: (input) => [{ kind, name: getRef(input) }],
     resolve: async (input, requester) => {
       const { id: clusterId } = findWritableCluster(deps, input.cluster, requester);
       if (!deps.authorize(requester.actor, 'service:write', clusterId))
-        throw needsPermission(deps, requester.actor, `${name} also`, 'service:write');
+        throw needsPermission(deps, requester.actor, `${mutation.name} also`, 'service:write');
       const { kept, services } = await readSecretsOrConfigs(deps, kind, clusterId);
       const old = findSecretOrConfig(kind, kept, getRef(input));
       const users = findServicesUsing(services, old.id);

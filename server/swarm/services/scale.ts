@@ -3,6 +3,7 @@
 
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
@@ -30,11 +31,11 @@ const inputSchema = z.object({
   detach: detachSchema,
 });
 
+export const scaleServiceMutation = defineMutation('scaleService', 'service:write', inputSchema);
+
 export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
   defineAction({
-    name: 'scaleService',
-    permission: 'service:write',
-    input: inputSchema,
+    ...scaleServiceMutation,
     namedTargets: ({ services }) => services.map(({ service }) => ({ kind: 'SERVICE', name: service })),
     resolve: async ({ cluster: ref, services, deadlineSeconds, detach }, requester) => {
       const cluster = findWritableCluster(deps, ref, requester);

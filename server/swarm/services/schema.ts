@@ -7,3 +7,4 @@ import './schema/task-ports.ts';
 import './schema/inputs.ts';
 import './schema/queries.ts';
 import './schema/mutations.ts';
+import './schema/registry-mutations.ts';

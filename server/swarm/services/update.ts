@@ -11,6 +11,7 @@ import { changesHostAccess } from '../../../shared/spec-policy/classify.ts';
 import { hasPlacement, withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import { defineMutation } from '../../operations/mutation.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
@@ -91,11 +92,11 @@ const buildChange = (
 const computeResultingSpec = ({ stored }: ServiceRead, edit: SpecEdit | null, change: Json): Json =>
   edit ? applySpecDifference(stored.spec, edit.from, change) : applySpecChange(stored.spec, change);
 
+export const updateServiceMutation = defineMutation('updateService', 'service:write', inputSchema);
+
 export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
   defineAction({
-    name: 'updateService',
-    permission: 'service:write',
-    input: inputSchema,
+    ...updateServiceMutation,
     secrets: ['env', 'setEnv', 'credentials'],
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async (

@@ -3,10 +3,10 @@ import { builder, withPermission } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { FleetStackInput } from '../../stacks/schema/inputs.ts';
-import { getChildOperationIds } from '../apply.ts';
+import { applyFleetMutation, getChildOperationIds } from '../apply.ts';
+import { forgetFleetMutation } from '../forget.ts';
 
-operationMutation('applyFleet', {
-  permission: 'fleet:apply',
+operationMutation(applyFleetMutation, {
   description:
     'Changes a cluster to match a fleet document. Runs the steps of `planFleet` in order, each as its own operation with its own safety checks. You need the permission of every step (FORBIDDEN). If a step fails, the rest do not begin (NOT_BEGUN); apply the document again to continue. Succeeds when a read shows no difference, otherwise NOT_OBSERVED. Skep then reports drift from this document. Only one runs per cluster at a time. Codes: BAD_USER_INPUT (an error in the document), FLEET_UNCHANGEABLE.',
   fields: (t) => ({
@@ -17,8 +17,7 @@ operationMutation('applyFleet', {
     stacks: t.field({ type: [FleetStackInput], description: 'Files of each stack in the document.' }),
   }),
 });
-operationMutation('forgetFleet', {
-  permission: 'fleet:apply',
+operationMutation(forgetFleetMutation, {
   description:
     'Forgets a cluster’s fleet document, so that Skep no longer reports drift. The cluster does not change. NOT_FOUND: there is no document.',
   fields: (t) => ({ cluster: t.id({ required: true }) }),

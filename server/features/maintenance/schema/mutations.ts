@@ -4,6 +4,12 @@ import { builder } from '../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { NodeRoleEnum } from '../../../swarm/clusters/schema/enums.ts';
 import { LabelInput } from '../../../swarm/nodes/schema/inputs.ts';
+import {
+  pauseMaintenanceMutation,
+  proceedMaintenanceMutation,
+  resumeMaintenanceMutation,
+} from '../control.ts';
+import { rollMaintenanceMutation } from '../roll.ts';
 import { ProceedOnEnum } from './enums.ts';
 
 const MaintenanceSelector = builder.inputType('MaintenanceSelector', {
@@ -19,8 +25,7 @@ const controlFields = (t: InputFields) => ({
   operation: t.id({ required: true, description: 'Id of the `rollMaintenance` operation.' }),
 });
 
-operationMutation('rollMaintenance', {
-  permission: 'maintenance:run',
+operationMutation(rollMaintenanceMutation, {
   description:
     'Takes nodes out of service a few at a time, so that you can work on their hosts. For each node: drain, wait for the go-ahead, wait until host and node are back, restore its availability, wait until its services are as complete as before. Workers first, then managers one by one, the leader last. Skep waits before the next node if more than `maxUnavailable` nodes would be in maintenance, drained or not Ready, or if quorum would be lost; the steps say why. At the first failure, that node stays in drain unless the message says otherwise, nodes already begun are finished, and the rest are SKIPPED with NOT_BEGUN. If you cancel, nodes already begun get their availability back. Continues after a restart of the server. Guards, checked again before each node: MANAGER_OUTAGE (one of only one or two managers; afterwards Skep waits for all services, and a single node is not drained), NO_FAULT_TOLERANCE (another manager is already missing), LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP, and with `graceful` LOCAL_DATA. Warnings: those of a drain; ALREADY_UNAVAILABLE; NO_FAULT_TOLERANCE for one of three healthy managers. Codes: WOULD_LOSE_QUORUM, DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, REPLACEMENT_FAILED, WORKLOAD_INCOMPLETE.',
   fields: (t) => ({
@@ -63,8 +68,7 @@ operationMutation('rollMaintenance', {
     }),
   }),
 });
-operationMutation('proceedMaintenance', {
-  permission: 'maintenance:run',
+operationMutation(proceedMaintenanceMutation, {
   description:
     'Gives drained nodes of a rolling maintenance the go-ahead: the work on their hosts is done. For a named node whose services are not complete yet, it ends that wait if you override WORKLOAD_INCOMPLETE. Codes: NOT_WAITING (the node does not wait for it), NOT_CANCELLABLE (the maintenance has ended).',
   fields: (t) => ({
@@ -72,14 +76,12 @@ operationMutation('proceedMaintenance', {
     nodes: t.field({ type: ['NodeRef'], description: 'Default: all nodes that wait for a go-ahead.' }),
   }),
 });
-operationMutation('pauseMaintenance', {
-  permission: 'maintenance:run',
+operationMutation(pauseMaintenanceMutation, {
   description:
     'Pauses a rolling maintenance: no further node begins, nodes already begun are finished. NOT_CANCELLABLE: it has ended.',
   fields: controlFields,
 });
-operationMutation('resumeMaintenance', {
-  permission: 'maintenance:run',
+operationMutation(resumeMaintenanceMutation, {
   description: 'Continues a paused maintenance. NOT_CANCELLABLE: it has ended.',
   fields: controlFields,
 });

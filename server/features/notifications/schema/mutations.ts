@@ -2,10 +2,17 @@
 import {
   type InputFields,
   operationMutation,
+  type PayloadFields,
   payloadMutation,
 } from '../../../operations/schema/operation-mutation.ts';
 import { SeverityEnum } from '../../problems/schema/problem.ts';
 import type { CreatedChannel } from '../actions.ts';
+import {
+  createNotificationChannelMutation,
+  deleteNotificationChannelMutation,
+  testNotificationChannelMutation,
+  updateNotificationChannelMutation,
+} from '../actions.ts';
 import { ChannelRef, ChannelTypeEnum, listVisibleChannels } from './channel.ts';
 
 const defineSharedFields = (t: InputFields) => ({
@@ -25,8 +32,7 @@ const defineSharedFields = (t: InputFields) => ({
   token: t.string({ description: 'A bearer token for NTFY or JSON.' }),
 });
 
-payloadMutation<CreatedChannel>('createNotificationChannel', {
-  permission: 'webhook:write',
+payloadMutation(createNotificationChannelMutation, {
   description:
     'Creates a notification channel. It also gets the problems that exist now. Codes: NAME_TAKEN, TOO_MANY, NOT_FOUND (a cluster), FORBIDDEN as for createWebhook.',
   fields: (t) => ({
@@ -42,7 +48,7 @@ payloadMutation<CreatedChannel>('createNotificationChannel', {
     }),
     ...defineSharedFields(t),
   }),
-  payload: (t) => ({
+  payload: (t: PayloadFields<CreatedChannel>) => ({
     channel: t.field({
       type: ChannelRef,
       nullable: true,
@@ -58,8 +64,7 @@ payloadMutation<CreatedChannel>('createNotificationChannel', {
   }),
 });
 
-operationMutation('updateNotificationChannel', {
-  permission: 'webhook:write',
+operationMutation(updateNotificationChannelMutation, {
   description:
     'Changes a notification channel. Fields you leave out stay; an empty credential is removed. A URL of another server requires the password or token again. Codes: NAME_TAKEN, NOT_FOUND, FORBIDDEN as for createWebhook.',
   fields: (t) => ({
@@ -73,15 +78,13 @@ operationMutation('updateNotificationChannel', {
   }),
 });
 
-operationMutation('testNotificationChannel', {
-  permission: 'webhook:write',
+operationMutation(testNotificationChannelMutation, {
   description:
     'Sends one test message, without retries. Codes: DELIVERY_FAILED (the receiver did not accept it), NOT_FOUND.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
 
-operationMutation('deleteNotificationChannel', {
-  permission: 'webhook:write',
+operationMutation(deleteNotificationChannelMutation, {
   description: 'Deletes a notification channel and its deliveries, including waiting ones. NOT_FOUND.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });

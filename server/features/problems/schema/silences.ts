@@ -1,6 +1,11 @@
 // The GraphQL type, query and mutations for silences.
 import { builder, withPermission } from '../../../graphql/builder.ts';
-import { operationMutation, payloadMutation } from '../../../operations/schema/operation-mutation.ts';
+import {
+  operationMutation,
+  type PayloadFields,
+  payloadMutation,
+} from '../../../operations/schema/operation-mutation.ts';
+import { createSilenceMutation, deleteSilenceMutation } from '../silence-actions.ts';
 import { type Silence, silenceKinds } from '../silences.ts';
 
 const KindEnum = builder.enumType('SilenceKind', {
@@ -36,8 +41,7 @@ builder.queryField('silences', (t) =>
   }),
 );
 
-payloadMutation<{ id: string }>('createSilence', {
-  permission: 'problem:silence',
+payloadMutation(createSilenceMutation, {
   description:
     'Silences one problem, or all problems of a node, stack or cluster. Requires `reason`. A problem that outlasts the silence is sent then. It does not affect webhooks. At most 1,000 exist at a time. NOT_FOUND.',
   fields: (t) => ({
@@ -47,7 +51,7 @@ payloadMutation<{ id: string }>('createSilence', {
     cluster: t.id({ description: 'The cluster of the node or stack. Without either, the whole cluster.' }),
     seconds: t.float({ required: true, description: 'How long it lasts: 1 second to 30 days.' }),
   }),
-  payload: (t) => ({
+  payload: (t: PayloadFields<{ id: string }>) => ({
     silence: t.field({
       type: SilenceRef,
       nullable: true,
@@ -57,8 +61,7 @@ payloadMutation<{ id: string }>('createSilence', {
   }),
 });
 
-operationMutation('deleteSilence', {
-  permission: 'problem:silence',
+operationMutation(deleteSilenceMutation, {
   description: 'Ends a silence now. NOT_FOUND.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });

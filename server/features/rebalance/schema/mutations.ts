@@ -1,8 +1,8 @@
 // The GraphQL mutation for rebalancing.
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
+import { rebalanceClusterMutation } from '../rebalance.ts';
 
-operationMutation('rebalanceCluster', {
-  permission: 'service:write',
+operationMutation(rebalanceClusterMutation, {
   description:
     'Spreads the tasks of uneven services, for example after a node has returned. For each task that moves, the service runs one extra replica until the new task is healthy, so it stays at its replica count. The targets are the services that move. Jobs, global services and single replicas never do. Warnings: EXTRA_REPLICA for each target; NOT_REBALANCED for an uneven service that is skipped, such as one with local data. Codes: REPLACEMENT_FAILED.',
   fields: (t) => ({

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import type { Action } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
 import { noEffect } from '../../../operations/task-effect.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -88,6 +89,8 @@ const assertRepeatable = (
   throw createRefusal(stack, `nothing would change: ${stack} does not differ from ${source}${jobs}`);
 };
 
+export const rollbackStackMutation = defineMutation('rollbackStack', 'service:write', inputSchema);
+
 export const rollbackStackAction = (
   unlimitedDeps: RollbackDeps & QueueDeps & LocalDataDeps,
 ): Action<Input, RollbackPlan> => {
@@ -95,9 +98,7 @@ export const rollbackStackAction = (
   const credentialsByPlan = new WeakMap<RollbackPlan, string | null>();
   const validatedByPlan = new WeakMap<RollbackPlan, Validated>();
   return {
-    name: 'rollbackStack',
-    permission: 'service:write',
-    input: inputSchema as unknown as z.ZodType<Input>,
+    ...rollbackStackMutation,
     secrets: ['credentials'],
     namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
     resolve: async ({ cluster: ref, stack, to, credentials, deadlineSeconds }, requester) => {

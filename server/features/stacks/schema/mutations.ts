@@ -1,10 +1,12 @@
 // GraphQL mutations for stacks.
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { RegistryCredentialsInput } from '../../../swarm/registries/schema/registry-credentials.ts';
+import { deployStackMutation } from '../deploy.ts';
+import { removeStackMutation } from '../remove.ts';
+import { rollbackStackMutation } from '../rollback/roll-back.ts';
 import { sourceFields } from './inputs.ts';
 
-operationMutation('deployStack', {
-  permission: 'service:write',
+operationMutation(deployStackMutation, {
   description:
     'Deploys stack files by the rules of `docker stack deploy`, also over a stack that docker deployed. Creates networks, secrets and configs, then deploys all services at once and waits until their tasks have stayed up for the monitor time and jobs have completed. A job runs if it is new, changed or failed last time. Stores a version; `stackReport` has the plan. If a network, secret or config fails, no service begins (NOT_BEGUN). A secret or config with another value gets a new name, such as `shop_key-v2`. The old one is removed when no service has it in its current or previous specification, and a rollback does not need it. Unchanged services keep their tasks. Warning STACK_FILE: what docker ignores, with the line. Warning CHANGED_BY_OTHERS: what others changed in a service during the deployment, and whether the deployment replaced it. Warnings OVERWRITES_CHANGES and ROTATION_REVERTED: earlier changes outside the files that it reverts. Warning LOCAL_DATA: a task can start on a node without its data. Codes: BAD_USER_INPUT and INVALID_ARGUMENT with the line. Networks, secrets and configs also need the permissions network:write, secret:write and config:write. Bind mounts and the like need service:privileged, as with createService. If the server restarts, what was not sent yet ends with INTERRUPTED; run it again. Deployments of one stack run one after the other.',
   fields: (t) => ({
@@ -26,8 +28,7 @@ operationMutation('deployStack', {
     }),
   }),
 });
-operationMutation('removeStack', {
-  permission: 'service:write',
+operationMutation(removeStackMutation, {
   description:
     'Removes the services, secrets, configs and networks of a stack. Volumes stay. Waits until the containers have ended and the networks are free. `rollbackStack` restores it, unless it had secrets (warning SECRETS_NOT_STORED). Needs the same permissions as deployStack. NOT_FOUND: the stack has nothing.',
   fields: (t) => ({
@@ -39,8 +40,7 @@ operationMutation('removeStack', {
     deadlineSeconds: t.int({ description: 'Limit for the containers to end: 1 to 86,400. Default 600.' }),
   }),
 });
-operationMutation('rollbackStack', {
-  permission: 'service:write',
+operationMutation(rollbackStackMutation, {
   description:
     'Deploys an earlier version of a stack, by default the last good one before the current release; replica counts and restarts are no release. Removes the services that it lacks, starts no job or other service that runs once, and waits until the tasks run. Without a stored version, it uses Docker’s previous specifications. `stackReport` has the plan. NO_PREVIOUS_SPEC: there is no such version, a secret that it needs is gone, or `to` is missing and nothing would change or the last change was a rollback. If the stack already has the services of version `to`, it only checks that they run (warning NOTHING_CHANGED). Guard CHANGED_SINCE: it would revert changes made outside the stack file. Guard SERVICE_NOT_STORED: a removed service cannot be restored. Warnings: ROTATION_REVERTED, JOB_NOT_ROLLED_BACK, RUNS_AGAIN, RELEASE_SKIPPED, VERSION_NOT_GOOD, NOT_RESTORED, LOCAL_DATA. Needs the same permissions as deployStack.',
   fields: (t) => ({

@@ -4,11 +4,11 @@ import { builder } from '../../../graphql/builder.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import { payloadMutation } from '../../../operations/schema/operation-mutation.ts';
 import type { UndoPlan } from '../undo.ts';
+import { undoOperationMutation } from '../undo.ts';
 
 const getUndoPlan = ({ plan }: Operation): UndoPlan | null => plan as UndoPlan | null;
 
-payloadMutation('undoOperation', {
-  permission: 'operation:undo',
+payloadMutation(undoOperationMutation, {
   description:
     'Restores what an operation changed: labels, availability and roles of nodes, the scale and specification of services, deployments, removed services and stacks, and unused networks. Jobs are left alone. Each change is an operation of its own and needs its own permission. Values of environment variables are restored only if the service was not changed since. An undo can be undone. Guards: CHANGED_SINCE, and those of the changes. Codes: NOT_FOUND, NOT_UNDOABLE.',
   fields: (t) => ({ id: t.id({ required: true }) }),

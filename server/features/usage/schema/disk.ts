@@ -8,6 +8,7 @@ import { canUpdateSafely, minFreeBytes } from '../diagnose-disk.ts';
 import { type DiskCategory, getDockerBytes, type HostDisk, readHostDisk } from '../disk.ts';
 import { type HostLogs, type LogUsage, readLogSizes, summarizeLogs } from '../log-usage.ts';
 import type { HostPrune, PrunePlan } from '../prune.ts';
+import { pruneHostsMutation } from '../prune.ts';
 import { listItemIds } from '../prune-items.ts';
 
 const DiskPartRef = builder.objectRef<DiskCategory>('DiskPart').implement({
@@ -144,8 +145,7 @@ const HostPruneRef = builder.objectRef<HostPrune>('HostPrune').implement({
   }),
 });
 
-payloadMutation('pruneHosts', {
-  permission: 'host:prune',
+payloadMutation(pruneHostsMutation, {
   description:
     'Removes stopped containers, unused images and build cache from hosts, as `docker system prune`. Kept: containers in the task history, images of the cluster’s services, also those of their previous version, images of Skep, and volumes that you do not name. Codes: NOT_FOUND, HOST_OFFLINE, NOT_ALLOWED.',
   fields: (t) => ({

@@ -1,22 +1,23 @@
 // GraphQL mutations for webhooks and their deliveries.
 
-import type { builder } from '../../../graphql/builder.ts';
 import {
-  type MutationResult,
   operationMutation,
+  type PayloadFields,
   payloadMutation,
 } from '../../../operations/schema/operation-mutation.ts';
 import type { WebhookSecretResult } from '../actions.ts';
+import {
+  createWebhookMutation,
+  deleteWebhookMutation,
+  rotateWebhookSecretMutation,
+  updateWebhookMutation,
+} from '../actions.ts';
+import { redeliverMutation, testWebhookMutation } from '../send-actions.ts';
 import { WebhookDeliveryRef } from './delivery.ts';
 import { AlarmKindEnum } from './enums.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
-type PayloadFields = PothosSchemaTypes.ObjectFieldBuilder<
-  typeof builder.$inferSchemaTypes,
-  MutationResult<WebhookSecretResult>
->;
-
-const secretPayloadFields = (t: PayloadFields) => ({
+const secretPayloadFields = (t: PayloadFields<WebhookSecretResult>) => ({
   webhook: t.field({
     type: WebhookRef,
     nullable: true,
@@ -30,8 +31,7 @@ const secretPayloadFields = (t: PayloadFields) => ({
   }),
 });
 
-payloadMutation<WebhookSecretResult>('createWebhook', {
-  permission: 'webhook:write',
+payloadMutation(createWebhookMutation, {
   description:
     'Creates a webhook. It reports problems that begin from now on, and the end of existing ones. Codes: NAME_TAKEN, TOO_MANY, NOT_FOUND (a cluster), FORBIDDEN (your key is limited to some clusters, but the webhook is for all or for this machine).',
   fields: (t) => ({
@@ -47,8 +47,7 @@ payloadMutation<WebhookSecretResult>('createWebhook', {
   payload: secretPayloadFields,
 });
 
-operationMutation('updateWebhook', {
-  permission: 'webhook:write',
+operationMutation(updateWebhookMutation, {
   description:
     'Changes a webhook. Fields you leave out stay. If you disable it or remove a cluster, its waiting deliveries end as FAILED. Codes: NAME_TAKEN, NOT_FOUND, FORBIDDEN as for createWebhook.',
   fields: (t) => ({
@@ -64,8 +63,7 @@ operationMutation('updateWebhook', {
   }),
 });
 
-payloadMutation<WebhookSecretResult>('rotateWebhookSecret', {
-  permission: 'webhook:write',
+payloadMutation(rotateWebhookSecretMutation, {
   description:
     'Creates a new signing secret for a webhook or a JSON notification channel. Messages carry both signatures for a while, so that you can update the receiver. NOT_FOUND.',
   fields: (t) => ({
@@ -77,18 +75,16 @@ payloadMutation<WebhookSecretResult>('rotateWebhookSecret', {
   payload: secretPayloadFields,
 });
 
-operationMutation('deleteWebhook', {
-  permission: 'webhook:write',
+operationMutation(deleteWebhookMutation, {
   description: 'Deletes a webhook and its deliveries, including waiting ones. NOT_FOUND.',
   fields: (t) => ({ id: t.id({ required: true }) }),
 });
 
-payloadMutation<{ delivery: string }>('testWebhook', {
-  permission: 'webhook:write',
+payloadMutation(testWebhookMutation, {
   description:
     'Posts one `webhook.test` message, without retries. Works for a disabled webhook too. Codes: DELIVERY_FAILED (the receiver did not accept it), NOT_FOUND.',
   fields: (t) => ({ id: t.id({ required: true }) }),
-  payload: (t) => ({
+  payload: (t: PayloadFields<{ delivery: string }>) => ({
     delivery: t.field({
       type: WebhookDeliveryRef,
       nullable: true,
@@ -98,8 +94,7 @@ payloadMutation<{ delivery: string }>('testWebhook', {
   }),
 });
 
-operationMutation('redeliver', {
-  permission: 'webhook:write',
+operationMutation(redeliverMutation, {
   description:
     'Sends a delivery again with the same `webhook-id` and a full set of retries, whatever its state. Codes: NOT_FOUND, WEBHOOK_DISABLED.',
   fields: (t) => ({ delivery: t.id({ required: true, description: 'Id of the delivery.' }) }),

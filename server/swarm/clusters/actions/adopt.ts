@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
+import { defineMutation, type Mutation } from '../../../operations/mutation.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -17,28 +18,25 @@ const checkName = ({ clusters }: Deps, id: string, name: string | null): void =>
     throw nameTaken(name, 'cluster');
 };
 
+const clusterInputSchema = z.object({ cluster: z.string().min(1) });
+
 /** Defines an action that targets one cluster by id. */
-const defineClusterAction = <Extra>(
+const defineClusterAction = <Input extends { cluster: string }>(
   { clusters, scopeOf }: Deps,
   {
-    name,
-    extra,
+    mutation,
     validate,
     work,
   }: {
-    name: string;
-    /** Additional input fields. */
-    extra: z.ZodType<Extra>;
-    validate: (cluster: Cluster, extra: Extra) => Promise<undefined>;
-    work: (id: string, extra: Extra, run: Run) => Promise<void>;
+    mutation: Mutation<z.ZodType<Input>>;
+    validate: (cluster: Cluster, input: Input) => Promise<undefined>;
+    work: (id: string, input: Input, run: Run) => Promise<void>;
   },
 ) =>
   defineAction({
-    name,
-    permission: 'cluster:update',
+    ...mutation,
     affectsTasks: false,
     writesServerData: true,
-    input: z.intersection(z.object({ cluster: z.string().min(1) }), extra),
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (plan, requester) => {
       const { id, name } = findCluster(clusters, plan.cluster, scopeOf, requester);
@@ -48,15 +46,20 @@ const defineClusterAction = <Extra>(
     execute: (run, plan) => run.forEachTarget(() => work(plan.cluster, plan, run)),
   });
 
+export const adoptClusterMutation = defineMutation(
+  'adoptCluster',
+  'cluster:update',
+  clusterInputSchema.extend({
+    name: optional(clusterNameSchema),
+    caDigest: optional(z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in hex')),
+  }),
+);
+
 /** Adopts a cluster that Skep did not create: allows changes to it and pins its CA digest. */
 export const adoptClusterAction = (deps: Deps) => ({
   isReachable: ({ cluster }: { cluster: string }) => deps.read.isReachable(cluster),
   ...defineClusterAction(deps, {
-    name: 'adoptCluster',
-    extra: z.object({
-      name: optional(clusterNameSchema),
-      caDigest: optional(z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in hex')),
-    }),
+    mutation: adoptClusterMutation,
     validate: async ({ id }, { name, caDigest }) => {
       checkName(deps, id, name);
       const { swarm } = await deps.read.fresh(id);
@@ -83,19 +86,25 @@ export const adoptClusterAction = (deps: Deps) => ({
   }),
 });
 
+export const renameClusterMutation = defineMutation(
+  'renameCluster',
+  'cluster:update',
+  clusterInputSchema.extend({ name: clusterNameSchema }),
+);
+
 export const renameClusterAction = (deps: Deps) =>
   defineClusterAction(deps, {
-    name: 'renameCluster',
-    extra: z.object({ name: clusterNameSchema }),
+    mutation: renameClusterMutation,
     validate: async ({ id }, { name }) => void checkName(deps, id, name),
     work: (id, { name }, run) => deps.clusters.change(id, () => ({ name }), run.operation.id),
   });
 
+export const forgetClusterMutation = defineMutation('forgetCluster', 'cluster:update', clusterInputSchema);
+
 /** Removes the cluster from Skep. The swarm and the audit log are not affected. */
 export const forgetClusterAction = (deps: Deps) =>
   defineClusterAction(deps, {
-    name: 'forgetCluster',
-    extra: z.object({}),
+    mutation: forgetClusterMutation,
     validate: async (cluster) => {
       if (deps.managers.listConnected(cluster).length > 0)
         throw new Failure(

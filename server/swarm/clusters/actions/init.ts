@@ -13,6 +13,7 @@ import { formatSettingRemedy, getSwarmIncompatibility } from '../../../hosts/pre
 import type { Hosts } from '../../../hosts/registry.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
 import type { Guard } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
@@ -96,6 +97,8 @@ export const requireFreeHost = (
   return host;
 };
 
+export const initClusterMutation = defineMutation('initCluster', 'cluster:init', inputSchema);
+
 export const initClusterAction = ({
   clusters,
   hosts,
@@ -106,10 +109,8 @@ export const initClusterAction = ({
   scopeOf,
 }: SpecDeps & { hosts: Hosts; agentConnections: AgentConnections; discover: ClusterDiscovery }) =>
   defineAction({
-    name: 'initCluster',
-    permission: 'cluster:init',
+    ...initClusterMutation,
     affectsTasks: false,
-    input: inputSchema,
     namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (input, requester) => {
       const host = findHost(hosts, input.host, scopeOf(requester));

@@ -6,6 +6,7 @@ import type { ResultOf } from '../../../../protocol/results.ts';
 import type { GetClusterScope } from '../../../hosts/actions.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
@@ -30,10 +31,7 @@ export const readJoinToken = (
 ): Promise<ResultOf<'ReadJoinToken'>> =>
   queryManager(deps, clusterId, { kind: 'ReadJoinToken', role: toEngineRole(role) });
 
-const tokenActionBase = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
-  name,
-  permission,
-  input: tokenInputSchema,
+const tokenActionBase = ({ clusters, scopeOf }: SpecDeps) => ({
   namedTargets: ({ cluster, role }: TokenInput) => [
     { kind: 'JOIN_TOKEN', name: `${role.toLowerCase()} of ${cluster}` },
   ],
@@ -63,10 +61,13 @@ const recordTokenTime = (
     run.operation.id,
   );
 
+export const revealJoinTokenMutation = defineMutation('revealJoinToken', 'secret:reveal', tokenInputSchema);
+
 /** This also works on a cluster that is not adopted, because reading changes nothing. */
 export const revealJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
-    ...tokenActionBase('revealJoinToken', 'secret:reveal', deps),
+    ...revealJoinTokenMutation,
+    ...tokenActionBase(deps),
     affectsTasks: false,
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
@@ -82,9 +83,12 @@ export const revealJoinTokenAction = (deps: SpecDeps) =>
       }),
   });
 
+export const rotateJoinTokenMutation = defineMutation('rotateJoinToken', 'secret:rotate', tokenInputSchema);
+
 export const rotateJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
-    ...tokenActionBase('rotateJoinToken', 'secret:rotate', deps),
+    ...rotateJoinTokenMutation,
+    ...tokenActionBase(deps),
     affectsTasks: false,
     isReachable: ({ cluster: id }) => deps.read.isReachable(id),
     validate: async (plan) => {

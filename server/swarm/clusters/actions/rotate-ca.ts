@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { computeDeadline, waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
@@ -74,12 +75,12 @@ const reportProgress = (
   return missing;
 };
 
+export const rotateCAMutation = defineMutation('rotateCA', 'secret:rotate', inputSchema);
+
 export const rotateCaAction = (deps: SpecDeps) =>
   defineAction({
-    name: 'rotateCA',
-    permission: 'secret:rotate',
+    ...rotateCAMutation,
     affectsTasks: false,
-    input: inputSchema,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (plan, requester) => {
       const { id, name } = findCluster(deps.clusters, plan.cluster, deps.scopeOf, requester);

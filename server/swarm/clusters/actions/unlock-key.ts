@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/action-result.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -40,10 +41,7 @@ export const saveUnlockKeyWarning = (cluster: string): Warning => ({
   target: cluster,
 });
 
-const keyActionBase = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
-  name,
-  permission,
-  input: inputSchema,
+const keyActionBase = ({ clusters, scopeOf }: SpecDeps) => ({
   namedTargets: ({ cluster }: Input) => [{ kind: 'UNLOCK_KEY', name: `unlock key of ${cluster}` }],
   resolve: async ({ cluster: id }: Input, requester: Parameters<SpecDeps['scopeOf']>[0]) => {
     const cluster = findCluster(clusters, id, scopeOf, requester);
@@ -57,13 +55,16 @@ const keyActionBase = (name: string, permission: string, { clusters, scopeOf }: 
   },
 });
 
+export const revealUnlockKeyMutation = defineMutation('revealUnlockKey', 'secret:reveal', inputSchema);
+
 /**
  * Returns null if autolock is off. This also works on a cluster that is not adopted, because reading changes
  * nothing.
  */
 export const revealUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
-    ...keyActionBase('revealUnlockKey', 'secret:reveal', deps),
+    ...revealUnlockKeyMutation,
+    ...keyActionBase(deps),
     affectsTasks: false,
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
@@ -80,10 +81,13 @@ export const revealUnlockKeyAction = (deps: SpecDeps) =>
       }),
   });
 
+export const rotateUnlockKeyMutation = defineMutation('rotateUnlockKey', 'secret:rotate', inputSchema);
+
 /** Does not return the new key; only revealUnlockKey does. */
 export const rotateUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
-    ...keyActionBase('rotateUnlockKey', 'secret:rotate', deps),
+    ...rotateUnlockKeyMutation,
+    ...keyActionBase(deps),
     affectsTasks: false,
     isReachable: ({ cluster: id }) => deps.read.isReachable(id),
     validate: async (plan) => {

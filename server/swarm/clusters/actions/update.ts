@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
@@ -56,12 +57,12 @@ const inputSchema = z.object({
   keepOldSnapshots: optional(integerSchema.min(0, nonNegativeMessage)),
 });
 
+export const updateClusterMutation = defineMutation('updateCluster', 'cluster:update', inputSchema);
+
 export const updateClusterAction = (deps: SpecDeps) =>
   defineAction({
-    name: 'updateCluster',
-    permission: 'cluster:update',
+    ...updateClusterMutation,
     affectsTasks: false,
-    input: inputSchema,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async ({ cluster: id, externalCas, ...desired }, requester) => {
       if (externalCas === null && Object.values(desired).every((value) => value === null))

@@ -4,12 +4,18 @@ import { builder } from '../../../graphql/builder.ts';
 import {
   type InputFields,
   operationMutation,
+  type PayloadFields,
   payloadMutation,
 } from '../../../operations/schema/operation-mutation.ts';
+import { adoptClusterMutation, forgetClusterMutation, renameClusterMutation } from '../actions/adopt.ts';
+import { initClusterMutation } from '../actions/init.ts';
+import { revealJoinTokenMutation, rotateJoinTokenMutation } from '../actions/join-tokens.ts';
+import { rotateCAMutation } from '../actions/rotate-ca.ts';
+import { revealUnlockKeyMutation, rotateUnlockKeyMutation } from '../actions/unlock-key.ts';
+import { updateClusterMutation } from '../actions/update.ts';
 import { NodeRoleEnum } from './enums.ts';
 
-operationMutation('initCluster', {
-  permission: 'cluster:init',
+operationMutation(initClusterMutation, {
   description:
     'Creates a swarm (`docker swarm init`) with the host as its first manager. Guard: ADDRESS_NOT_LOCAL. Codes: ALREADY_IN_SWARM, HOST_OFFLINE.',
   fields: (t) => ({
@@ -29,8 +35,7 @@ operationMutation('initCluster', {
     subnetSize: t.int({ description: 'Prefix length of each overlay network’s subnet.' }),
   }),
 });
-operationMutation('adoptCluster', {
-  permission: 'cluster:update',
+operationMutation(adoptClusterMutation, {
   description:
     'Allows Skep to change a cluster that it did not create, and pins the root CA. CLUSTER_CHANGED: the root CA is not the one you gave.',
   fields: (t) => ({
@@ -39,13 +44,11 @@ operationMutation('adoptCluster', {
     caDigest: t.string({ description: 'Expected SHA-256 of the root certificate, in hex.' }),
   }),
 });
-operationMutation('renameCluster', {
-  permission: 'cluster:update',
+operationMutation(renameClusterMutation, {
   description: 'Renames a cluster in Skep. NAME_TAKEN.',
   fields: (t) => ({ cluster: t.id({ required: true }), name: t.string({ required: true }) }),
 });
-operationMutation('forgetCluster', {
-  permission: 'cluster:update',
+operationMutation(forgetClusterMutation, {
   description:
     'Removes a cluster from Skep. The swarm and the audit log stay. HOST_CONNECTED: a manager’s agent is still connected.',
   fields: (t) => ({ cluster: t.id({ required: true }) }),
@@ -60,8 +63,7 @@ const ExternalCaInput = builder.inputType('ExternalCaInput', {
   }),
 });
 
-operationMutation('updateCluster', {
-  permission: 'cluster:update',
+operationMutation(updateClusterMutation, {
   description:
     'Changes swarm settings (`docker swarm update`). Settings you leave out stay. If you turn on autolock, a warning reminds you to save the unlock key. Codes: NOT_ADOPTED, CLUSTER_UNREACHABLE.',
   fields: (t) => ({
@@ -87,14 +89,12 @@ operationMutation('updateCluster', {
     }),
   }),
 });
-operationMutation('rotateUnlockKey', {
-  permission: 'secret:rotate',
+operationMutation(rotateUnlockKeyMutation, {
   description:
     'Creates a new unlock key. To get it, use revealUnlockKey. Keep the old key too: a manager that is offline now may need it. Codes: AUTOLOCK_OFF, NOT_ADOPTED.',
   fields: (t) => ({ cluster: t.id({ required: true }) }),
 });
-operationMutation('rotateCA', {
-  permission: 'secret:rotate',
+operationMutation(rotateCAMutation, {
   description:
     'Replaces the root CA (`docker swarm ca --rotate`), all node certificates and both join tokens. Waits until every node has its new certificate, usually a few seconds. Nodes that are not Ready block the rotation; a warning names them first. At the deadline: CA_ROTATION_BLOCKED with the missing nodes. The rotation continues then, and also if you cancel. Codes: NOT_ADOPTED.',
   fields: (t) => ({
@@ -106,17 +106,15 @@ const tokenFields = (t: InputFields) => ({
   cluster: t.id({ required: true }),
   role: t.field({ type: NodeRoleEnum, required: true }),
 });
-operationMutation('rotateJoinToken', {
-  permission: 'secret:rotate',
+operationMutation(rotateJoinTokenMutation, {
   description: 'Creates a new join token for a role. The old token stops working; members are not affected.',
   fields: tokenFields,
 });
 
-payloadMutation<{ token: string; command: string }>('revealJoinToken', {
-  permission: 'secret:reveal',
+payloadMutation(revealJoinTokenMutation, {
   description: 'Reads a join token from a manager and records that first. joinHosts works without a token.',
   fields: tokenFields,
-  payload: (t) => ({
+  payload: (t: PayloadFields<{ token: string; command: string }>) => ({
     token: t.string({
       nullable: true,
       description: 'Null if the operation has not succeeded yet, or on a retry.',
@@ -129,11 +127,10 @@ payloadMutation<{ token: string; command: string }>('revealJoinToken', {
     }),
   }),
 });
-payloadMutation<{ unlockKey: string | null }>('revealUnlockKey', {
-  permission: 'secret:reveal',
+payloadMutation(revealUnlockKeyMutation, {
   description: 'Reads the unlock key from a manager and records that first.',
   fields: (t) => ({ cluster: t.id({ required: true }) }),
-  payload: (t) => ({
+  payload: (t: PayloadFields<{ unlockKey: string | null }>) => ({
     unlockKey: t.string({
       nullable: true,
       description: 'Null if autolock is off.',

@@ -5,6 +5,12 @@ import { operationMutation } from '../../../operations/schema/operation-mutation
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
 import { AvailabilityEnum } from '../../nodes/schema/enums.ts';
 import { LabelInput, nodesFields } from '../../nodes/schema/inputs.ts';
+import { dissolveClusterMutation } from '../dissolve.ts';
+import { joinHostsMutation } from '../join.ts';
+import { leaveSwarmMutation } from '../leave.ts';
+import { recoverClusterMutation } from '../recover.ts';
+import { removeNodesMutation } from '../remove.ts';
+import { unlockHostsMutation } from '../unlock.ts';
 
 const JoinHostInput = builder.inputType('JoinHostInput', {
   description: 'A host to join, with its addresses.',
@@ -22,8 +28,7 @@ const JoinHostInput = builder.inputType('JoinHostInput', {
   }),
 });
 
-operationMutation('joinHosts', {
-  permission: 'host:join',
+operationMutation(joinHostsMutation, {
   description:
     'Joins hosts to a swarm (`docker swarm join`). You need no join token. Workers join in parallel, managers one at a time. First, the agents check ports 2377 and 7946 between each host and the managers, as preflight does. A closed or filtered port is the guard PORT_BLOCKED; other findings are warnings. Guards: ADDRESS_NOT_LOCAL, ADDRESS_FAMILY, CLOCK_DIFFERENCE. Warnings: ALREADY_MEMBER; PREVIOUS_NODE (the host’s earlier node had labels or an availability that the new one will not get); NOT_PROBED (an agent could not check ports). Codes: IN_OTHER_SWARM, JOIN_PENDING, HOST_OFFLINE.',
   fields: (t) => ({
@@ -37,8 +42,7 @@ operationMutation('joinHosts', {
     }),
   }),
 });
-operationMutation('dissolveCluster', {
-  permission: 'cluster:force',
+operationMutation(dissolveClusterMutation, {
   description:
     'Dissolves a cluster: every host with a connected agent leaves the swarm, workers first, then the managers by force. Does not need quorum. At the end the cluster is DISSOLVED. Members without an agent are named in warnings; if one is not Down, that is the guard MEMBERS_LEFT_BEHIND. Codes: NOT_CONFIRMED.',
   fields: (t) => ({
@@ -46,8 +50,7 @@ operationMutation('dissolveCluster', {
     confirm: t.string({ required: true, description: 'The cluster’s name, to confirm.' }),
   }),
 });
-operationMutation('recoverCluster', {
-  permission: 'cluster:force',
+operationMutation(recoverClusterMutation, {
   description:
     'Recovers a cluster that has lost quorum (`docker swarm init --force-new-cluster`). The host becomes the only manager and keeps the cluster’s id, tokens and labels. The other managers stay listed but no longer work; `quorum.advice` gives the next step for each. Guard: MAJORITY_RECOVERABLE. Codes: HAS_QUORUM, NO_LEADER (an election may be running), AUTOLOCK_ON, NOT_CONFIRMED, NOT_MANAGER, HOST_OFFLINE.',
   fields: (t) => ({
@@ -59,8 +62,7 @@ operationMutation('recoverCluster', {
     dataPathAddr: t.string({ description: 'Default: `advertiseAddr`.' }),
   }),
 });
-operationMutation('leaveSwarm', {
-  permission: 'host:leave',
+operationMutation(leaveSwarmMutation, {
   description:
     'Makes hosts leave their swarm (`docker swarm leave`). Managers are demoted first. Waits until the host is in no swarm and its node is Down (about 15 seconds). Guards: as for demoteNodes and setNodeAvailability. Use `force` if the cluster cannot help: it does not list the host, has no quorum, is split or dissolved, or the host was a manager before recoverCluster. `force` also requires the permission cluster:force. Codes with `force`: FORCE_NEEDLESS; LAST_MANAGER for the last host that has the cluster’s state.',
   fields: (t) => ({
@@ -68,8 +70,7 @@ operationMutation('leaveSwarm', {
     force: t.boolean({ description: 'Leave without the cluster’s help. Default false.' }),
   }),
 });
-operationMutation('unlockHosts', {
-  permission: 'cluster:update',
+operationMutation(unlockHostsMutation, {
   description:
     'Unlocks managers that wait for their unlock key (`docker swarm unlock`). Without `unlockKey`, Skep reads the key from an unlocked manager and records that. Waits until the host is back as the same node. Warning: NOT_LOCKED. Codes: UNLOCK_KEY_NEEDED (no manager is unlocked), UNLOCK_KEY_INVALID (wrong key), HOST_OFFLINE, NOT_IN_SWARM.',
   fields: (t) => ({
@@ -79,8 +80,7 @@ operationMutation('unlockHosts', {
     }),
   }),
 });
-operationMutation('removeNodes', {
-  permission: 'node:remove',
+operationMutation(removeNodesMutation, {
   description:
     'Removes nodes from the list (`docker node rm`). Takes full ids or exact hostnames, no prefixes. After a leave, waits until the node is Down. Codes: NODE_IS_MANAGER; NODE_NOT_DOWN unless `force` is set.',
   fields: (t) => ({
@@ -88,23 +88,6 @@ operationMutation('removeNodes', {
     force: t.boolean({
       description:
         'Also remove nodes that are not Down. If the host has an agent, it leaves the swarm first. Default false.',
-    }),
-  }),
-});
-operationMutation('decommissionNodes', {
-  permission: 'node:remove',
-  description:
-    'Removes nodes for good, one at a time, the leader last. A Ready node with an agent: drain, demote, leave, wait for Down, remove. A Ready node without an agent: drain, demote, forced remove; this requires `force`. A Down node: demote, remove. Steps that do not apply are SKIPPED with a reason. If you cancel before the demotion, the node gets its availability back; later, finished steps stay. Takes full ids or exact hostnames, no prefixes. Guards: as for demoteNodes and drainNodes. It stops before a node leaves if its tasks are not replaced, unless you override WORKLOAD_INCOMPLETE. Codes: NODE_NOT_DOWN, DRAIN_DEADLINE, LAST_MANAGER, WOULD_LOSE_QUORUM. Also requires the permissions node:availability, node:demote and host:leave.',
-  fields: (t) => ({
-    ...nodesFields(t),
-    force: t.boolean({
-      description: 'Also remove nodes that are not Down and have no agent. Default false.',
-    }),
-    deadlineSeconds: t.int({
-      description: 'Limit for draining each node: 1 to 86,400. Default 600.',
-    }),
-    graceful: t.boolean({
-      description: 'Move the tasks before each drain, as `drainNodes` does. Default false.',
     }),
   }),
 });

@@ -2,6 +2,8 @@
 import { builder } from '../../../graphql/builder.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { LabelInput } from '../../nodes/schema/inputs.ts';
+import { createNetworkMutation } from '../create.ts';
+import { removeNetworkMutation } from '../remove.ts';
 
 const NetworkSubnetInput = builder.inputType('NetworkSubnetInput', {
   description: 'An address range for a new network.',
@@ -12,8 +14,7 @@ const NetworkSubnetInput = builder.inputType('NetworkSubnetInput', {
   }),
 });
 
-operationMutation('createNetwork', {
-  permission: 'network:write',
+operationMutation(createNetworkMutation, {
   description:
     'Creates an overlay network and waits until the swarm has assigned its subnets. Guard: KERNEL_LACKS_ESP. Warnings: KERNEL_ESP_UNKNOWN (encryption may not work on every host), KERNEL_LACKS_VXLAN, SUBNET_OF_HOSTS (hosts have addresses in the subnet), IPV6_SUBNET_FAILS (Docker 28 and later do not allocate it), MTU_LOW (its packets are too large for some hosts). Codes: NAME_TAKEN, SUBNET_TAKEN.',
   fields: (t) => ({
@@ -43,8 +44,7 @@ operationMutation('createNetwork', {
     }),
   }),
 });
-operationMutation('removeNetwork', {
-  permission: 'network:write',
+operationMutation(removeNetworkMutation, {
   description:
     'Removes an unused network and waits until a manager no longer lists it. Codes: IN_USE (names the services), NETWORK_NEEDED (the ingress network).',
   fields: (t) => ({

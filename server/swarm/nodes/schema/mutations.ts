@@ -1,44 +1,27 @@
 // Mutations of nodes: roles, availability, labels.
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
+import { setNodeAvailabilityMutation } from '../availability.ts';
+import { updateNodeLabelsMutation } from '../labels.ts';
+import { demoteNodesMutation, promoteNodesMutation } from '../roles.ts';
 import { AvailabilityEnum } from './enums.ts';
 import { LabelInput, nodesFields } from './inputs.ts';
 
-operationMutation('promoteNodes', {
-  permission: 'node:promote',
+operationMutation(promoteNodesMutation, {
   description:
     'Promotes workers to managers, one at a time. Waits until each is reachable in the raft group and its own engine confirms it. After a demotion, waits until 15 seconds have passed. Guard: JOIN_ADDRESS_GONE (only engines before 25.0.6 and 26.1.4). Codes: NODE_NOT_READY, NO_LEADER; PROMOTION_STUCK if the engine cannot reach the raft group.',
   fields: nodesFields,
 });
-operationMutation('demoteNodes', {
-  permission: 'node:demote',
+operationMutation(demoteNodesMutation, {
   description:
     'Demotes managers to workers, one at a time: unreachable ones first, the leader last. Repeats the safety checks before each. Waits until each has left the raft group and its own engine confirms it. Guards: NO_FAULT_TOLERANCE, UNREACHABLE_MANAGER. Codes: LAST_MANAGER, WOULD_LOSE_QUORUM, NO_LEADER, NO_OTHER_AGENT; DEMOTION_PUT_OFF if the managers do not demote it in time.',
   fields: nodesFields,
 });
-operationMutation('setNodeAvailability', {
-  permission: 'node:availability',
+operationMutation(setNodeAvailabilityMutation, {
   description:
     'Sets the availability of nodes: ACTIVE, PAUSE or DRAIN. Does not wait for tasks to move; drainNodes does. Guards: LAST_ACTIVE_NODE; for DRAIN also CONCURRENT_DRAIN and HOSTS_SKEP.',
   fields: (t) => ({ ...nodesFields(t), availability: t.field({ type: AvailabilityEnum, required: true }) }),
 });
-operationMutation('drainNodes', {
-  permission: 'node:availability',
-  description:
-    'Drains nodes, one at a time, and waits until all their tasks have ended. At the deadline it fails with DRAIN_DEADLINE and names the remaining tasks; the node stays in drain. If you cancel, the current node gets its earlier availability back and the rest are skipped. Warnings: ALREADY_DRAINED, JOB_RUNNING, LOCAL_DATA, REPLACEMENTS_PENDING (names the services whose new tasks do not run yet). Guards: LAST_ACTIVE_NODE, CONCURRENT_DRAIN, HOSTS_SKEP. With `graceful` also the guards LOCAL_DATA and WORKLOAD_INCOMPLETE, the warning NOT_GRACEFUL, and the codes REPLACEMENT_FAILED, UPDATE_PAUSED and NOT_ALLOWED.',
-  fields: (t) => ({
-    ...nodesFields(t),
-    deadlineSeconds: t.int({
-      description: 'Limit for the whole operation, counted from `startedAt`: 1 to 86,400. Default 600.',
-    }),
-    parallel: t.boolean({ description: 'Drain all nodes at once. Default false.' }),
-    graceful: t.boolean({
-      description:
-        'Move the tasks of replicated services before the drain, by each service’s update policy. If replacements fail, the node and the services are restored. Services that you may not change (`service:write`) are drained as usual. Default false.',
-    }),
-  }),
-});
-operationMutation('updateNodeLabels', {
-  permission: 'node:label',
+operationMutation(updateNodeLabelsMutation, {
   description:
     'Sets and removes node labels. Other labels stay. Warnings: LABEL_NOT_SET (a label to remove does not exist); LOCAL_DATA, UNPLACEABLE and PREVIEW_INCOMPLETE as for a drain; TASKS_MOVE (the node no longer meets a service’s constraint `node.labels.key == value` or `!=`, so this many tasks move); WORKLOAD_UNKNOWN (Skep could not check that).',
   fields: (t) => ({

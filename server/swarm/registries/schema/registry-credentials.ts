@@ -1,7 +1,7 @@
 // GraphQL schema of registry credentials: those that a caller sends with an image, and those saved for a
 // cluster.
 import { builder, withPermission } from '../../../graphql/builder.ts';
-import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
+import type { InputFields } from '../../../operations/schema/operation-mutation.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { listQueriedClusters } from '../../clusters/query-scope.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
@@ -59,33 +59,3 @@ builder.queryFields((t) => ({
       listQueriedClusters(context, cluster).flatMap(({ id }) => context.registries.list(id)),
   }),
 }));
-
-const registry = 'As images name it, such as `registry.example.org:5000`. Docker Hub is `docker.io`.';
-
-operationMutation('saveRegistryCredentials', {
-  permission: 'registry:write',
-  description:
-    'Saves credentials for a registry, encrypted, and replaces earlier ones. A manager’s engine checks them first: INVALID_ARGUMENT if the registry refuses them, warning REGISTRY_NOT_CHECKED if it does not answer. Services of this cluster whose image comes from the registry get them when you create, update or scale them. A service with the label skep.saved-credentials=false does not.',
-  fields: (t) => ({
-    cluster: t.id({ required: true }),
-    registry: t.string({ required: true, description: registry }),
-    username: t.string({ required: true }),
-    password: t.string({
-      required: true,
-      description: 'Or an access token. Pass it as a variable, not in the query text.',
-    }),
-    updateServices: t.boolean({
-      description:
-        'Also give them to the services that use this registry. Only tasks that started with other constraints restart, such as after a graceful drain (warning CREDENTIALS_RESTART_TASKS). A service that could then leave its data behind fails with the safety check LOCAL_DATA. Requires service:write too. Default false: they keep what they have until you update them, with the warning SERVICES_KEEP_CREDENTIALS.',
-    }),
-  }),
-});
-operationMutation('removeRegistryCredentials', {
-  permission: 'registry:write',
-  description:
-    'Removes saved credentials. The swarm keeps those that its services already have, so change the password at the registry too. Warning SERVICES_KEEP_CREDENTIALS names these services.',
-  fields: (t) => ({
-    cluster: t.id({ required: true }),
-    registry: t.string({ required: true, description: registry }),
-  }),
-});

@@ -2,6 +2,8 @@
 
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { LabelInput } from '../../nodes/schema/inputs.ts';
+import { createConfigMutation, createSecretMutation } from '../create.ts';
+import { removeConfigMutation, removeSecretMutation } from '../remove.ts';
 import { ValueEncodingEnum } from './enums.ts';
 
 const valueHandlingNote =
@@ -26,8 +28,7 @@ const createInputFields = (t: InputFields, maxBytes: string) => ({
   }),
 });
 
-operationMutation('createSecret', {
-  permission: 'secret:write',
+operationMutation(createSecretMutation, {
   description: `Creates a swarm secret and waits until a manager lists it. ${valueHandlingNote} NAME_TAKEN: the name exists; a secret’s value cannot be changed.`,
   fields: (t) => ({
     ...createInputFields(t, '511,999'),
@@ -36,13 +37,11 @@ operationMutation('createSecret', {
     }),
   }),
 });
-operationMutation('createConfig', {
-  permission: 'config:write',
+operationMutation(createConfigMutation, {
   description: `Creates a swarm config and waits until a manager lists it. ${valueHandlingNote} NAME_TAKEN: the name exists; a config’s value cannot be changed.`,
   fields: (t) => createInputFields(t, '1,023,999'),
 });
-operationMutation('removeSecret', {
-  permission: 'secret:write',
+operationMutation(removeSecretMutation, {
   description:
     'Removes an unused secret and waits until a manager no longer lists it. IN_USE: services use it; the message names them.',
   fields: (t) => ({
@@ -50,8 +49,7 @@ operationMutation('removeSecret', {
     secret: t.string({ required: true, description: 'Full id or exact name.' }),
   }),
 });
-operationMutation('removeConfig', {
-  permission: 'config:write',
+operationMutation(removeConfigMutation, {
   description:
     'Removes an unused config and waits until a manager no longer lists it. IN_USE: services use it; the message names them.',
   fields: (t) => ({

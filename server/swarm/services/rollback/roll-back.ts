@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
+import { defineMutation } from '../../../operations/mutation.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { noEffect } from '../../../operations/task-effect.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
@@ -88,11 +89,11 @@ const warnOfChanges = async (
   ];
 };
 
+export const rollbackServiceMutation = defineMutation('rollbackService', 'service:write', inputSchema);
+
 export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
   defineAction({
-    name: 'rollbackService',
-    permission: 'service:write',
-    input: inputSchema,
+    ...rollbackServiceMutation,
     secrets: ['credentials'],
     namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ cluster: clusterRef, service: ref, to, credentials, ...options }, requester) => {

@@ -2,6 +2,13 @@
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { imageFields } from '../../registries/schema/registry-credentials.ts';
 import { ValueEncodingEnum } from '../../secrets/schema/enums.ts';
+import { acceptDataMoveMutation } from '../accept-move.ts';
+import { createServiceMutation } from '../create.ts';
+import { removeServiceMutation } from '../remove.ts';
+import { rollbackServiceMutation } from '../rollback/roll-back.ts';
+import { rotateConfigMutation, rotateSecretMutation } from '../rotate.ts';
+import { scaleServiceMutation } from '../scale.ts';
+import { updateServiceMutation } from '../update.ts';
 import { ServiceModeEnum } from './enums.ts';
 import { EnvInput, ServiceScaleInput, serviceSpecFields } from './inputs.ts';
 
@@ -34,8 +41,7 @@ const hostAccessNote =
 const rawSpecNote =
   'Its environment stays out: use env. See https://docs.docker.com/reference/api/engine/version/v1.51/#tag/Service';
 
-operationMutation('createService', {
-  permission: 'service:write',
+operationMutation(createServiceMutation, {
   description: `Creates a service. Waits until its tasks run and have stayed up for the monitor period of its update policy (default 5 seconds). ${imageNote} ${hostAccessNote} NAME_TAKEN: the name exists. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     cluster: t.id({ required: true }),
@@ -51,8 +57,7 @@ operationMutation('createService', {
     ...detachFields(t),
   }),
 });
-operationMutation('updateService', {
-  permission: 'service:write',
+operationMutation(updateServiceMutation, {
   description: `Changes a service. Fields you leave out stay as they are, including ones that Skep does not know. A list replaces the whole list; warning REMOVES_FROM_LIST names what this removes. Waits until Docker has updated the tasks. If the update fails, updateConfig.failureAction decides: ROLLED_BACK or UPDATE_PAUSED. ${hostAccessNote} This also applies if the service is already privileged and its tasks change. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     ...serviceTargetFields(t),
@@ -77,8 +82,7 @@ operationMutation('updateService', {
     ...detachFields(t),
   }),
 });
-operationMutation('scaleService', {
-  permission: 'service:write',
+operationMutation(scaleServiceMutation, {
   description: `Sets the number of tasks of replicated services and waits until they run. Warnings: SUBNET_FULL, SUBNET_NEARLY_FULL. ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     cluster: t.id({ required: true }),
@@ -87,8 +91,7 @@ operationMutation('scaleService', {
     ...detachFields(t),
   }),
 });
-operationMutation('rollbackService', {
-  permission: 'service:write',
+operationMutation(rollbackServiceMutation, {
   description: `Rolls a service back to its previous spec and waits until that is complete. Cancels a running update first. Warning ROLLBACK_CHANGES lists what will change, and RUNS_AGAIN says that it starts a periodic service or one that runs once. Skep’s own writes of credentials and temporary constraints do not count as a change. NO_PREVIOUS_SPEC: there is none, as after an automatic rollback; the previous spec is the current one; or a network, secret or config that it needs is gone. UPDATE_PAUSED: Docker paused the rollback. ${jobNote} ${deadlineNote} ${engineVersionNote}`,
   fields: (t) => ({
     ...serviceTargetFields(t),
@@ -101,45 +104,46 @@ operationMutation('rollbackService', {
     ...detachFields(t),
   }),
 });
-operationMutation('removeService', {
-  permission: 'service:write',
+operationMutation(removeServiceMutation, {
   description: `Removes a service. Waits until it is gone and its tasks have ended. At the deadline: NOT_CONVERGED. ${engineVersionNote}`,
   fields: (t) => ({ ...serviceTargetFields(t), ...deadlineFields(t) }),
 });
 
-for (const [kind, maxBytes] of [
-  ['secret', '511,999'],
-  ['config', '1,023,999'],
-] as const)
-  operationMutation(kind === 'secret' ? 'rotateSecret' : 'rotateConfig', {
-    permission: `${kind}:write`,
-    description: `Gives services a new value of a ${kind}. Docker cannot change a ${kind}, so Skep creates a new one with the same labels plus skep.rotation-of. It then updates the services one by one, each until it has converged. File name, owner and mode stay, so tasks find the new value in the same place. Stops at the first service that fails (ROLLED_BACK, UPDATE_PAUSED or NOT_CONVERGED, as in updateService). The remaining services are SKIPPED with NOT_BEGUN, the old ${kind} stays, and the message says which service uses which. If you cancel, services not yet begun keep the old one. The value is sent only to a manager’s engine and is not stored: if the server restarts before the new ${kind} exists, the operation ends with INTERRUPTED. NAME_TAKEN: the new name exists. Warning STILL_USED: other services use the old one; with removeOld that is IN_USE. Also requires the permission service:write, and for privileged services the same rights as updateService. ${engineVersionNote}`,
-    fields: (t) => ({
-      cluster: t.id({ required: true }),
-      [kind]: t.string({ required: true, description: 'The one to replace: full id or exact name.' }),
-      value: t.string({
-        required: true,
-        description: `1 to ${maxBytes} bytes. Over a WebSocket, the whole message can have at most 262,144 bytes.`,
-      }),
-      encoding: t.field({ type: ValueEncodingEnum, description: 'Default UTF8.' }),
-      name: t.string({
-        description:
-          'Name of the new one, at most 64 characters. Default: the old name with the next free number: `password`, `password-v2`, `password-v3`.',
-      }),
-      services: t.stringList({
-        description:
-          'Services to update, in this order, by id or exact name. Default: all that use it, sorted by name.',
-      }),
-      removeOld: t.boolean({
-        description:
-          'Remove the old one at the end. rollbackService cannot go back to it then. Default false.',
-      }),
-      ...deadlineFields(t),
-    }),
-  });
+const describeRotation = (kind: string): string =>
+  `Gives services a new value of a ${kind}. Docker cannot change a ${kind}, so Skep creates a new one with the same labels plus skep.rotation-of. It then updates the services one by one, each until it has converged. File name, owner and mode stay, so tasks find the new value in the same place. Stops at the first service that fails (ROLLED_BACK, UPDATE_PAUSED or NOT_CONVERGED, as in updateService). The remaining services are SKIPPED with NOT_BEGUN, the old ${kind} stays, and the message says which service uses which. If you cancel, services not yet begun keep the old one. The value is sent only to a manager’s engine and is not stored: if the server restarts before the new ${kind} exists, the operation ends with INTERRUPTED. NAME_TAKEN: the new name exists. Warning STILL_USED: other services use the old one; with removeOld that is IN_USE. Also requires the permission service:write, and for privileged services the same rights as updateService. ${engineVersionNote}`;
+const rotatedField = (t: InputFields) =>
+  t.string({ required: true, description: 'The one to replace: full id or exact name.' });
+const rotationFields = (t: InputFields, maxBytes: string) => ({
+  cluster: t.id({ required: true }),
+  value: t.string({
+    required: true,
+    description: `1 to ${maxBytes} bytes. Over a WebSocket, the whole message can have at most 262,144 bytes.`,
+  }),
+  encoding: t.field({ type: ValueEncodingEnum, description: 'Default UTF8.' }),
+  name: t.string({
+    description:
+      'Name of the new one, at most 64 characters. Default: the old name with the next free number: `password`, `password-v2`, `password-v3`.',
+  }),
+  services: t.stringList({
+    description:
+      'Services to update, in this order, by id or exact name. Default: all that use it, sorted by name.',
+  }),
+  removeOld: t.boolean({
+    description: 'Remove the old one at the end. rollbackService cannot go back to it then. Default false.',
+  }),
+  ...deadlineFields(t),
+});
 
-operationMutation('acceptDataMove', {
-  permission: 'service:write',
+operationMutation(rotateSecretMutation, {
+  description: describeRotation('secret'),
+  fields: (t) => ({ secret: rotatedField(t), ...rotationFields(t, '511,999') }),
+});
+operationMutation(rotateConfigMutation, {
+  description: describeRotation('config'),
+  fields: (t) => ({ config: rotatedField(t), ...rotationFields(t, '1,023,999') }),
+});
+
+operationMutation(acceptDataMoveMutation, {
   description:
     'Accepts that a service has moved away from its data: from now on, the data of the service is that on the nodes where its tasks run. Nothing is copied or deleted. NOT_FOUND: it has not moved.',
   fields: (t) => ({

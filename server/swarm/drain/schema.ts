@@ -1,0 +1,2 @@
+// The GraphQL schema of drains.
+import './schema/mutations.ts';
