@@ -4,6 +4,7 @@ import { redact, redactText } from '../../shared/redact.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Change, Emit } from '../platform/events/event.ts';
 import type { FailureInfo } from '../platform/failure.ts';
+import { toIndexedStack } from '../platform/indexed-stack.ts';
 import { mapInSlices } from '../platform/time-slices.ts';
 import type { Actor } from './actor.ts';
 import { type ChainLink, chainStart, hashRecord } from './chain.ts';
@@ -31,6 +32,8 @@ export type AuditEntry = {
   outcome?: string | null;
   actor: Actor;
   clusterId?: string | null;
+  /** Makes the record visible with a grant for this stack. It is stored beside the record, outside its hash. */
+  stack?: string | null;
   targets?: readonly AuditTarget[];
   reason?: string | null;
   /** Sensitive fields of specs are redacted here; the caller leaves out all other secrets. */
@@ -104,10 +107,13 @@ export const createAudit = ({
       tx.$sql.insert('AuditTarget', { seq: row.seq, kind, targetId: id ?? '' }),
     );
     await indexNames(tx.$sql, row);
+    const stack = toIndexedStack(entry.stack);
+    if (stack !== null) tx.$sql.insert('AuditStack', { seq: row.seq, stack });
     await emit({
       topic: 'AUDIT',
       kind: 'ADDED',
       clusterId: row.clusterId,
+      stack,
       subjectId: String(row.seq),
       before: null,
       after: row,

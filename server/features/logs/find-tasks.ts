@@ -1,7 +1,7 @@
 // Resolves a reference to a task, service, stack or node to its tasks and the nodes where they ran.
 
 import type { Clock } from '../../../shared/clock.ts';
-import { Failure } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { LastKnown } from '../../swarm/last-known/last-known.ts';
@@ -25,6 +25,7 @@ export type PlacedTask = {
   serviceId: string;
   /** The service's name, or its id if the service was removed. */
   service: string;
+  stack: string | null;
   slot: number | null;
   nodeId: string;
   /** The hostname of the node. */
@@ -87,40 +88,59 @@ const findCurrentTask = (tasks: readonly Task[], slot: number): Task[] => {
   return [slotTasks.find(hasNotEnded) ?? slotTasks[0]].filter((task) => task !== undefined);
 };
 
+/** Returns null if the referenced object does not exist. */
+const selectTasks = (
+  state: SwarmState,
+  clusterId: string,
+  { kind, ref, stacks }: LogSelection,
+): readonly Task[] | null => {
+  const isVisible = ({ serviceId }: Task): boolean => {
+    const service = serviceId === null ? null : state.service(clusterId, serviceId);
+    return stacks === null || (service != null && isInStacks(stacks, service));
+  };
+  if (kind === 'NODE') return state.tasks(clusterId).filter((task) => task.nodeId === ref && isVisible(task));
+  if (kind === 'STACK') {
+    const members = state
+      .services(clusterId)
+      .filter((service) => getStackName(service) === ref && isInStacks(stacks, service));
+    return members.length === 0 ? null : members.flatMap(({ id }) => state.tasks(clusterId, id));
+  }
+  const slot = kind === 'TASK' ? parseSlotRef(ref) : null;
+  const referenced = state.service(clusterId, slot?.service ?? ref);
+  const service = referenced && isInStacks(stacks, referenced) ? referenced : null;
+  if (kind === 'SERVICE') return service && state.tasks(clusterId, service.id);
+  // A slot number must not be treated as an id prefix.
+  if (slot) return service && findCurrentTask(state.tasks(clusterId, service.id), slot.slot);
+  // A full task name ends with the id.
+  const id = ref.split('.').at(-1) ?? ref;
+  const found = state.tasks(clusterId).filter((task) => task.id.startsWith(id) && isVisible(task));
+  if (found.length > 1)
+    throw new Failure('AMBIGUOUS_REFERENCE', `${ref} fits ${found.length} tasks`, 'use the full id');
+  return found.length === 0 ? null : found;
+};
+
+const getTaskStack = (state: SwarmState, clusterId: string, { serviceId }: Task): string | null => {
+  const service = serviceId === null ? null : state.service(clusterId, serviceId);
+  return service ? getStackName(service) : null;
+};
+
+/** Returns the stack that a selection refers to, or null if it has none or the caller may not see it. */
+export const findSelectedStack = (
+  state: SwarmState,
+  clusterId: string,
+  selection: LogSelection,
+): string | null => {
+  if (selection.kind === 'NODE') return null;
+  try {
+    const [task] = selectTasks(state, clusterId, selection) ?? [];
+    return task ? getTaskStack(state, clusterId, task) : null;
+  } catch (error) {
+    return ignoreFailure(error);
+  }
+};
+
 export const createTaskFinder = (deps: TaskFinderDeps): TaskFinder => {
   const { clusters, services, lastKnown, clock } = deps;
-  /** Returns null if the referenced object does not exist. */
-  const select = (
-    state: SwarmState,
-    clusterId: string,
-    { kind, ref, stacks }: LogSelection,
-  ): readonly Task[] | null => {
-    const isVisible = ({ serviceId }: Task): boolean => {
-      const service = serviceId === null ? null : state.service(clusterId, serviceId);
-      return stacks === null || (service != null && isInStacks(stacks, service));
-    };
-    if (kind === 'NODE')
-      return state.tasks(clusterId).filter((task) => task.nodeId === ref && isVisible(task));
-    if (kind === 'STACK') {
-      const members = state
-        .services(clusterId)
-        .filter((service) => getStackName(service) === ref && isInStacks(stacks, service));
-      return members.length === 0 ? null : members.flatMap(({ id }) => state.tasks(clusterId, id));
-    }
-    const slot = kind === 'TASK' ? parseSlotRef(ref) : null;
-    const referenced = state.service(clusterId, slot?.service ?? ref);
-    const service = referenced && isInStacks(stacks, referenced) ? referenced : null;
-    if (kind === 'SERVICE') return service && state.tasks(clusterId, service.id);
-    // A slot number must not be treated as an id prefix.
-    if (slot) return service && findCurrentTask(state.tasks(clusterId, service.id), slot.slot);
-    // A full task name ends with the id.
-    const id = ref.split('.').at(-1) ?? ref;
-    const found = state.tasks(clusterId).filter((task) => task.id.startsWith(id) && isVisible(task));
-    if (found.length > 1)
-      throw new Failure('AMBIGUOUS_REFERENCE', `${ref} fits ${found.length} tasks`, 'use the full id');
-    return found.length === 0 ? null : found;
-  };
-
   const toPlacedTasks = (state: SwarmState, clusterId: string, tasks: readonly Task[]): PlacedTask[] =>
     tasks
       .flatMap((task): PlacedTask[] => {
@@ -137,6 +157,7 @@ export const createTaskFinder = (deps: TaskFinderDeps): TaskFinder => {
             id,
             serviceId,
             service,
+            stack: getTaskStack(state, clusterId, task),
             slot,
             nodeId,
             node,
@@ -178,7 +199,7 @@ export const createTaskFinder = (deps: TaskFinderDeps): TaskFinder => {
       const { kind, ref } = selection;
       const service = kind === 'SERVICE' ? ref : kind === 'TASK' ? parseSlotRef(ref)?.service : undefined;
       const state = await readState(clusterId, service);
-      const tasks = select(state, clusterId, selection);
+      const tasks = selectTasks(state, clusterId, selection);
       const referenced = state.service(clusterId, ref);
       if (tasks === null && kind === 'TASK' && referenced && isInStacks(selection.stacks, referenced))
         throw new Failure('NOT_FOUND', `${ref} is a service`, `name one of its tasks, such as ${ref}.1`);
@@ -187,6 +208,6 @@ export const createTaskFinder = (deps: TaskFinderDeps): TaskFinder => {
       return toPlacedTasks(state, clusterId, tasks);
     },
     findCached: (clusterId, selection) =>
-      toPlacedTasks(deps.state, clusterId, select(deps.state, clusterId, selection) ?? []),
+      toPlacedTasks(deps.state, clusterId, selectTasks(deps.state, clusterId, selection) ?? []),
   };
 };

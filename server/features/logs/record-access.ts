@@ -9,6 +9,8 @@ import { Failure } from '../../platform/failure.ts';
 export type AuditedAccess = {
   action: string;
   clusterId: string;
+  /** The stack of the target, or null if it has none or was not found. */
+  stack: string | null;
   target: AuditTarget;
   reason?: string | null;
   input?: object;

@@ -1,6 +1,7 @@
 // Publishes changes of the list of problems as events, and loads the list from them after a restart.
 import { diffValues } from '../../platform/changes.ts';
 import type { Database } from '../../platform/database/database.ts';
+import { findCommonStack } from '../../platform/indexed-stack.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices, yieldToEventLoop } from '../../platform/time-slices.ts';
 import type { Problem } from './problem.ts';
@@ -52,6 +53,7 @@ export const createProblemPublisher = (
             topic: 'PROBLEM',
             kind: problem === null ? 'REMOVED' : old === null ? 'ADDED' : 'UPDATED',
             clusterId: (problem ?? old)?.clusterId ?? null,
+            stack: findCommonStack([(old ?? problem)?.stack, (problem ?? old)?.stack]),
             subjectId: id,
             before: old,
             after: problem ?? old,

@@ -51,24 +51,31 @@ const resolveSubject = (
   { clusters, scopeOf, state, problems }: SilenceDeps,
   { problem, cluster, node, stack }: z.infer<typeof inputSchema>,
   requester: Requester,
-): Pick<Silence, 'kind' | 'subjectId' | 'subjectName' | 'clusterId' | 'maxSeverity'> => {
+): Pick<Silence, 'kind' | 'subjectId' | 'subjectName' | 'clusterId' | 'stack' | 'maxSeverity'> => {
   const scope = scopeOf(requester);
   if (problem !== null) {
     const found = problems.list().find(({ id, clusterId }) => id === problem && isInScope(clusterId, scope));
     if (!found) throw new Failure('NOT_FOUND', `no problem ${problem}`, 'list their ids: skep problems -q');
     // A silenced warning must not hide the error that it turns into, such as a lost quorum.
-    const { clusterId, what, severity } = found;
-    return { kind: 'PROBLEM', subjectId: problem, subjectName: what, clusterId, maxSeverity: severity };
+    const { clusterId, what, severity, stack = null } = found;
+    return {
+      kind: 'PROBLEM',
+      subjectId: problem,
+      subjectName: what,
+      clusterId,
+      stack,
+      maxSeverity: severity,
+    };
   }
   const found =
     cluster === null
       ? requireOnlyCluster(listClustersInScope(clusters, scope))
       : findCluster(clusters, cluster, scopeOf, requester);
-  const base = { clusterId: found.id, maxSeverity: 'ERROR' as const };
+  const base = { clusterId: found.id, stack: null, maxSeverity: 'ERROR' as const };
   if (stack !== null) {
     if (!state.services(found.id).some((service) => getStackName(service) === stack))
       throw new Failure('NOT_FOUND', `no stack ${stack}`, 'list them: skep stack ls');
-    return { ...base, kind: 'STACK', subjectId: stack, subjectName: stack };
+    return { ...base, kind: 'STACK', stack, subjectId: stack, subjectName: stack };
   }
   if (node === null) return { ...base, kind: 'CLUSTER', subjectId: found.id, subjectName: found.name };
   const [id, other] = found.nodes.has(node) ? [node] : listNodeIdsByHostname([found], node);

@@ -50,7 +50,11 @@ export const createSilences = async ({
         (key) =>
           bySubject
             .get(key)
-            ?.findLast(({ maxSeverity }) => isAtLeast(maxSeverity, severity))
+            // A service keeps its problem when it moves to another stack, where the silence must not follow it.
+            ?.findLast(
+              (silence) =>
+                isAtLeast(silence.maxSeverity, severity) && (!silence.stack || silence.stack === stack),
+            )
             ?.until.getTime() ?? [],
       );
       return ends.length > 0 ? new Date(Math.max(...ends)) : null;

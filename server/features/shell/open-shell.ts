@@ -73,6 +73,7 @@ export const createOpenShell = (
     await recordAccess(requester, {
       action: 'runInTask',
       clusterId,
+      stack: task.stack,
       target: { kind: 'TASK', id: task.id, name: `${task.service}.${task.slot ?? task.node}` },
       reason: reason ?? null,
       input: {

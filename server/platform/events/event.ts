@@ -21,6 +21,8 @@ export type EventDraft = {
   topic: Topic;
   kind: EventKind;
   clusterId: string | null;
+  /** The stack of the subject. Without one, only a grant for the whole cluster shows the event. */
+  stack?: string | null;
   subjectId: string;
   /** The subject's scalar fields before the change, or null if it did not exist. */
   before: unknown;
@@ -30,7 +32,7 @@ export type EventDraft = {
   operationId: string | null;
 };
 
-export type StoredEvent = EventDraft & { seq: number; at: Date };
+export type StoredEvent = Required<EventDraft> & { seq: number; at: Date };
 export type Emit = (draft: EventDraft) => Promise<void>;
 
 /** All events of a topic after some sequence number and up to `to`, where the next page starts. */

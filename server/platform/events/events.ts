@@ -2,6 +2,7 @@
 import type { Clock } from '../../../shared/clock.ts';
 import type { Database, Transaction } from '../database/database.ts';
 import { failpoint } from '../failpoints.ts';
+import { toIndexedStack } from '../indexed-stack.ts';
 import type { Emit } from './event.ts';
 import { createEventReader, type EventReader } from './event-reader.ts';
 import type { EventRow } from './stored-event.ts';
@@ -62,6 +63,7 @@ export const createEvents = async ({
           const emit: Emit = async ({ before, after, changes, ...event }) => {
             const data = {
               ...event,
+              stack: toIndexedStack(event.stack),
               at: clock.now(),
               beforeJson: before === null ? null : JSON.stringify(before),
               afterJson: JSON.stringify(after),

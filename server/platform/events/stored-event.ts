@@ -42,6 +42,7 @@ export const toStoredEvent = (row: Omit<EventRow, 'at'>, at: Date): StoredEvent 
     topic: row.topic,
     kind: row.kind,
     clusterId: row.clusterId,
+    stack: row.stack,
     subjectId: row.subjectId,
     operationId: row.operationId,
     beforeJson: row.beforeJson,

@@ -4,12 +4,13 @@
 import { externalActor } from '../../audit/actor.ts';
 import type { AuditDeps } from '../../audit/deps.ts';
 import type { Transaction } from '../../platform/database/database.ts';
+import { findCommonStack } from '../../platform/indexed-stack.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { loadAttribution } from '../clusters/changes/attribution.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { findChangeAuthor } from './change-author.ts';
 import { compareObjects, type ObjectDifference } from './compare.ts';
-import { type ObjectKind, type ObjectSnapshot, objectKinds } from './object.ts';
+import { getSnapshotStack, type ObjectKind, type ObjectSnapshot, objectKinds } from './object.ts';
 
 /**
  * `began` and `ended` are when the request was sent and its response arrived; the data was true at some point
@@ -118,10 +119,12 @@ export const createPublishObjects = ({
         await mapInSlices(differences, async (difference) => {
           const { type, before, after, changes } = difference;
           const author = findChangeAuthor(kind, difference, attribution, clusterIsNew);
+          const stack = findCommonStack([before ?? after, after].map(getSnapshotStack));
           await emit({
             topic: kind,
             kind: type,
             clusterId,
+            stack,
             subjectId: after.id,
             before,
             after,
@@ -134,6 +137,7 @@ export const createPublishObjects = ({
             action: `${kind.toLowerCase()}${actionSuffixes[type]}`,
             actor: externalActor,
             clusterId,
+            stack,
             targets: [{ kind, id: after.id, name: after.name }],
             changes: author.external,
             input: {

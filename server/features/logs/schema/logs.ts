@@ -3,7 +3,7 @@ import { builder, deprecateId, type FieldArgBuilder } from '../../../graphql/bui
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { findCluster, listClustersInScope } from '../../../swarm/clusters/find.ts';
-import type { LogSelection, PlacedTask } from '../find-tasks.ts';
+import { findSelectedStack, type LogSelection, type PlacedTask } from '../find-tasks.ts';
 import type { LogEntry, LogQuery } from '../read-logs.ts';
 import type { AuditedAccess } from '../record-access.ts';
 import type { LogNotice } from '../task-log.ts';
@@ -115,6 +115,11 @@ export const toLogQuery = (
       contains: contains || null,
       details: args.details ?? false,
     },
-    access: { action: 'readLogs', clusterId, target: { kind: selection.kind, id: null, name: ref } },
+    access: {
+      action: 'readLogs',
+      clusterId,
+      stack: findSelectedStack(context.state, clusterId, selection),
+      target: { kind: selection.kind, id: null, name: ref },
+    },
   };
 };

@@ -89,6 +89,7 @@ builder.queryField('exportStack', (t) =>
       await recordAccess(requester, {
         action: 'exportStack',
         clusterId,
+        stack: name,
         target: { kind: 'STACK', id: null, name },
         input: { revealsConfigs: withConfigs },
       });

@@ -2,6 +2,7 @@
 
 import { builder, type FieldArgBuilder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
+import { findCommonStack } from '../../../platform/indexed-stack.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../../../swarm/networks/network.ts';
 import type { Version, VersionContent, VersionSubject } from '../../../swarm/versions/version.ts';
@@ -44,6 +45,7 @@ const readContents = async (
   await recordAccess(requester, {
     action,
     clusterId,
+    stack: findCommonStack(found.map(({ stack }) => stack)),
     target: {
       kind,
       id: kind === 'SERVICE' ? (context.state.service(clusterId, name)?.id ?? null) : null,

@@ -1,5 +1,6 @@
 // The GraphQL query that reads the content of a config.
 import { isUtf8 } from 'node:buffer';
+import { namespaceLabel } from '../../../../stack-file/conversion.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { queryManager } from '../../clusters/managers/query-manager.ts';
 import { filterByStackScope } from '../../clusters/object-rules/stack-scope.ts';
@@ -44,7 +45,7 @@ builder.queryField('configContent', (t) =>
       const { kept, services } = await readSecretsOrConfigs(context, 'CONFIG', clusterId);
       const views = kept.map((object) => ({ id: object.id, clusterId, object, services }));
       const visible = filterByStackScope(context, views, ({ object }) => object.labels);
-      const { id, name } = findSecretOrConfig(
+      const { id, name, labels } = findSecretOrConfig(
         'CONFIG',
         visible.map(({ object }) => object),
         args.config.trim(),
@@ -53,6 +54,7 @@ builder.queryField('configContent', (t) =>
       await context.recordAccess(context.requester, {
         action: 'readConfig',
         clusterId,
+        stack: labels[namespaceLabel] ?? null,
         target: { kind: 'CONFIG', id, name },
         input: {},
       });
