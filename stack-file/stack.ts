@@ -56,6 +56,9 @@ export type Stack = {
   warnings: Diagnostic[];
 };
 
+/** Stands in for an env file, secret or config whose content does not matter to the caller. */
+export const ignoredFile: Uint8Array = new TextEncoder().encode('#');
+
 type SortedEntries = <Value>(items: Record<string, Value> | undefined) => [string, Value][];
 const sortedEntries: SortedEntries = (items = {}) =>
   Object.entries(items).sort(([a], [b]) => compareUtf8(a, b));

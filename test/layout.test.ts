@@ -13,6 +13,7 @@ const slices = [
   'access',
   'hosts',
   'swarm/clusters',
+  'swarm/approvals',
   'swarm/versions',
   'swarm/nodes',
   'swarm/membership',

@@ -11,7 +11,7 @@ export const maxValueBodyBytes = 1_572_864;
 /** The limit for callers who may also deploy stacks: 16 MiB of configs in base64, plus the stack files. */
 export const maxStackBodyBytes = 25_165_824;
 
-const stackFields = ['planStack', 'deployStack', 'planFleet', 'applyFleet'];
+const stackFields = ['planStack', 'stackRequirements', 'deployStack', 'planFleet', 'applyFleet'];
 
 /**
  * The limits in bytes. `stack` applies to requests that pass `isStackRequest`, and is never less than

@@ -85,6 +85,7 @@ export const openFeatures = async ({
       managers,
       services,
       registries,
+      approvals: swarm.approvals,
       versions,
       state,
       explainTask,

@@ -4,7 +4,8 @@ import type { Stack } from '../../stack-file/stack.ts';
 import { Failure, type FailureCode, type FailureDetails } from '../platform/failure.ts';
 import type { FleetDocument } from './fleet/document.ts';
 import { type ExportedStackFile, toStackFile } from './stacks/export/to-stack-file.ts';
-import { parseSource, type SourceTexts } from './stacks/parse-source.ts';
+import { parseSource } from './stacks/parse-source.ts';
+import type { SourceTexts } from './stacks/source.ts';
 
 export type ParserRequest =
   | { kind: 'stack'; name: string; source: SourceTexts }

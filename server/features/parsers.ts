@@ -61,10 +61,14 @@ export const createParsers = () => {
 
   const parseStack: ParseStack = async (
     name,
-    { files, attachments, variables, folder, reuseAttachments = false },
+    { files, attachments, variables, folder, reuseAttachments = false, ignoreAttachments = false },
   ) => {
     const stack = (await parse(
-      { kind: 'stack', name, source: { files, attachments, variables, folder, reuseAttachments } },
+      {
+        kind: 'stack',
+        name,
+        source: { files, attachments, variables, folder, reuseAttachments, ignoreAttachments },
+      },
       files.length + attachments.length + variables.length,
       () => (JSON.parse(files) as StackFileInput[]).map((file) => file.name).join(', '),
     )) as EncodedStack;

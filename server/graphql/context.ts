@@ -33,6 +33,7 @@ export type Deps = Access &
     | 'nodeChanges'
     | 'workload'
     | 'registries'
+    | 'approvals'
     | 'versions'
     | 'services'
     | 'state'

@@ -7,6 +7,7 @@ import type { Host } from '../hosts/host.ts';
 import { createIsOwnHost } from '../hosts/own-host.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { Seal } from '../platform/seal.ts';
+import { createApprovalStore } from './approvals/store.ts';
 import { createClusterPublisher } from './clusters/changes/publish.ts';
 import type { ClusterDeps } from './clusters/deps.ts';
 import { createLeaderlessGuard } from './clusters/health/leaderless.ts';
@@ -111,6 +112,7 @@ export const openSwarm = async ({
   const state = createSwarmState();
   clusters.onForgotten(state.forget);
   const registries = await createRegistries({ db, clusters, seal, log });
+  const approvals = await createApprovalStore({ db, clusters, log });
   const { maxVersions } = config;
   const versions = await createVersionStore({ db, clusters, seal: versionSeal, maxVersions, clock, log });
   const stopVersionPruning = startVersionPruning({ db, state, clock, log });
@@ -182,6 +184,7 @@ export const openSwarm = async ({
     workload,
     dataTracker,
     registries,
+    approvals,
     versions,
     lastKnown,
     services: readServices,

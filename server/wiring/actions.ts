@@ -34,6 +34,8 @@ import {
   type SilenceDeps,
 } from '../features/problems/silence-actions.ts';
 import { rebalanceClusterAction } from '../features/rebalance/rebalance.ts';
+import { approveStackAction } from '../features/stacks/approvals/approve.ts';
+import { revokeStackApprovalsAction } from '../features/stacks/approvals/revoke.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
 import type { StacksDeps } from '../features/stacks/plan/checks.ts';
 import { removeStackAction } from '../features/stacks/remove.ts';
@@ -206,6 +208,8 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     deployStackAction(deps),
     removeStackAction(deps),
     rollbackStackAction(deps),
+    approveStackAction(deps),
+    revokeStackApprovalsAction(deps),
     applyFleetAction(deps),
     forgetFleetAction(deps),
     undoOperationAction(deps),

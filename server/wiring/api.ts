@@ -113,6 +113,7 @@ export const wireApi = ({
     nodeChanges: swarm.nodeChanges,
     workload: swarm.workload,
     registries: swarm.registries,
+    approvals: swarm.approvals,
     versions: swarm.versions,
     lastKnown: swarm.lastKnown,
     dataTracker: swarm.dataTracker,

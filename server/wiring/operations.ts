@@ -104,6 +104,7 @@ export const wireOperations = ({
     dataTracker: swarm.dataTracker,
     tasksOf: swarm.workload.ofNode,
     registries: swarm.registries,
+    approvals: swarm.approvals,
     versions: swarm.versions,
     state: swarm.state,
     explainTask: swarm.explainTask,

@@ -42,16 +42,23 @@ export function classifyService(
   const isOnHostNetwork = listSpecNetworks(spec).some(
     (target) => target === 'host' || hostNetworks?.has(target),
   );
-  const privileged = [
-    ...(capabilities.length > 0 ? [`added capabilities (${capabilities.join(', ')})`] : []),
-    ...(isOnHostNetwork ? [hostNetworkDescription] : []),
-    ...(privileges.length > 0 ? [`privileges (${privileges.join(', ')})`] : []),
-  ];
+  const privileged: Omit<Finding, 'level'>[] = [];
+  if (capabilities.length > 0)
+    privileged.push({
+      description: `added capabilities (${capabilities.join(', ')})`,
+      resources: capabilities.map((name) => ({ kind: 'CAPABILITY', name: String(name), readOnly: false })),
+    });
+  if (isOnHostNetwork)
+    privileged.push({
+      description: hostNetworkDescription,
+      resources: [{ kind: 'HOST_NETWORK', name: 'host', readOnly: false }],
+    });
+  if (privileges.length > 0) privileged.push({ description: `privileges (${privileges.join(', ')})` });
   return [
     ...getListAt(spec, `${containerSpecPath}.Mounts`).flatMap((mount) =>
       classifyMount(Object(mount), isEnginePath),
     ),
-    ...privileged.map((description): Finding => ({ level: 'privileged', description })),
+    ...privileged.map((finding): Finding => ({ level: 'privileged', ...finding })),
     ...classifyRuntime(spec),
     ...classifyLogOptions(spec, isEnginePath),
   ].filter(({ isExempt }) => includeExempt || !isExempt);

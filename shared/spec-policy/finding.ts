@@ -6,10 +6,21 @@
  */
 export type AccessLevel = 'privileged' | 'engine' | 'invalid';
 
+/** A part of a host that can be approved for a stack. Only a path can be read-only. */
+export type HostResource = {
+  readonly kind: 'HOST_PATH' | 'CAPABILITY' | 'HOST_NETWORK';
+  readonly name: string;
+  readonly readOnly: boolean;
+};
+
 export type Finding = {
   readonly level: AccessLevel;
   /** Viewers read this, so it never contains the value of a driver option. */
   readonly description: string;
   /** Only agents without the capability `hostAccessExemptions` require host access for this. */
   readonly isExempt?: boolean;
+  /** Everything that the setting reaches. Absent if that is not known exactly, so that it cannot be approved. */
+  readonly resources?: readonly HostResource[];
+  /** Set by the server if approvals cover all resources. The caller then needs no permission; the host still decides. */
+  readonly isApproved?: boolean;
 };

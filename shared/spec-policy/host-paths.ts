@@ -29,7 +29,7 @@ export function canonicalizePath(path: string): string {
     : normalized;
 }
 
-function isWithin(path: string, folder: string): boolean {
+export function isWithin(path: string, folder: string): boolean {
   return folder === '/' || path === folder || path.startsWith(`${folder}/`);
 }
 

@@ -28,7 +28,7 @@ export function classifyMount(mount: Json, isEnginePath: EnginePathTest): Findin
     case 'volume':
       return classifyVolume(mount, isEnginePath);
     case 'bind':
-      return [classifyBind(mount, isEnginePath)];
+      return [{ ...classifyBind(mount, isEnginePath), ...getBindResources(mount) }];
     default:
       // This includes npipe: a Windows engine listens on a named pipe.
       return [{ level: 'engine', description: `a mount of type ${type}` }];
@@ -49,6 +49,19 @@ function classifyBind(mount: Json, isEnginePath: EnginePathTest): Finding {
   return CreateMountpoint || ReadOnlyNonRecursive || ['shared', 'rshared'].includes(Propagation)
     ? { level, description: `${description} with bind options` }
     : { level, description, isExempt: true };
+}
+
+/** A template or `..` can lead anywhere, and shared propagation lets a task mount over the host's folders. */
+function getBindResources(mount: Json): Pick<Finding, 'resources'> {
+  const name = String(mount.Source ?? '');
+  const { CreateMountpoint, ReadOnlyNonRecursive, Propagation } = Object(mount.BindOptions);
+  if (!isExactPath(name) || ['shared', 'rshared'].includes(Propagation)) return {};
+  const readOnly = mount.ReadOnly === true && !CreateMountpoint && !ReadOnlyNonRecursive;
+  return { resources: [{ kind: 'HOST_PATH', name, readOnly }] };
+}
+
+export function isExactPath(path: string): boolean {
+  return path.startsWith('/') && !hasTemplate(path) && !hasParentSegment(path);
 }
 
 /** A path that cannot be known in advance counts as the worst case. */

@@ -7,10 +7,35 @@ import { readServiceOptions } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { createForeignPrefixTest } from './stack-scope.ts';
 
-const listVolumeNames = (services: readonly Pick<Service, 'mounts'>[]): string[] =>
+export const listVolumeNames = (services: readonly Pick<Service, 'mounts'>[]): string[] =>
   services.flatMap(({ mounts }) =>
     mounts.flatMap(({ type, source }) => (source && !/^(?:bind|tmpfs)$/i.test(type) ? [source] : [])),
   );
+
+/** Returns a test for volumes that are, or could become, those of someone outside these stacks. */
+export const createOutsideVolumeTest = (
+  stack: string,
+  stackScope: readonly string[],
+  allServices: readonly Service[],
+): ((source: string, serviceName: string) => boolean) => {
+  const otherServices = allServices.filter((service) => !isInStacks(stackScope, service));
+  const otherVolumes = [...new Set(listVolumeNames(otherServices))];
+  const otherPrefixes = [...new Set(otherServices.flatMap((service) => getStackName(service) ?? []))].map(
+    (name) => `${name}_`,
+  );
+  const hasForeignPrefix = createForeignPrefixTest(stackScope, allServices.map(getStackName));
+
+  return (source, serviceName) => {
+    if (hasArbitraryTemplate(source)) return true;
+    // Docker replaces templates when a task starts, so only the text before the first unknown one is certain.
+    const name = source.replace(/\{\{ *\.Service\.Name *\}\}/g, serviceName);
+    const [start = ''] = name.split('{{');
+    if (!start.startsWith(`${stack}_`) || hasForeignPrefix(start)) return true;
+    return hasTemplate(name)
+      ? [...otherVolumes, ...otherPrefixes].some((other) => other.startsWith(start))
+      : otherVolumes.includes(name);
+  };
+};
 
 /** Returns a function that finds a named volume of a service that is neither new in this stack nor used by it already. */
 export const createVolumeCheck = (
@@ -21,23 +46,7 @@ export const createVolumeCheck = (
   const stackVolumes = new Set(
     listVolumeNames(allServices.filter((service) => isInStacks([stack], service))),
   );
-  const otherServices = allServices.filter((service) => !isInStacks(stackScope, service));
-  const otherVolumes = [...new Set(listVolumeNames(otherServices))];
-  const otherPrefixes = [...new Set(otherServices.flatMap((service) => getStackName(service) ?? []))].map(
-    (name) => `${name}_`,
-  );
-  const hasForeignPrefix = createForeignPrefixTest(stackScope, allServices.map(getStackName));
-
-  const isForeign = (source: string, serviceName: string): boolean => {
-    if (hasArbitraryTemplate(source)) return true;
-    // Docker replaces templates when a task starts, so only the text before the first unknown one is certain.
-    const name = source.replace(/\{\{ *\.Service\.Name *\}\}/g, serviceName);
-    const [start = ''] = name.split('{{');
-    if (!start.startsWith(`${stack}_`) || hasForeignPrefix(start)) return true;
-    return hasTemplate(name)
-      ? [...otherVolumes, ...otherPrefixes].some((other) => other.startsWith(start))
-      : otherVolumes.includes(name);
-  };
+  const isForeign = createOutsideVolumeTest(stack, stackScope, allServices);
   return ({ name, spec }) =>
     listVolumeNames([readServiceOptions(spec, 'mounts')]).find(
       (source) => !stackVolumes.has(source) && isForeign(source, name),

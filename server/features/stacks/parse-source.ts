@@ -1,15 +1,10 @@
 // Parses the caller's files into a stack. This runs in a parser thread.
 
 import { toAbsolutePath } from '../../../stack-file/path.ts';
-import { readStack, type Stack } from '../../../stack-file/stack.ts';
+import { ignoredFile, readStack, type Stack } from '../../../stack-file/stack.ts';
 import { StackFileError } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { AttachmentInput, StackFileInput, StackSource, VariableInput } from './source.ts';
-
-export type SourceTexts = Pick<
-  StackSource,
-  'files' | 'attachments' | 'variables' | 'folder' | 'reuseAttachments'
->;
+import type { AttachmentInput, SourceTexts, StackFileInput, VariableInput } from './source.ts';
 
 /** @throws Failure BAD_USER_INPUT with the line of every error. */
 export const parseSource = (name: string, source: SourceTexts): Stack => {
@@ -33,7 +28,7 @@ export const parseSource = (name: string, source: SourceTexts): Stack => {
         mayOmitFile: source.reuseAttachments ?? false,
         getVariable: (key) => values.get(key) ?? null,
         readFile: (path) => {
-          const content = contents.get(path);
+          const content = source.ignoreAttachments ? ignoredFile : contents.get(path);
           if (!content) throw new Error('this file was not sent');
           return content;
         },

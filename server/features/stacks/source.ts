@@ -66,16 +66,21 @@ export const deployOptionFields = {
   baseVersion: optional(z.number().int().min(0, 'must not be negative')),
 };
 export const stackSourceSecretFields = ['files', 'attachments', 'variables', 'credentials'];
-export type StackSource = z.output<z.ZodObject<typeof stackSourceFields>> & { reuseAttachments?: boolean };
+export type StackSource = z.output<z.ZodObject<typeof stackSourceFields>> & {
+  reuseAttachments?: boolean;
+  /** Parses the stack as if each file that it references had only a comment. */
+  ignoreAttachments?: boolean;
+};
+export type SourceTexts = Pick<
+  StackSource,
+  'files' | 'attachments' | 'variables' | 'folder' | 'reuseAttachments' | 'ignoreAttachments'
+>;
 
 /**
  * Parses the files off the main thread.
  * @throws Failure BAD_USER_INPUT with the lines, or RATE_LIMITED.
  */
-export type ParseStack = (
-  name: string,
-  source: Pick<StackSource, 'files' | 'attachments' | 'variables' | 'folder' | 'reuseAttachments'>,
-) => Promise<Stack>;
+export type ParseStack = (name: string, source: SourceTexts) => Promise<Stack>;
 
 export type LoadedSource = {
   stack: Stack;

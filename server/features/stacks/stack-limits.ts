@@ -29,6 +29,8 @@ const compositeActions: ReadonlySet<string> = new Set([
   'deployStack',
   'removeStack',
   'rollbackStack',
+  'approveStack',
+  'revokeStackApprovals',
   'cancelOperation',
   'undoOperation',
 ]);

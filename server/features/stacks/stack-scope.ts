@@ -44,20 +44,31 @@ export const filterUsableObjects = (
 };
 
 /**
- * Returns a test for names that belong to another existing stack by their prefix. The longest prefix decides:
- * `shop_eu_data` belongs to the stack `shop_eu`, not to `shop`.
+ * Returns a function that finds the stack of a name by its prefix. The longest prefix decides: `shop_eu_data` belongs
+ * to the stack `shop_eu`, not to `shop`.
+ */
+export const createPrefixOwnerFinder = (
+  stacks: readonly (string | null)[],
+): ((name: string) => string | null) => {
+  const longestFirst = [...new Set(stacks.filter((stack) => stack !== null))].sort(
+    (a, b) => b.length - a.length,
+  );
+  return (name) =>
+    longestFirst.find((stack) => name.toLowerCase().startsWith(`${stack.toLowerCase()}_`)) ?? null;
+};
+
+/**
+ * Returns a test for names that belong to another existing stack by their prefix.
  * @param existing the stack of each object in the cluster.
  */
 export const createForeignPrefixTest = (
   stacks: readonly string[],
   existing: readonly (string | null)[],
 ): ((name: string) => boolean) => {
-  const longestFirst = [...new Set([...stacks, ...existing.filter((stack) => stack !== null)])].sort(
-    (a, b) => b.length - a.length,
-  );
+  const findOwner = createPrefixOwnerFinder([...stacks, ...existing]);
   return (name) => {
-    const owner = longestFirst.find((stack) => name.toLowerCase().startsWith(`${stack.toLowerCase()}_`));
-    return owner !== undefined && !stacks.includes(owner);
+    const owner = findOwner(name);
+    return owner !== null && !stacks.includes(owner);
   };
 };
 

@@ -4,6 +4,7 @@ import type { Requester } from '../../audit/actor.ts';
 import type { ResolvedAction } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import type { ApprovalStore } from '../approvals/store.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { findWritableCluster } from '../clusters/find.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
@@ -16,6 +17,7 @@ import type { TaskExplainer } from './task-explainer.ts';
 export type ServicesDeps = ObjectDeps &
   AccessDeps & {
     registries: Registries;
+    approvals: ApprovalStore;
     versions: VersionStore;
     services: ReadServices;
     explainTask: TaskExplainer;

@@ -105,6 +105,11 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'webhook:read',
       selection: 'notificationChannel(id: "nosuch") { id }',
     },
+    stackApprovals: { permission: 'cluster:read', selection: 'stackApprovals { id }' },
+    stackRequirements: {
+      permission: 'cluster:read',
+      selection: 'stackRequirements(input: { cluster: "nosuch" }) { name }',
+    },
     silences: { permission: 'cluster:read', selection: 'silences { id }' },
     accounts: { permission: 'key:admin', selection: 'accounts { id }' },
     apiKeys: { permission: 'key:admin', selection: 'apiKeys { id }' },
@@ -147,6 +152,14 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     deleteNotificationChannel: {
       permission: 'webhook:write',
       selection: `deleteNotificationChannel(input: { id: "nosuch", ${dryRun} }) ${operation}`,
+    },
+    approveStack: {
+      permission: 'service:write',
+      selection: `approveStack(input: { cluster: "nosuch", stack: "shop", resources: [{ kind: VOLUME, name: "media" }], ${dryRun} }) ${operation}`,
+    },
+    revokeStackApprovals: {
+      permission: 'service:write',
+      selection: `revokeStackApprovals(input: { cluster: "nosuch", stack: "shop", ids: ["nosuch"], ${dryRun} }) ${operation}`,
     },
     createSilence: {
       permission: 'problem:silence',

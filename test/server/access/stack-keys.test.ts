@@ -393,6 +393,8 @@ describe('a key for one stack', () => {
       'network',
       'logs',
       'exportStack',
+      'stackApprovals',
+      'stackRequirements',
       'operation',
       'operationByKey',
       'operations',

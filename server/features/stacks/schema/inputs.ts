@@ -4,7 +4,7 @@ import type { InputFields } from '../../../operations/schema/operation-mutation.
 import { RegistryCredentialsInput } from '../../../swarm/registries/schema/registry-credentials.ts';
 import { ValueEncodingEnum } from '../../../swarm/secrets/schema/enums.ts';
 
-const StackFileInput = builder.inputType('StackFileInput', {
+export const StackFileInput = builder.inputType('StackFileInput', {
   description: 'A stack file, or a file that it references.',
   fields: (t) => ({
     name: t.string({ required: true, description: 'For messages, such as `stack.yml`.' }),
@@ -19,7 +19,7 @@ const StackAttachmentInput = builder.inputType('StackAttachmentInput', {
     encoding: t.field({ type: ValueEncodingEnum, description: 'Default UTF8.' }),
   }),
 });
-const StackVariableInput = builder.inputType('StackVariableInput', {
+export const StackVariableInput = builder.inputType('StackVariableInput', {
   description: 'A variable for interpolation in stack files.',
   fields: (t) => ({ name: t.string({ required: true }), value: t.string({ required: true }) }),
 });
