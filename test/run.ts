@@ -8,7 +8,7 @@ import { getLabFolder } from '../lab/engines/lab.ts';
 import { removeAbandonedLabs } from '../lab/engines/lab-claims.ts';
 import { getRootVersion, isEngineVersion, prepareEngine } from '../lab/engines/packages.ts';
 import { createFailureReporter, failureMark } from './failure-reporter.ts';
-import { suiteProjects } from './suites.config.ts';
+import { suiteDescriptions, suiteProjects } from './suites.config.ts';
 import { browserSkipReason } from './support/browser.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -73,7 +73,21 @@ const runTargets = async (
     console.log(isCI ? `${failureMark}${name}: FAILED. ${reason}` : `test: ${name}: SKIPPED. ${reason}`);
 };
 
-const main = async (args: readonly string[]): Promise<void> => {
+const formatOption = (name: string, description: string): string => `  --${name.padEnd(10)} ${description}`;
+const usage = [
+  'Usage: npm test -- [SUITE] [--postgres] [FILE…] [Vitest options]',
+  '',
+  'Suites:',
+  ...Object.entries(suiteDescriptions).map(([name, description]) => formatOption(name, description)),
+  '',
+  formatOption('postgres', 'uses PostgreSQL instead of SQLite'),
+  '',
+  'Files without a suite run on SKEP_ENGINES: simulated (the default), 20.10, 26.1 or newest.',
+].join('\n');
+
+const main = async (allArgs: readonly string[]): Promise<void> => {
+  if (allArgs.includes('--postgres')) process.env.SKEP_TEST_DATABASE = 'postgres';
+  const args = allArgs.filter((arg) => arg !== '--postgres');
   const reason = findRealEngineBlocker();
   if (reason !== null && isCI) throw new Error(`CI needs real engines: ${reason}`);
   const removed = reason === null ? await removeAbandonedLabs({ dir: getLabFolder() }) : [];
@@ -99,6 +113,10 @@ const main = async (args: readonly string[]): Promise<void> => {
   );
 };
 
+if (process.argv.includes('--help') || process.argv.includes('-h')) {
+  console.log(usage);
+  process.exit(0);
+}
 try {
   await main(process.argv.slice(2));
 } catch (error) {

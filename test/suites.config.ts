@@ -1,7 +1,7 @@
 // The test suites as Vitest projects: which files run on which engines, database and image store.
 // One project alone: npx vitest run --config test/suites.config.ts --project real:newest
 import { defineConfig } from 'vitest/config';
-import { type EngineVersion, stableVersion } from '../lab/engines/packages.ts';
+import { type EngineVersion, isEngineVersion, stableVersion } from '../lab/engines/packages.ts';
 import { projectOptions, rootOptions } from '../vitest.config.ts';
 import { corePromises, furtherPromises } from './promises/list.ts';
 import { listUnitFiles } from './unit-files.ts';
@@ -28,6 +28,12 @@ const mainJob = 'test/e2e/main-job.real.test.ts';
 /** It needs qemu, HAProxy and a free core, so no other suite includes it. */
 const meshFile = 'test/e2e/mesh/load-balancer.long.real.test.ts';
 const oldestVersion = '20.10';
+
+/** Returns the engines that SKEP_ENGINES selects, for the suites that can run on any. */
+const selectEngines = (fallback: SuiteProject['engines']): SuiteProject['engines'] => {
+  const selected = process.env.SKEP_ENGINES ?? '';
+  return selected === 'simulated' || isEngineVersion(selected) ? selected : fallback;
+};
 
 const containerdStore = {
   engines: 'newest',
@@ -65,10 +71,22 @@ const realSuite = (
   ] satisfies SuiteProject[]
 ).map((project) => ({ ...project, maxWorkers: 4 }));
 
-/**
- * `npm test` runs the suite `quick`, of which `unit` is a part. CI adds `slow`, `real`, and `promises`, which has the cases
- * of long files that check a promise. The weekly workflow adds `long`, `long-real` and `mesh`. `npm run test:all` runs `all`.
- */
+/** `npm test -- --help` prints this list. */
+export const suiteDescriptions: Readonly<Record<string, string>> = {
+  quick: 'the default: the tests to run before each change (minutes)',
+  unit: 'only the files that start nothing (seconds)',
+  slow: 'the .slow files and the contract tests, on simulated engines; part of CI',
+  real: 'the .real files, on the oldest and newest engine; part of CI',
+  promises: 'the first test of each promise whose file is long; part of CI',
+  long: 'the .long files, on simulated engines; weekly',
+  'long-real': 'the .long.real files, on the oldest engine; weekly',
+  mesh: 'reboots three managers behind HAProxy, in qemu; weekly',
+  patching: 'restarts five real engines under HTTP load, with graceful maintenance',
+  impact: 'compares the predicted impact with 98 changes on real engines',
+  takeovers: 'kills the active one of two servers 20 times, with its database, and freezes it once',
+  all: 'all tests on all engines, except --mesh (several hours)',
+};
+
 export const suiteProjects: readonly SuiteProject[] = [
   {
     name: 'unit:simulated',
@@ -121,6 +139,23 @@ export const suiteProjects: readonly SuiteProject[] = [
     maxWorkers: 1,
   },
   { name: 'mesh:newest', engines: 'newest', include: [meshFile] },
+
+  {
+    name: 'patching:selected',
+    engines: selectEngines(oldestVersion),
+    include: ['test/e2e/patching.real.test.ts'],
+  },
+  {
+    name: 'impact:selected',
+    engines: selectEngines(stableVersion),
+    include: ['test/server/swarm/nodes/impact.long.real.test.ts'],
+  },
+  {
+    name: 'takeovers:selected',
+    engines: selectEngines('simulated'),
+    include: ['test/e2e/restart/takeover.slow.test.ts'],
+    env: { SKEP_TAKEOVERS: '20' },
+  },
 
   { name: 'all:simulated', engines: 'simulated', include: [allFiles], exclude: [realFiles] },
   { name: 'all:oldest', engines: oldestVersion, include: [allFiles], exclude: [meshFile] },

@@ -19,7 +19,7 @@ jobs:
           - bash .ci/run --long-real
           - bash .ci/run --mesh
           - SKEP_TEST_REPETITIONS=all bash .ci/run
-          - bash .ci/run --unit && npm run test:postgres
+          - bash .ci/run --unit && npm test -- --postgres
           - bash .ci/run --unit && npm run promises
     runs-on: ubuntu-24.04
     timeout-minutes: 240

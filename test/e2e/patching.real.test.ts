@@ -1,4 +1,4 @@
-// Graceful maintenance restarts every engine of a swarm while a client polls its services: `npm run test:patching`.
+// Graceful maintenance restarts every engine of a swarm while a client polls its services: `npm test -- --patching`.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../support/engines.ts';
 import { startPollingClient } from '../support/patching/client.ts';

@@ -1,4 +1,4 @@
-// Lets CI repeat an expensive scenario in fewer variations. Every other run, such as `npm run test:all`, has all of them.
+// Lets CI repeat an expensive scenario in fewer variations. Every other run, such as `npm test -- --all`, has all of them.
 
 export const hasFewRepetitions: boolean = process.env.SKEP_TEST_REPETITIONS === 'few';
 

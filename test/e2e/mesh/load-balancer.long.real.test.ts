@@ -1,4 +1,4 @@
-// Reboots three managers under load through HAProxy and the routing mesh, set up as in the manual: `npm run test:mesh`.
+// Reboots three managers under load through HAProxy and the routing mesh, set up as in the manual: `npm test -- --mesh`.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 // Compares the predicted impact of drains, role changes, scaling and redeployments with what real engines do, in seeded
-// random cases. `npm run test:impact` runs it.
+// random cases. `npm test -- --impact` runs it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
