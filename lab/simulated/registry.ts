@@ -1,5 +1,6 @@
 // The registries of the simulated engines. They resolve the digest of images whose name starts with `known`,
 // except for the tag `missing`.
+// It also has every tag that ends with `-alpine`, so that the manual can name real images.
 // The registry private.test accepts only the user `ci` with the password `right`.
 import { ApiError } from './api-error.ts';
 import { getString, type JsonObject } from './json-fields.ts';
@@ -27,7 +28,7 @@ const createUnreachableError = (registry: string): ApiError =>
 export const readDistribution = (image: string, registryAuth: string): JsonObject => {
   const [, registry] = /^([^/]*[.:][^/]*)\//.exec(image) ?? [];
   if (registry !== undefined && !isPrivate(image)) throw createUnreachableError(registry);
-  if (!canPull(image, registryAuth) || !/^(?:private\.test\/)?known/.test(image))
+  if (!canPull(image, registryAuth) || !/^(?:private\.test\/)?known|-alpine$/.test(image))
     throw new ApiError(403, 'errors: denied: requested access to the resource is denied');
   if (image.endsWith(':missing')) throw new ApiError(404, 'manifest unknown: manifest unknown');
   return {

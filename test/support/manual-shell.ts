@@ -1,10 +1,14 @@
-// Runs the `bash` examples of a manual page, as a reader does who pastes them into a terminal.
+// Runs the examples of a manual page, as a reader does who pastes them into a terminal.
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, onTestFinished } from 'vitest';
 import { skepFile } from './skep.ts';
 import { readSnippets } from './snippets.ts';
-import type { System } from './system.ts';
+import { type System, startSystem } from './system.ts';
+
+const serverFile = fileURLToPath(new URL('../../dist/server.cjs', import.meta.url));
 
 export type ManualShell = {
   /** Writes a file into the folder that the examples run in. */
@@ -20,12 +24,15 @@ export const readBashExamples = (page: string): [place: string, example: string]
     .map(({ line, text }) => [`${page}:${line}`, text]);
 
 /** The hosts `web-1`, `web-2` … of the manual are the members of the system, in this order. */
-export const createManualShell = (system: System): ManualShell => {
+export const createManualShell = (
+  system: Pick<System, 'dir' | 'members'> & { server: { url: string; adminKey: string } },
+): ManualShell => {
   const folder = mkdtempSync(join(system.dir, 'reader-'));
   mkdirSync(join(folder, 'bin'));
-  writeFileSync(join(folder, 'bin/skep'), `#!/bin/sh\nexec '${process.execPath}' '${skepFile}' "$@"\n`, {
-    mode: 0o755,
-  });
+  for (const [name, file] of Object.entries({ skep: skepFile, 'skep-server': serverFile }))
+    writeFileSync(join(folder, 'bin', name), `#!/bin/sh\nexec '${process.execPath}' '${file}' "$@"\n`, {
+      mode: 0o755,
+    });
   const env = {
     PATH: `${join(folder, 'bin')}:${process.env.PATH}`,
     HOME: folder,
@@ -52,4 +59,34 @@ export const createManualShell = (system: System): ManualShell => {
     return { code, output };
   };
   return { paste, save: (name, text) => writeFileSync(join(folder, name), replaceHostnames(text)) };
+};
+
+/** Starts the simulated hosts `web-1`, `web-2` and `web-3`, without a swarm, until the current test ends. */
+export const startManualSystem = async (
+  options: Partial<Parameters<typeof startSystem>[0]> = {},
+): Promise<{ system: System; shell: ManualShell }> => {
+  const system = await startSystem({
+    engines: { kind: 'simulated', version: '28.5', speed: 4 },
+    prefix: 'web-',
+    ...options,
+  });
+  onTestFinished(() => system.stop());
+  return { system, shell: createManualShell(system) };
+};
+
+/** Runs commands that prepare an example, and asserts that they succeed. */
+export const prepare = async (shell: ManualShell, commands: string): Promise<string> => {
+  const { code, output } = await shell.paste(commands);
+  expect(code, output).toBe(0);
+  return output;
+};
+
+/** Like `startManualSystem`, with the swarm `production` of the manager `web-1` and two workers. */
+export const startManualSwarm: typeof startManualSystem = async (options) => {
+  const { system, shell } = await startManualSystem(options);
+  await prepare(
+    shell,
+    'skep swarm init --host web-1 --name production\nskep swarm join --host web-2\nskep swarm join --host web-3',
+  );
+  return { system, shell };
 };

@@ -106,7 +106,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
   });
 
   it('docs/audit-log.md: the audit log is exported and verified', async () => {
-    const [box = ''] = readShellBlocks('docs/audit-log.md', '# Audit log');
+    const [box = ''] = readShellBlocks('docs/audit-log.md', '## Export the log');
     const data = join(system.dir, 'data');
     const newest = async () =>
       (await system.graphql('{ verifyAudit { head { seq } } }')).verifyAudit.head.seq;

@@ -1,38 +1,54 @@
 // docs/fleet.md, on SIMULATED engines: the examples from the first to the last, then a change without Skep.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
 import { changeNode } from '../../support/docker.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import { createManualShell, type ManualShell, readBashExamples } from '../../support/manual-shell.ts';
-import { readSnippets, snippet } from '../../support/snippets.ts';
+import { createManualShell, type ManualShell } from '../../support/manual-shell.ts';
+import { snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
+import { until } from '../../support/until.ts';
 import type { Subscriber } from '../../support/ws-subscriber.ts';
-
-const page = 'docs/fleet.md';
 
 describe('docs/fleet.md, on SIMULATED engines', () => {
   let system: System;
   let reader: ManualShell;
   let drift: Subscriber;
 
+  const setDisk = async (disk: string): Promise<void> => {
+    const manager = at(system.members, 0).host;
+    const { ID } = (await createEngineApi(manager).nodes())['web-2'];
+    await changeNode(manager, ID, () => ({ Labels: { disk } }));
+  };
+
   beforeAll(async () => {
     system = await startSystem({
       engines: { kind: 'simulated', version: '28.5', speed: 4 },
+      prefix: 'web-',
       env: { SKEP_DRIFT_INTERVAL_MS: '2000' },
     });
     reader = createManualShell(system);
-    reader.save('fleet.yaml', readSnippets(page).find(({ language }) => language === 'yaml')?.text ?? '');
   });
   afterAll(async () => {
     drift?.stop();
     await system?.stop();
   });
 
-  it.each(readBashExamples(page))('%s plans, applies and shows the document', async (_, example) => {
-    const { code, output } = await reader.paste(example);
-    expect(code, output).toBe(0);
-    expect(output).toContain('exit code 7');
+  it('prints what the page shows', async () => {
+    await checkConsoleExamples('docs/fleet.md', reader, {
+      before: {
+        'skep fleet show': async () => {
+          await setDisk('hdd');
+          await until(
+            async () => (await reader.paste('skep fleet show')).output.includes('hdd'),
+            'drift is found',
+          );
+        },
+      },
+    });
+    await setDisk('ssd');
+    await until(async () => (await reader.paste('skep fleet show')).code === 0, 'the drift has ended');
     const { clusters, nodes } = await system.graphql(
       '{ clusters { id name } nodes { edges { node { role labels { key value } } } } }',
     );
@@ -49,11 +65,7 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
   it('reports drift from an external change, and its end', async () => {
     const { clusters } = await system.graphql('{ clusters { id } }');
     drift = at(transports, 0).listen(system, snippet('docs/fleet.md', 'Drift'), { cluster: clusters[0].id });
-    const { hostname } = at(system.members, 1).host;
-    const manager = at(system.members, 0).host;
-    const { ID } = (await createEngineApi(manager).nodes())[hostname];
-    const setDisk = (disk: string) => changeNode(manager, ID, () => ({ Labels: { disk } }));
-    const difference = { kind: 'NODE', name: hostname, path: 'labels.disk' };
+    const difference = { kind: 'NODE', name: 'web-2', path: 'labels.disk' };
     await setDisk('hdd');
     const [appeared] = (await drift.next((item) => item.appeared.length > 0, 'drift is told')).appeared;
     expect(appeared).toMatchObject({ ...difference, declared: 'ssd', actual: 'hdd' });

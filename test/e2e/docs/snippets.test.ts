@@ -30,7 +30,7 @@ const schemaText = read('schema.graphql');
 const source = ['server', 'agent', 'cli', 'lab', 'demo'].flatMap((folder) => filesIn(folder, '.ts'));
 
 describe('snippets', () => {
-  // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by nginx.long.test.ts, haproxy by mesh/load-balancer.long.real.test.ts; text is a drawing.
+  // bash, js, python, ts and graphql are run, console is run and its output compared, yaml is a fleet or stack file; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by nginx.long.test.ts, haproxy by mesh/load-balancer.long.real.test.ts; text is a drawing.
   it('are in a language that is checked', () => {
     expect([...new Set(snippets.map(({ language }) => language))].sort()).toEqual(
       expect.arrayContaining(['bash', 'graphql']),
@@ -40,6 +40,7 @@ describe('snippets', () => {
         ({ language }) =>
           ![
             'bash',
+            'console',
             'js',
             'python',
             'ts',
@@ -80,6 +81,11 @@ describe('snippets', () => {
     expect(tests.includes(`'${path}'`), `a test has readSnippets('${path}')`).toBe(true);
   });
 
+  it.each(inLanguage('console'))('%s has its output checked by a test', (_, { path }) => {
+    const isChecked = new RegExp(`checkConsoleExamples\\(\\s*'${path}'`).test(tests);
+    expect(isChecked, `a test has checkConsoleExamples('${path}', …)`).toBe(true);
+  });
+
   /** Typed by those who run the tests, and by the machine that does. */
   const typedOutside = [
     'CONTRIBUTING.md ## Set up',
@@ -105,7 +111,9 @@ describe('snippets', () => {
   const fleets = filesIn('docs/examples', '.yaml')
     .filter((path) => path !== 'docs/examples/groups.yaml')
     .map((path) => [path, { text: read(path) }] as const);
-  it.each([...inLanguage('yaml'), ...fleets])('%s is a fleet document', (_, { text }) => {
+  // A stack file starts with its name, and the console examples of its page deploy it.
+  const fleetSnippets = inLanguage('yaml').filter(([, { text }]) => !/^# \S+\.yml\n/.test(text));
+  it.each([...fleetSnippets, ...fleets])('%s is a fleet document', (_, { text }) => {
     expect(parseDocument(text).nodes.length).toBeGreaterThan(0);
   });
 
