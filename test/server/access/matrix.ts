@@ -108,7 +108,7 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     stackApprovals: { permission: 'cluster:read', selection: 'stackApprovals { id }' },
     stackRequirements: {
       permission: 'cluster:read',
-      selection: 'stackRequirements(input: { cluster: "nosuch" }) { name }',
+      selection: `stackRequirements(input: { cluster: "${unknownId}" }) { name }`,
     },
     silences: { permission: 'cluster:read', selection: 'silences { id }' },
     accounts: { permission: 'key:admin', selection: 'accounts { id }' },
