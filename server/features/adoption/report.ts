@@ -3,7 +3,7 @@ import { engineControlGrant } from '../../../protocol/allow.ts';
 import { fullAccessNotice } from '../../../shared/allow-presets.ts';
 import { classifyService, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import type { Actor } from '../../audit/actor.ts';
-import { formatNames } from '../../hosts/format-names.ts';
+import { formatSortedNames } from '../../hosts/format-names.ts';
 import type { Host } from '../../hosts/host.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -75,7 +75,7 @@ const suggestInstall = (
 ): NextStep | null => {
   const names = [...refusing.map(({ name }) => name), ...nodesWithoutAgent.map(({ hostname }) => hostname)];
   if (names.length === 0) return null;
-  const text = `Run this command, and paste its line on ${formatNames(names)}`;
+  const text = `Run this command, and paste its line on ${formatSortedNames(names)}`;
   // If restricted hosts are enough for this swarm, the new ones get no more than that.
   return refusing.length > 0 || managers.some(({ report }) => report?.allow.includes(engineControlGrant))
     ? nextStep(`${fullAccessNotice} ${text}`, `skep host add --allow full --hosts ${names.length}`)

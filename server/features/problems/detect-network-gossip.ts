@@ -1,7 +1,7 @@
 // Detects nodes that the managers see as ready, but whose engines do not gossip with each other. Gossip tells
 // each engine where the tasks of overlay networks are.
 import { sh } from '../../../shared/shell-quote.ts';
-import { formatNames } from '../../hosts/format-names.ts';
+import { formatSortedNames } from '../../hosts/format-names.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -75,11 +75,11 @@ const toFinding = (cluster: Cluster, gaps: readonly Gap[], isLasting: boolean): 
     severity: 'ERROR',
     clusterId: cluster.id,
     subject: { kind: 'CLUSTER', id: cluster.id, name: cluster.name },
-    what: `overlay networks of ${cluster.name} do not reach ${formatNames(names)}`,
+    what: `overlay networks of ${cluster.name} do not reach ${formatSortedNames(names)}`,
     since: new Date(
       gaps.reduce((earliest, { sinceMs }) => Math.min(earliest, sinceMs), Number.POSITIVE_INFINITY),
     ),
-    cause: `gossip on port 7946 does not work between ${formatNames(names)} and ${others.length > 0 ? formatNames(others) : 'other nodes'}, so tasks on one side do not find those on the other`,
+    cause: `gossip on port 7946 does not work between ${formatSortedNames(names)} and ${others.length > 0 ? formatSortedNames(others) : 'other nodes'}, so tasks on one side do not find those on the other`,
     next: nextStep(
       'Open 7946/tcp and 7946/udp between these hosts. If they are open, restart Docker where it is cut off. Test the ports',
       sh`skep preflight --cluster ${cluster.name} ${names[0] ?? ''}`,

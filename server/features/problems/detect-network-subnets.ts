@@ -1,5 +1,5 @@
 // Detects overlay networks whose subnets are full or nearly full.
-import { formatNames } from '../../hosts/format-names.ts';
+import { formatSortedNames } from '../../hosts/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { lacksAddress } from '../../swarm/nodes/task-cause.ts';
 import { type AddressUsage, formatSubnets, isNearlyFull } from '../../swarm/services/address-usage.ts';
@@ -40,7 +40,7 @@ export const detectFullSubnets = (
       what: `${describeNetwork(network)} has ${isFull ? 'no free IP address' : 'almost no free IP addresses'}`,
       since: null,
       cause: isFull
-        ? `${room}. Tasks of ${formatNames(starved.map(({ service }) => service.name))} cannot start`
+        ? `${room}. Tasks of ${formatSortedNames(starved.map(({ service }) => service.name))} cannot start`
         : `${room}. Without a free one, new tasks and updates cannot start`,
       next: suggestLargerSubnet(usage, usages, cluster, names),
       graceMs: isFull ? 0 : nearlyFullGraceMs,

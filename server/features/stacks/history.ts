@@ -158,7 +158,7 @@ export type LastGoodServices = {
   replacedAt: Date | null;
 };
 
-/** @param fallback stands in if no good version can be read. */
+/** @param fallback is used if no good version can be read. */
 export const readLastGoodServices = async (
   history: StackHistory,
   fallback: VersionContent = emptyContent,

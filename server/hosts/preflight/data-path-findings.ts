@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../platform/group-by.ts';
 import { buildAllowHint, describeUnmetNeeds } from '../agents/allow-hint.ts';
-import { formatDirections, formatNames } from '../format-names.ts';
+import { formatDirections, formatSortedNames } from '../format-names.ts';
 import {
   type CheckedDataPath,
   canTestDataPath,
@@ -55,7 +55,7 @@ export const checkGuessedAddresses = (checked: readonly CheckedDataPath[]): Find
     warningFinding(
       null,
       'DATA_PATH_ADDRESS_ASSUMED',
-      `the data path of ${formatNames(guessed.map(({ host }) => host.name))} was tested at the node address, because Docker does not reveal whether a node joined with another --data-path-addr`,
+      `the data path of ${formatSortedNames(guessed.map(({ host }) => host.name))} was tested at the node address, because Docker does not reveal whether a node joined with another --data-path-addr`,
       `name the address of each, such as --data-path-addr ${first.host.name}=${first.address}`,
     ),
   ];
@@ -85,7 +85,7 @@ export const listDataPathFindings = (checked: readonly CheckedDataPath[]): Findi
         warningFinding(
           null,
           'DATA_PATH_NOT_TESTED',
-          `${first.port}/udp was not tested from and to ${formatNames(unable.map(({ name }) => name))}: ${describeUnmetNeeds(unable, dataPathCommands)}`,
+          `${first.port}/udp was not tested from and to ${formatSortedNames(unable.map(({ name }) => name))}: ${describeUnmetNeeds(unable, dataPathCommands)}`,
           `${buildAllowHint(unable, dataPathCommands).replaceAll('\n', '; ')}; or ${describeManualTest(first)}`,
         ),
       ];

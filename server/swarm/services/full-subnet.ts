@@ -2,7 +2,7 @@
 
 import type { Network } from '../../../protocol/results/networks.ts';
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
-import { formatNames } from '../../hosts/format-names.ts';
+import { formatSortedNames } from '../../hosts/format-names.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { subnetsOverlap } from '../../platform/subnet.ts';
 import type { Cluster } from '../clusters/cluster.ts';
@@ -97,7 +97,7 @@ export const suggestLargerSubnet = (
   const name = suggestName(network, networks);
   if (network.ingress)
     return nextStep(
-      `Run fewer tasks with published ports, or publish with mode=host. To enlarge ${network.name}, remove the published ports${serviceNames.length > 0 ? ` of ${formatNames(serviceNames)}` : ''}, replace it on a manager, and publish them again`,
+      `Run fewer tasks with published ports, or publish with mode=host. To enlarge ${network.name}, remove the published ports${serviceNames.length > 0 ? ` of ${formatSortedNames(serviceNames)}` : ''}, replace it on a manager, and publish them again`,
       `${sh`docker network rm ${network.name}`} && docker network create --driver overlay --ingress ${flags} ${quoteForShell(name)}`,
     );
   const stack = network.labels[stackLabel];

@@ -125,8 +125,9 @@ export const planServices = async (
     if (!restartsTasks) return running.length - upToDate;
     const keepsTasksOf = (spec: ServiceSpec | null): boolean =>
       spec !== null && !diffServiceSpec({ spec }, desired, networkName).restartsTasks;
-    const keepsLastGood = keepsTasksOf(lastGood?.services.get(found.name)?.spec ?? found.previous);
     const keepsPrevious = keepsTasksOf(found.previous);
+    const lastGoodSpec = lastGood?.services.get(found.name)?.spec;
+    const keepsLastGood = lastGoodSpec ? keepsTasksOf(lastGoodSpec) : keepsPrevious;
     // A version that failed elsewhere in the stack may have replaced the tasks of this service.
     const replacedAtMs = lastGood?.replacedAt?.getTime() ?? Number.POSITIVE_INFINITY;
     return running.filter(

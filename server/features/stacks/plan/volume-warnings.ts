@@ -6,7 +6,7 @@ import { hashVolumeOptions } from '../../../../protocol/volume-options.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { namespaceLabel } from '../../../../stack-file/conversion.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
-import { formatNames } from '../../../hosts/format-names.ts';
+import { formatSortedNames } from '../../../hosts/format-names.ts';
 import { mapInSlices, startInSlices } from '../../../platform/time-slices.ts';
 import type { Cluster } from '../../../swarm/clusters/cluster.ts';
 import { type ResourceDeps, readNodeResources } from '../../../swarm/nodes/impact/read-resources.ts';
@@ -91,7 +91,7 @@ export const warnOfChangedVolumes = async (
     const different = found.filter((copy) => matchesSettings(copy, desired) === false);
     if (different.length > 0)
       return warn(
-        `the volume ${name} exists on ${formatNames(different.map(({ hostname }) => hostname))} with another driver or other options, and docker does not change it`,
+        `the volume ${name} exists on ${formatSortedNames(different.map(({ hostname }) => hostname))} with another driver or other options, and docker does not change it`,
       );
     const isVerified =
       isComplete && !name.includes('{{') && found.every((copy) => matchesSettings(copy, desired));
