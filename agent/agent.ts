@@ -17,6 +17,7 @@ import { createRecordStatus } from './link/connection-status.ts';
 import type { PendingConnection } from './link/dial.ts';
 import { openIdentity } from './link/identity.ts';
 import type { Log } from './log.ts';
+import { createEngineStartObserver } from './observe/engine-start.ts';
 import { createHostObserver } from './observe/observe.ts';
 import { createOverlayObserver } from './observe/overlay.ts';
 import { createReporter } from './observe/report.ts';
@@ -65,6 +66,7 @@ export async function startAgent({
   const witness = createWitness({ heads, log });
   const engineTrace = createEngineTrace();
   const engine = createEngine({ socketPath: config.dockerSocket, called: engineTrace.recordCall });
+  const engineStart = createEngineStartObserver({ engine, socketPath: config.dockerSocket, clock });
   const observe = createHostObserver({
     engine,
     agentVersion: version,
@@ -78,6 +80,7 @@ export async function startAgent({
     interfaces: config.interfaces,
     hostname: config.hostname,
     observeOverlay: createOverlayObserver({ engine, clock }),
+    observeEngineStart: engineStart.observe,
     bootId: config.bootId,
   });
   const serviceRules = createServiceRules({
@@ -155,6 +158,7 @@ export async function startAgent({
     signal: stopping.signal,
     clock,
     lastRead,
+    onOpen: (ended) => void engineStart.onEventStreamOpen(ended),
     onBreak: reporter.onEventStreamEnd,
     onNotice: async (notice) => {
       // Without a connection the notice is dropped, because the server reads everything again on reconnect.

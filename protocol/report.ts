@@ -65,6 +65,16 @@ const overlaySchema = z.object({
   gossipPeers: z.optional(z.nullable(z.array(stringSchema).check(z.maxLength(maxGossipPeers)))),
 });
 
+/** Identifies one start of the engine. */
+const engineStartSchema = z.object({
+  /** A different marker proves a restart. */
+  marker: stringSchema.check(z.maxLength(100)),
+  /** Whether every restart changes the marker. */
+  isReliable: z.boolean(),
+  /** Identifies the agent's event stream. While that stays open, the engine has not restarted. */
+  streamId: stringSchema.check(z.maxLength(100)),
+});
+
 export const reportSchema = z.object({
   agentVersion: stringSchema.check(z.maxLength(50)),
   hostname: stringSchema.check(z.maxLength(255)),
@@ -79,6 +89,8 @@ export const reportSchema = z.object({
   addresses: z.array(addressSchema).check(z.maxLength(1_000)),
   /** Null while the engine does not respond. `engineFailure` then has the reason. */
   engine: nullByDefault(engineSchema),
+  /** Absent until the agent has read it, and from agents of earlier versions. */
+  engineStart: z.optional(engineStartSchema),
   engineFailure: nullByDefault(stringSchema.check(z.maxLength(1_000))),
   /** The parts of `engineFailure`. Agents of earlier versions leave it out. */
   engineError: z.optional(
@@ -92,6 +104,7 @@ export const reportSchema = z.object({
 
 export type HostReport = DeepReadonly<z.infer<typeof reportSchema>>;
 export type EngineReport = NonNullable<HostReport['engine']>;
+export type EngineStartReport = NonNullable<HostReport['engineStart']>;
 export type SwarmReport = NonNullable<HostReport['swarm']>;
 export type KernelReport = NonNullable<HostReport['kernel']>;
 export type OverlayReport = NonNullable<HostReport['overlay']>;

@@ -223,6 +223,9 @@ export function createEngine({
     /** All managers list the same networks, but one that is active on this node has the local engine's details. */
     swarmNetworks: () =>
       json((docker) => docker.listNetworks({ filters: { scope: ['swarm'] } }), networksSchema, clusterRead),
+    /** The networks that the engine creates itself, such as `bridge` and `host`. */
+    builtinNetworks: () =>
+      json((docker) => docker.listNetworks({ filters: { type: ['builtin'] } }), networksSchema, clusterRead),
     /** Finds a network by id, name or id prefix, as a service spec can refer to one. */
     network: (ref: string) =>
       json((docker) => docker.getNetwork(encode(ref)).inspect(), schemas.networkSchema, clusterRead),

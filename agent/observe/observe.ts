@@ -5,6 +5,7 @@ import { networkInterfaces, hostname as osHostname, release } from 'node:os';
 import { capabilityNames } from '../../protocol/capabilities.ts';
 import {
   type EngineReport,
+  type EngineStartReport,
   type HostAddress,
   type HostReport,
   type KernelReport,
@@ -34,6 +35,7 @@ export function createHostObserver({
   interfaces,
   hostname,
   observeOverlay,
+  observeEngineStart,
   bootId = readBootId(),
 }: {
   engine: Engine;
@@ -44,6 +46,7 @@ export function createHostObserver({
   interfaces: ReadonlySet<string> | null;
   hostname: string | undefined;
   observeOverlay: ObserveOverlay;
+  observeEngineStart: () => EngineStartReport | undefined;
   bootId?: string | undefined;
 }): ObserveHost {
   let engineName: string | undefined;
@@ -81,6 +84,7 @@ export function createHostObserver({
       const versions = await getApiVersions(info);
       engineName = info.Name;
       const overlay = observeOverlay(info.Swarm);
+      const engineStart = observeEngineStart();
       return {
         ...host,
         hostname: hostname ?? engineName,
@@ -89,6 +93,7 @@ export function createHostObserver({
         swarm: toSwarmReport(info),
         kernel: getKernelReport(info),
         ...(overlay && { overlay }),
+        ...(engineStart && { engineStart }),
       };
     } catch (error) {
       if (!(error instanceof CommandFailure)) throw error;

@@ -29,6 +29,7 @@ const maxConcurrentReads = 8;
  * be read in time.
  *
  * @param lastRead - avoids reading and reporting a node that the server receives in a command result
+ * @param onOpen - called for each new stream, with a signal that aborts at its end
  * @param onBreak - called when the stream ends. A stopping engine ends its streams while it still responds to
  * other requests.
  * @param onNotice - resolves when the server has the notice. The same node is not read again before that.
@@ -37,6 +38,7 @@ export async function watchEvents({
   engine,
   lastRead,
   onNotice,
+  onOpen = () => {},
   onBreak = () => {},
   log,
   signal,
@@ -45,6 +47,7 @@ export async function watchEvents({
   engine: Engine;
   lastRead: NodeCache;
   onNotice: (notice: RequestInput<'notice'>) => Promise<void>;
+  onOpen?: (ended: AbortSignal) => void;
   onBreak?: () => void;
   log: Log;
   signal: AbortSignal;
@@ -125,6 +128,8 @@ export async function watchEvents({
     const streamAbort = new AbortController();
     const stream = await engine.swarmEvents(AbortSignal.any([signal, streamAbort.signal]));
     isEngineGone = true;
+    const ended = new AbortController();
+    onOpen(ended.signal);
     void onNotice({ nodes: [], gap: true, seen: [] });
     const stopPings = clock.every(pingMs, () =>
       engine.ping().catch((error: unknown) => {
@@ -137,6 +142,7 @@ export async function watchEvents({
     try {
       for await (const line of readLines(stream)) handleLine(line);
     } finally {
+      ended.abort();
       stopPings();
       stream.destroy();
     }

@@ -215,6 +215,8 @@ export type Engine = {
   changedAtMs: number;
   /** The model time from which the leader considers the engine reachable again. */
   reachableFromMs: number;
+  /** The id of the default bridge network, which each start replaces. */
+  bridgeId: string;
   /** Incremented whenever the process stops, so that pending requests are aborted with it. */
   epoch: number;
   membership: Membership | undefined;

@@ -186,7 +186,8 @@ export const inspectNetwork = async (world: World, engine: Engine, ref: string):
     : toNetworkJson(engine, findNetwork(await listVisibleNetworks(world, engine), ref));
 
 /**
- * GET /networks. Only swarm-scoped networks are listed, so a worker or an engine outside a swarm has none.
+ * GET /networks. Without the filter `type=builtin`, only swarm-scoped networks are listed, so a worker or an engine
+ * outside a swarm has none.
  */
 export const listNetworks = async (
   world: World,
@@ -195,6 +196,8 @@ export const listNetworks = async (
 ): Promise<JsonObject[]> => {
   const validFilters = ['driver', 'type', 'name', 'id', 'label', 'scope', 'dangling'];
   const filters = parseFilters(engine.profile, query, validFilters);
+  if (filters.get('type')?.includes('builtin'))
+    return [{ Name: 'bridge', Id: engine.bridgeId, Scope: 'local', Driver: 'bridge' }];
   if (!engine.membership?.controlAvailable) return [];
   return (await listVisibleNetworks(world, engine))
     .filter(({ name }) => (filters.get('name') ?? ['']).some((part) => name.includes(part)))

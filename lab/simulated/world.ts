@@ -11,7 +11,7 @@ import { type EngineVersion, getEngineProfile } from './engine-versions.ts';
 import { createEventFeed } from './event-feed.ts';
 import { createFaults, type FaultRule } from './faults.ts';
 import { type CallRecord, createEngineServer } from './http-server.ts';
-import { createNanoClock } from './identifiers.ts';
+import { createNanoClock, generateId } from './identifiers.ts';
 import type { JsonObject } from './json-fields.ts';
 import { handleNodeOffline, handleNodeOnline, isLockedAfterRestart, lockMembership } from './machine.ts';
 import type { Availability, Engine, NodeState, Role, Transition, World } from './model.ts';
@@ -115,6 +115,7 @@ const createEngine = (options: EngineOptions, index: number, version: EngineVers
   cable: 'in',
   changedAtMs: 0,
   reachableFromMs: 0,
+  bridgeId: generateId(),
   epoch: 0,
   membership: undefined,
   droppedMembership: undefined,
@@ -173,6 +174,7 @@ const createHost = (world: World, engine: Engine, onRemove: () => void): Simulat
     },
     start: async () => {
       if (engine.process !== 'stopped') return;
+      engine.bridgeId = generateId();
       await server.listen();
       engine.process = 'running';
       engine.powered = true;

@@ -77,9 +77,11 @@ const describeWait = (
     run.warn({ code: 'NOT_DRAINED', message, target: nodeId });
     return `${message}; before you work on it, run: docker node update --availability drain ${name}`;
   }
+  const { absence, engineStart } = works[nodeId] ?? {};
+  const prefix = absence ? `${name} was unreachable, but its engine did not restart; it` : name;
   return proceed === 'GO_AHEAD'
     ? `${name} ${state}; when its maintenance is done, run: skep maintenance proceed ${name}`
-    : `${name} ${state} and continues after a restart of its engine, or after proceedMaintenance${run.resumed ? '; an engine restart while this server was down may go unnoticed' : ''}`;
+    : `${prefix} ${state} and continues after a restart of its engine, or after proceedMaintenance${run.resumed && !engineStart?.isReliable ? '; an engine restart while this server was down may go unnoticed' : ''}`;
 };
 
 /**

@@ -17,7 +17,7 @@ import { recordOpenPorts } from './await-ports.ts';
 import { waitForRecovery } from './await-recovery.ts';
 import { getExpectedServices, waitForServices } from './await-services.ts';
 import type { MaintenanceDeps } from './deps.ts';
-import { recordRestartMarkers } from './detect-restart.ts';
+import { isRestartDisproved, recordRestartMarkers } from './detect-restart.ts';
 import {
   hasTrafficSteps,
   restoreTraffic,
@@ -95,6 +95,24 @@ export const maintainNode = async (
       : revertDrain(deps, run, { clusterId, id: nodeId, hostname: target.name, earlier: work.earlier });
   const skipAsCancelled = (state: string): void => skipTarget(target, `cancelled; ${state}`);
 
+  /** @returns false if cancelled. */
+  const waitForReturn = async (): Promise<boolean> => {
+    if (work.phase === 'GO_AHEAD') {
+      const reason = await awaitGoAhead(deps, run, plan, node);
+      if (reason === null) return false;
+      work.wentOn ??= { at: deps.clock.now().toISOString(), why: reason };
+      await enterPhase('BACK');
+    }
+    if (!(await waitForRecovery(deps, run, plan, node))) return false;
+    const waitsAgain = plan.proceed === 'RESTART' && isRestartDisproved(deps, node);
+    if (waitsAgain) {
+      work.wentOn = null;
+      recordRestartMarkers(deps, plan, node);
+    }
+    await enterPhase(waitsAgain ? 'GO_AHEAD' : 'ACTIVATE');
+    return true;
+  };
+
   const restoreWorkload = async (): Promise<void> => {
     if (work.phase === 'ACTIVATE') {
       if (work.earlier === 'DRAIN') run.skip('activate', nodeId, `${target.name} was already in drain`);
@@ -123,16 +141,8 @@ export const maintainNode = async (
       await enterPhase('GO_AHEAD');
     }
     onDrained();
-    if (work.phase === 'GO_AHEAD') {
-      const reason = await awaitGoAhead(deps, run, plan, node);
-      if (reason === null) return skipAsCancelled(await revert());
-      work.wentOn ??= { at: deps.clock.now().toISOString(), why: reason };
-      await enterPhase('BACK');
-    }
-    if (work.phase === 'BACK') {
-      if (!(await waitForRecovery(deps, run, plan, node))) return skipAsCancelled(await revert());
-      await enterPhase('ACTIVATE');
-    }
+    while (work.phase === 'GO_AHEAD' || work.phase === 'BACK')
+      if (!(await waitForReturn())) return skipAsCancelled(await revert());
     if (work.phase !== 'TRAFFIC') {
       await restoreWorkload();
       if (!hasTrafficSteps(plan, node)) return;

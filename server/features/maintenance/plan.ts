@@ -2,6 +2,7 @@
 // server restart.
 
 import * as z from 'zod';
+import type { EngineStartReport } from '../../../protocol/report.ts';
 import type { ProbedPort } from '../../hosts/preflight/published-ports.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -93,6 +94,10 @@ export type NodeMaintenance = {
   /** The engine's version at that time and, before an outage, the newest version of any node. */
   engineVersion?: string;
   raftIndex?: number;
+  /** The start of the engine at that time, if its agent reported one. */
+  engineStart?: EngineStartReport | undefined;
+  /** The reason to proceed, if it was only an absence, which a network outage also causes. */
+  absence?: string;
   /** All services of the cluster before an outage. */
   clusterBaseline?: Baseline;
   /** When and why the node proceeded: a go-ahead or an observed restart. Null while it waits. */
