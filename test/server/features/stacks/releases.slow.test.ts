@@ -348,13 +348,23 @@ describe.concurrent(`services that end by themselves, on ${enginesLabel}`, () =>
   );
 
   it('warns if a service that was running ends after its update', async () => {
-    const deploy = { restart_policy: { condition: 'none' }, update_config: { monitor: '40s' } };
-    await lab.deploy('ended', {
-      web: service('1', { deploy: { ...deploy, update_config: { monitor: '1s' } } }),
+    const server = (release: string, monitor: string) => ({
+      web: service(release, {
+        deploy: { restart_policy: { condition: 'none' }, update_config: { monitor } },
+      }),
     });
-    const ended = await lab.deploy('ended', { web: script('2', 'sleep 30; exit 0', deploy) });
-    expect(listWarningCodes(ended)).toEqual(['TASKS_ENDED']);
-    const rollback = await lab.rollBack('ended', { deadlineSeconds: 60 });
+    const startedAtMs = Number(lab.system.now());
+    await lab.deploy('ended', server('1', '1s'));
+    const update = lab.deploy('ended', server('2', '1h'));
+    await until(async () => (await lab.listReleases('ended_web')).join() === '2', 'the new task runs');
+    // The deployment fails instead if the old task ran twice as long as the new one, so the new one must keep up.
+    const replacedAtMs = Number(lab.system.now());
+    const exitAtMs = replacedAtMs + Math.max(5_000, (replacedAtMs - startedAtMs) * 0.75);
+    await until(() => Number(lab.system.now()) > exitAtMs, 'the new task has run long enough');
+    const task = (await lab.listTasks('ended_web')).find(({ Status }) => Status.State === 'running');
+    await lab.engine.post(`/containers/${task?.Status.ContainerStatus.ContainerID}/kill?signal=TERM`);
+    expect(listWarningCodes(await update)).toEqual(['TASKS_ENDED']);
+    const rollback = await lab.rollBack('ended');
     expect(rollback).toMatchObject({ ...succeeded, warnings: [{ code: 'KIND_UNCERTAIN' }] });
   });
 
