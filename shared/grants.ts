@@ -9,6 +9,14 @@ export type StackScope = readonly string[] | null;
 /** Where an object is. Null means that it belongs to no cluster, or to no stack. */
 export type Place = { cluster: string | null; stack: string | null };
 
+export type ClusterPlace = Place & { cluster: string };
+
+/** The place of whatever belongs to a cluster but to none of its stacks, such as a node. */
+export const wholeCluster = <Id extends string | null>(cluster: Id): Place & { cluster: Id } => ({
+  cluster,
+  stack: null,
+});
+
 /** `clusters` is null for all clusters, and objects that belong to none. */
 export type GrantScope = { clusters: readonly string[] | null; stacks: StackScope };
 
@@ -27,6 +35,17 @@ const matchesPattern = (pattern: string, name: string): boolean =>
 /** @param stack may be a pattern itself, which is in the scope if every name that it matches is. */
 export const isInStackScope = (scope: StackScope, stack: string | null | undefined): boolean =>
   scope === null || (!!stack && scope.some((pattern) => matchesPattern(pattern, stack)));
+
+/** Of two names or patterns that match a common stack, one always includes the other. */
+export const intersectStackScopes = (a: StackScope, b: StackScope): StackScope =>
+  a && b
+    ? [
+        ...new Set([
+          ...a.filter((item) => isInStackScope(b, item)),
+          ...b.filter((item) => isInStackScope(a, item)),
+        ]),
+      ]
+    : (a ?? b);
 
 export const coversCluster = ({ clusters }: GrantScope, cluster: string | null): boolean =>
   clusters === null || (cluster !== null && clusters.includes(cluster));

@@ -1,6 +1,7 @@
 // Provides the server's schema over a hand-built projection, for peers that serve the same queries from the
 // same data.
 
+import { ownerGrants } from '../../server/access/grants.ts';
 import type { Context } from '../../server/graphql/context.ts';
 import type { Cluster } from '../../server/swarm/clusters/cluster.ts';
 import { createSortedNodes } from '../../server/swarm/nodes/list.ts';
@@ -31,7 +32,7 @@ export const createContextFactory = (nodes: readonly QueriedNode[]): (() => Cont
   } as unknown as Cluster;
   const baseContext = {
     clusters: { list: () => [cluster], find: () => cluster },
-    principals: { authorize: () => true },
+    principals: { authorize: () => true, getGrants: () => ownerGrants, getClusterScope: () => null },
     requester: { actor: { kind: 'API_KEY', id: 'one', name: 'one' } },
     scopeOf: () => null,
     events: { head: () => 'head' },

@@ -1,6 +1,9 @@
 // The actions that create, update and delete accounts and set their passwords.
+
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
+import { formatGrant, roleNames } from '../../shared/grants.ts';
+import { sh } from '../../shared/shell-quote.ts';
 import type { Actor } from '../audit/actor.ts';
 import { defineAction, type Run } from '../operations/action.ts';
 import { optional } from '../operations/input.ts';
@@ -11,14 +14,21 @@ import { type Account, type Accounts, newAccountId } from './accounts.ts';
 import {
   assertCanGrant,
   assertCanManage,
+  canAdminister,
+  getOwnCluster,
+  getRecordedCluster,
+} from './delegation.ts';
+import {
   clustersSchema,
-  isWithinScope,
+  createMixedGrantsFailure,
+  grantsSchema,
   normalizeGrants,
   permissionsSchema,
-} from './grants.ts';
+  readNewGrants,
+} from './grant-input.ts';
+import { findSimpleGrant, type Grants } from './grants.ts';
 import type { CheckPassword } from './password-sign-in.ts';
 import type { Passwords } from './passwords.ts';
-import { roleNames } from './permissions.ts';
 import type { Principals } from './principals.ts';
 import type { Sessions } from './sessions.ts';
 import type { Tickets } from './tickets.ts';
@@ -55,19 +65,19 @@ const account = z.string().trim().min(1).max(200);
  */
 const requireManagedAccount = ({ accounts, principals }: AccountDeps, ref: string, actor: Actor): Account => {
   const found = accounts.find(ref);
-  if (!found || !isWithinScope(found.clusters, principals.getClusterScope(actor)))
+  if (!found || !canAdminister(principals, actor, found.grants))
     throw new Failure('NOT_FOUND', `no account ${ref}`, 'list accounts');
-  assertCanManage(principals, actor, found, 'change an owner’s account');
+  assertCanManage(principals, actor, found.grants, 'change an owner’s account');
   return found;
 };
 
 const toResolution = <Plan>(
   { principals }: AccountDeps,
   actor: Actor,
-  { id, name: accountName, clusters }: Pick<Account, 'id' | 'name' | 'clusters'>,
+  { id, name: accountName, grants }: Pick<Account, 'id' | 'name' | 'grants'>,
   plan: Plan,
 ) => ({
-  clusterId: principals.getClusterScope(actor) === null ? null : (clusters?.[0] ?? null),
+  clusterId: getRecordedCluster(principals, actor, grants),
   plan,
   targets: [{ kind: 'PERSON', id, name: accountName }],
   locks: [`account:${accountName}`],
@@ -93,7 +103,8 @@ export const createAccountMutation = defineMutation(
   z.object({
     name,
     password: newPasswordSchema,
-    role: z.enum(roleNames),
+    role: optional(z.enum(roleNames)),
+    grants: optional(grantsSchema),
     permissions: optional(permissionsSchema, []),
     clusters: optional(clustersSchema),
   }),
@@ -107,8 +118,8 @@ export const createAccountAction = (deps: AccountDeps) =>
     secrets: ['password'],
     namedTargets: (input) => [{ kind: 'PERSON', name: input.name }],
     resolve: async ({ password: _, ...input }, { actor }) => {
-      const plan = { id: newAccountId(), name: input.name, ...normalizeGrants(input) };
-      assertCanGrant(deps.principals, actor, plan, 'an account');
+      const plan = { id: newAccountId(), name: input.name, grants: readNewGrants(input) };
+      assertCanGrant(deps.principals, actor, plan.grants, 'an account');
       return toResolution(deps, actor, plan, plan);
     },
     validate: async (plan) => {
@@ -137,6 +148,7 @@ export const updateAccountMutation = defineMutation(
       permissions: permissionsSchema.nullish(),
       clusters: clustersSchema.nullish(),
       allClusters: z.boolean().nullish(),
+      grants: optional(grantsSchema),
       disabled: optional(z.boolean()),
     })
     .refine(({ clusters, allClusters }) => !clusters || !allClusters, {
@@ -145,30 +157,57 @@ export const updateAccountMutation = defineMutation(
     }),
 );
 
+/**
+ * Returns the account's new grants, or null if the input leaves them.
+ * @throws Failure BAD_USER_INPUT
+ */
+const readChangedGrants = (
+  { name: accountName, grants: current }: Account,
+  { grants, role, permissions, clusters, allClusters }: z.output<typeof updateAccountMutation.input>,
+): Grants | null => {
+  if (!(role || permissions || clusters || allClusters)) return grants && normalizeGrants(grants);
+  if (grants) throw createMixedGrantsFailure();
+  const simple = findSimpleGrant(current);
+  if (!simple)
+    throw new Failure(
+      'BAD_USER_INPUT',
+      `${accountName} has several grants or one for stacks, so it is unclear which to change`,
+      `replace them: ${sh`skep account update ${accountName}`} ${current.map((grant) => sh`--grant ${formatGrant(grant)}`).join(' ')}`,
+    );
+  return normalizeGrants([
+    {
+      role: role ?? simple.role,
+      permissions: permissions ?? simple.permissions,
+      clusters: clusters ?? (allClusters || role === 'owner' ? null : simple.clusters),
+      stacks: null,
+    },
+  ]);
+};
+
 export const updateAccountAction = (deps: AccountDeps) =>
   defineAction({
     ...updateAccountMutation,
     affectsTasks: false,
     writesServerData: true,
     namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
-    resolve: async ({ account: ref, role, permissions, clusters, allClusters, disabled }, { actor }) => {
-      const found = requireManagedAccount(deps, ref, actor);
-      const isChanged = role || permissions || clusters || allClusters;
-      const rights = normalizeGrants({
-        role: role ?? found.role,
-        permissions: permissions ?? found.permissions,
-        clusters: clusters ?? (allClusters || role === 'owner' ? null : found.clusters),
-      });
-      if (isChanged) assertCanGrant(deps.principals, actor, rights, 'an account');
-      return toResolution(deps, actor, found, { id: found.id, rights: isChanged ? rights : null, disabled });
+    resolve: async (input, { actor }) => {
+      const found = requireManagedAccount(deps, input.account, actor);
+      const rights = readChangedGrants(found, input);
+      if (rights) assertCanGrant(deps.principals, actor, rights, 'an account');
+      return toResolution(deps, actor, found, { id: found.id, rights, disabled: input.disabled });
     },
     validate: async ({ id }, { actor }) => void requireManagedAccount(deps, id, actor),
     execute: (run, { id, rights, disabled }) =>
       run.forEachTarget(async () => {
+        // A plan of 0.2.0 has one grant, without stacks.
+        const grants = rights && [rights].flat().map((grant) => ({ ...grant, stacks: grant.stacks ?? null }));
         const disabledAt = disabled ? (deps.accounts.find(id)?.disabledAt ?? deps.clock.now()) : null;
-        await deps.accounts.change(id, { ...rights, ...(disabled === null ? {} : { disabledAt }) });
+        await deps.accounts.change(id, {
+          ...(grants && { grants }),
+          ...(disabled === null ? {} : { disabledAt }),
+        });
         // Open sessions were created with the old permissions.
-        if (rights || disabled) await endAccess(deps, id);
+        if (grants || disabled) await endAccess(deps, id);
       }),
   });
 
@@ -217,8 +256,8 @@ export const setPasswordAction = (deps: AccountDeps) =>
       const { principals, accounts } = deps;
       const ownAccount = actor.kind === 'PERSON' ? accounts.find(actor.id) : null;
       const isOwn = ownAccount !== null && (!ref || accounts.find(ref)?.id === ownAccount.id);
-      if (!isOwn && !principals.authorize(actor, 'key:admin'))
-        throw needsPermission(deps, actor, 'setting the password of others', 'key:admin');
+      if (!isOwn && !principals.authorize(actor, 'key:admin', 'anywhere'))
+        throw needsPermission(deps, actor, 'anywhere', 'setting the password of others', 'key:admin');
       if (!isOwn && !ref)
         throw new Failure('NOT_FOUND', 'you have no account with a password here', 'name the account');
       const target = isOwn ? ownAccount : requireManagedAccount(deps, ref ?? '', actor);
@@ -231,18 +270,13 @@ export const setPasswordAction = (deps: AccountDeps) =>
           'currentPassword is wrong',
           'use the password that you signed in with',
         );
-      const { id, name: accountName } = target;
-      return toResolution(
-        deps,
-        actor,
-        { id, name: accountName, clusters: principals.getClusterScope(actor) },
-        { id, setBefore: '' },
-      );
+      const resolution = toResolution(deps, actor, target, { id: target.id, setBefore: '' });
+      return { ...resolution, clusterId: getOwnCluster(principals, actor) };
     },
     validate: async (plan, { actor }) => {
       if (plan.id !== actor.id) {
         const target = requireManagedAccount(deps, plan.id, actor);
-        assertCanGrant(deps.principals, actor, target, 'an account whose password you set');
+        assertCanGrant(deps.principals, actor, target.grants, 'an account whose password you set');
       }
       plan.setBefore = deps.accounts.find(plan.id)?.passwordSetAt.toISOString() ?? '';
     },

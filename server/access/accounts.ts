@@ -2,17 +2,17 @@
 import { randomBytes } from 'node:crypto';
 import type { Account as Row } from '../../prisma/generated/client.ts';
 import type { Platform } from '../platform/platform.ts';
-import { type Grants, parseGrantColumns, toGrantColumns } from './grants.ts';
+import { type Grants, parseGrantsColumn } from './grants.ts';
 import { userIdPrefix } from './principals.ts';
 
 /** `id` is also the id of the user who signs in with the account. `name` is lowercase. */
-export type Account = Grants & Omit<Row, 'passwordHash' | 'role' | 'permissionsJson' | 'clustersJson'>;
+export type Account = Omit<Row, 'passwordHash' | 'grantsJson'> & { grants: Grants };
 
 export type Accounts = Awaited<ReturnType<typeof createAccounts>>;
 
 export const newAccountId = (): string => `${userIdPrefix}${randomBytes(16).toString('base64url')}`;
 
-const toAccount = ({ passwordHash: _, ...row }: Row): Account => parseGrantColumns(row);
+const toAccount = ({ passwordHash: _, ...row }: Row): Account => parseGrantsColumn(row);
 
 export const createAccounts = async ({ db, events, clock }: Omit<Platform, 'log'>) => {
   const rows = new Map((await db.read.account.findMany()).map((row) => [row.id, row]));
@@ -35,8 +35,8 @@ export const createAccounts = async ({ db, events, clock }: Omit<Platform, 'log'
       [...rows.values()].map(toAccount).sort((a, b) => (a.name < b.name ? -1 : 1)),
     /** Returns null if the account does not exist. */
     passwordHash: (id: string): string | null => rows.get(id)?.passwordHash ?? null,
-    create: ({ role, permissions, clusters, ...rest }: Account, passwordHash: string): Promise<void> => {
-      const data = { ...rest, ...toGrantColumns({ role, permissions, clusters }), passwordHash };
+    create: ({ grants, ...rest }: Account, passwordHash: string): Promise<void> => {
+      const data = { ...rest, grantsJson: JSON.stringify(grants), passwordHash };
       return events.transact(
         async (tx) => void (await tx.account.create({ data })),
         () => void rows.set(data.id, data),
@@ -45,12 +45,12 @@ export const createAccounts = async ({ db, events, clock }: Omit<Platform, 'log'
     /** Does nothing if the account was deleted meanwhile. */
     change: async (
       id: string,
-      { disabledAt, ...rights }: Partial<Grants & Pick<Account, 'disabledAt'>>,
+      { disabledAt, grants }: Partial<Pick<Account, 'grants' | 'disabledAt'>>,
     ): Promise<void> => {
       const account = rows.get(id);
       if (!account) return;
       await update(id, {
-        ...toGrantColumns({ ...toAccount(account), ...rights }),
+        grantsJson: grants ? JSON.stringify(grants) : account.grantsJson,
         ...(disabledAt === undefined ? {} : { disabledAt }),
       });
     },

@@ -1,22 +1,31 @@
-// The actions that create and revoke API keys and create sign-in links.
+// The actions that create, update and revoke API keys and create sign-in links.
+
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
+import { formatGrant, roleNames } from '../../shared/grants.ts';
+import type { Actor } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
 import { optional } from '../operations/input.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
-import { type ApiKeys, newKeyId } from './api-keys.ts';
+import { type ApiKey, type ApiKeys, newKeyId } from './api-keys.ts';
 import {
   assertCanGrant,
   assertCanManage,
+  canAdminister,
+  getOwnCluster,
+  getRecordedCluster,
+  hasPermissionThroughout,
+} from './delegation.ts';
+import {
   clustersSchema,
-  isWithinScope,
+  grantsSchema,
   normalizeGrants,
   permissionsSchema,
-  stacksSchema,
-} from './grants.ts';
-import { roleNames, stackPermissions } from './permissions.ts';
+  readNewGrants,
+  stackNamesSchema,
+} from './grant-input.ts';
 import type { Principals } from './principals.ts';
 import type { Tickets } from './tickets.ts';
 
@@ -27,10 +36,11 @@ export const createApiKeyMutation = defineMutation(
   'key:admin',
   z.object({
     name: z.string().trim().min(1).max(100),
-    role: z.enum(roleNames),
+    role: optional(z.enum(roleNames)),
     permissions: optional(permissionsSchema, []),
     clusters: optional(clustersSchema),
-    stacks: optional(stacksSchema),
+    stacks: optional(stackNamesSchema),
+    grants: optional(grantsSchema),
     expiresAt: z.date().nullish(),
   }),
 );
@@ -51,20 +61,18 @@ export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock:
     affectsTasks: false,
     writesServerData: true,
     resolve: async (input, { actor }) => {
-      const grants = normalizeGrants(input);
+      const grants = readNewGrants(input).map((grant) =>
+        // This flag bypasses revoked approvals, so its creator must be able to use every object of the clusters.
+        input.stacks &&
+        hasPermissionThroughout(principals, actor, 'service:write', { ...grant, stacks: null })
+          ? { ...grant, mayUseFormerObjects: true }
+          : grant,
+      );
       assertCanGrant(principals, actor, grants, 'a key');
-      const unsupported =
-        input.stacks && input.permissions.find((permission) => !stackPermissions.includes(permission));
-      if (unsupported)
-        throw new Failure(
-          'BAD_USER_INPUT',
-          `a key for stacks cannot have the permission ${unsupported}`,
-          `it can have ${stackPermissions.join(', ')}`,
-        );
       const id = newKeyId();
       return {
-        clusterId: principals.getClusterScope(actor) === null ? null : (input.clusters?.[0] ?? null),
-        plan: { ...input, ...grants, id, expiresAt: input.expiresAt.toISOString() },
+        clusterId: getRecordedCluster(principals, actor, grants),
+        plan: { id, name: input.name, grants, expiresAt: input.expiresAt.toISOString() },
         targets: [{ kind: 'API_KEY', id, name: input.name }],
       };
     },
@@ -76,6 +84,61 @@ export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock:
         const createdById = run.operation.actor.id;
         const { secret } = await keys.create(id, { ...plan, expiresAt: new Date(expiresAt), createdById });
         return { id, key: secret };
+      }),
+  });
+
+/** @throws Failure FORBIDDEN for an owner's key, or NOT_FOUND, also if the key is outside the actor's scope. */
+const requireManagedKey = (
+  keys: ApiKeys,
+  principals: Principals,
+  actor: Actor,
+  id: string,
+  verb: string,
+): ApiKey => {
+  const key = keys.find(id);
+  if (!key || !canAdminister(principals, actor, key.grants))
+    throw new Failure('NOT_FOUND', `no API key ${id}`, 'list apiKeys');
+  assertCanManage(principals, actor, key.grants, `${verb} an owner’s key`);
+  return key;
+};
+
+export const updateApiKeyMutation = defineMutation(
+  'updateApiKey',
+  'key:admin',
+  z.object({ id: z.string().min(1), grants: grantsSchema }),
+);
+
+export const updateApiKeyAction = (keys: ApiKeys, principals: Principals) =>
+  defineAction({
+    ...updateApiKeyMutation,
+    affectsTasks: false,
+    writesServerData: true,
+    namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],
+    resolve: async ({ id, grants }, { actor }) => {
+      const key = requireManagedKey(keys, principals, actor, id, 'change');
+      return {
+        clusterId: getRecordedCluster(principals, actor, key.grants),
+        plan: { id, grants: normalizeGrants(grants), before: [] as string[] },
+        targets: [{ kind: 'API_KEY', id, name: key.name }],
+        locks: [`key:${id}`],
+      };
+    },
+    validate: async (plan, { actor }) => {
+      // The key may have become an owner while this waited for its lock.
+      const { name, grants } = requireManagedKey(keys, principals, actor, plan.id, 'change');
+      if (!keys.isValid(plan.id))
+        throw new Failure(
+          'INVALID_ARGUMENT',
+          `the key ${name} is revoked or has expired`,
+          'create a new key',
+        );
+      assertCanGrant(principals, actor, plan.grants, 'a key');
+      plan.before = grants.map(formatGrant);
+    },
+    execute: (run, { id, grants, before }) =>
+      run.forEachTarget(async () => {
+        await keys.setGrants(id, grants);
+        run.changed(id, [{ path: 'grants', old: before, new: grants.map(formatGrant) }]);
       }),
   });
 
@@ -92,18 +155,15 @@ export const revokeApiKeyAction = (keys: ApiKeys, principals: Principals) =>
     writesServerData: true,
     namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],
     resolve: async ({ id }, { actor }) => {
-      const key = keys.find(id);
-      const scope = principals.getClusterScope(actor);
-      if (!key || !isWithinScope(key.clusters, scope))
-        throw new Failure('NOT_FOUND', `no API key ${id}`, 'list apiKeys');
-      assertCanManage(principals, actor, key, 'revoke an owner’s key');
+      const key = requireManagedKey(keys, principals, actor, id, 'revoke');
       return {
-        clusterId: scope === null ? null : (key.clusters?.[0] ?? null),
+        clusterId: getRecordedCluster(principals, actor, key.grants),
         plan: { id },
         targets: [{ kind: 'API_KEY', id, name: key.name }],
         locks: [`key:${id}`],
       };
     },
+    validate: async ({ id }, { actor }) => void requireManagedKey(keys, principals, actor, id, 'revoke'),
     execute: (run, { id }) => run.forEachTarget(() => keys.revoke(id)),
   });
 
@@ -119,7 +179,7 @@ export const createSignInLinkAction = (principals: Principals, tickets: Tickets)
     affectsTasks: false,
     resolve: async (_, { actor }) => {
       const { kind, id, name } = actor;
-      const clusterId = principals.getClusterScope(actor)?.[0] ?? null;
+      const clusterId = getOwnCluster(principals, actor);
       return { clusterId, plan: { keyId: id }, targets: [{ kind, id, name }] };
     },
     execute: (run, { keyId }) =>

@@ -4,12 +4,11 @@ import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { ApiKey as Row } from '../../prisma/generated/client.ts';
 import type { Platform } from '../platform/platform.ts';
 import { createExpiryNotifier } from './expiry-notifier.ts';
-import { ownerGrants, parseGrantColumns, toGrantColumns } from './grants.ts';
+import { type Grants, ownerGrants, parseGrantsColumn } from './grants.ts';
 import type { Principal } from './principals.ts';
 
 export type ApiKey = Principal & {
   kind: 'API_KEY';
-  stacks: readonly string[] | null;
   createdAt: Date;
   /** The id of the actor that created the key, or null if it was created at the first start. */
   createdById: string | null;
@@ -17,11 +16,7 @@ export type ApiKey = Principal & {
   revokedAt: Date | null;
 };
 
-export type NewApiKey = Pick<
-  ApiKey,
-  'name' | 'role' | 'permissions' | 'clusters' | 'expiresAt' | 'createdById'
-> &
-  Partial<Pick<ApiKey, 'stacks'>>;
+export type NewApiKey = Pick<ApiKey, 'name' | 'grants' | 'expiresAt' | 'createdById'>;
 
 /** The format is `skep_key_<id>_<secret>`. The prefix lets secret scanners find keys. */
 const keyPattern = /^skep_key_([a-z0-9]{8})_([A-Za-z0-9_-]{43})$/;
@@ -29,11 +24,7 @@ const sha256 = (text: string): Buffer => hash('sha256', text, 'buffer');
 /** The last use is stored at most once a minute, because a write per request would be too expensive. */
 const lastUsedStepMs = 60_000;
 
-const toApiKey = ({ hash: _, stacksJson, ...row }: Row): ApiKey => ({
-  ...parseGrantColumns(row),
-  stacks: stacksJson === null ? null : JSON.parse(stacksJson),
-  kind: 'API_KEY',
-});
+const toApiKey = ({ hash: _, ...row }: Row): ApiKey => ({ ...parseGrantsColumn(row), kind: 'API_KEY' });
 
 /** Generates the id before the key is created, so that the intent record can name it. */
 export const newKeyId = (): string => randomBytes(5).readUIntBE(0, 5).toString(36).padStart(8, '0').slice(-8);
@@ -89,16 +80,12 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
     },
     list: (): readonly ApiKey[] => [...keys.values()].map(({ key }) => key),
     /** @returns the secret, which is shown only once. */
-    create: async (
-      id: string,
-      { role, permissions: extra, clusters, stacks = null, ...rest }: NewApiKey,
-    ): Promise<{ key: ApiKey; secret: string }> => {
+    create: async (id: string, { grants, ...rest }: NewApiKey): Promise<{ key: ApiKey; secret: string }> => {
       const secret = randomBytes(32).toString('base64url');
       const hash = sha256(secret);
       const data = {
         ...rest,
-        ...toGrantColumns({ role, permissions: extra, clusters }),
-        stacksJson: stacks && JSON.stringify(stacks),
+        grantsJson: JSON.stringify(grants),
         id,
         hash: hash.toString('hex'),
         createdAt: clock.now(),
@@ -108,6 +95,18 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
         (created) => keys.set(id, { key: created, hash }),
       );
       return { key, secret: `skep_key_${id}_${secret}` };
+    },
+    /** Ends the key's open streams, because they were authorized with its former grants. */
+    setGrants: async (id: string, grants: Grants): Promise<void> => {
+      await events.transact(
+        async (tx) =>
+          void (await tx.apiKey.updateMany({ where: { id }, data: { grantsJson: JSON.stringify(grants) } })),
+        () => {
+          const entry = keys.get(id);
+          if (entry) entry.key = { ...entry.key, grants };
+        },
+      );
+      expiryNotifier.notifyEnded(id);
     },
     revoke: async (id: string): Promise<void> => {
       const revokedAt = clock.now();
@@ -127,7 +126,7 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
 
 /** The first key of a new database. Its name is older than the role owner, and scripts rely on it. */
 export const firstKey: NewApiKey = {
-  ...ownerGrants,
+  grants: ownerGrants,
   name: 'first admin',
   expiresAt: null,
   createdById: null,

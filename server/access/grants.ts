@@ -1,48 +1,77 @@
-// The grants (role, permissions and clusters) of a key, account or user: how they are stored and compared,
-// and who may assign them.
+// The grants of a key, account or user: what they allow, and how they are stored and compared.
 import * as z from 'zod';
-import type { Account as Row } from '../../prisma/generated/client.ts';
-import type { Actor } from '../audit/actor.ts';
-import { isPermission, permissions } from '../operations/permissions.ts';
-import { Failure } from '../platform/failure.ts';
-import { type RoleName, roles } from './permissions.ts';
-import type { Principal, Principals } from './principals.ts';
+import {
+  coversCluster,
+  type GrantScope,
+  type RoleName,
+  roleNames,
+  type StackScope,
+} from '../../shared/grants.ts';
+import { isPermission, type Permission } from '../operations/permissions.ts';
+import { legacyStackPermissions, roles, stackPermissions } from './permissions.ts';
 
-export type Grants = Pick<Principal, 'role' | 'permissions' | 'clusters'>;
+/** A single grant must cover permission, cluster and stack together. Its clusters are ids. */
+export type Grant = GrantScope & {
+  role: RoleName;
+  /** Permissions in addition to those of the role. */
+  permissions: readonly Permission[];
+  /** Set by `createApiKey(stacks:)`: the key may use what earlier versions of its stacks used, without an approval. */
+  mayUseFormerObjects?: boolean | undefined;
+  /** Set for the keys for stacks of 0.2.0 and earlier, which an upgrade must not widen. */
+  hasLegacyStackLimits?: boolean | undefined;
+};
 
-export const ownerGrants: Grants = { role: 'owner', permissions: [], clusters: null };
+export type Grants = readonly Grant[];
 
-export const permissionsSchema = z.array(z.enum(Object.keys(permissions).filter(isPermission)));
-export const clustersSchema = z.array(z.string().min(1));
-/** An empty list would make the key useless. */
-export const stacksSchema = z.array(z.string().trim().min(1).max(60)).min(1, 'must name a stack').max(100);
+export const ownerGrants: Grants = [{ role: 'owner', permissions: [], clusters: null, stacks: null }];
 
-const stringListSchema = z.array(z.string());
-type GrantColumns = Pick<Row, 'role' | 'permissionsJson' | 'clustersJson'>;
+export const includesOwner = (grants: Grants): boolean => grants.some(({ role }) => role === 'owner');
 
-/** Returns a principal's row with its grant columns parsed. */
-export const parseGrantColumns = <Columns extends GrantColumns>({
-  role,
-  permissionsJson,
-  clustersJson,
-  ...row
-}: Columns): Omit<Columns, keyof GrantColumns> & Grants => ({
-  ...row,
-  role: role as RoleName,
-  permissions: stringListSchema.parse(JSON.parse(permissionsJson)).filter(isPermission),
-  clusters: clustersJson === null ? null : stringListSchema.parse(JSON.parse(clustersJson)),
-});
+/** A grant that changes is a new object, so entries never go stale. */
+const permissionCache = new WeakMap<Grant, ReadonlySet<string>>();
 
-export const toGrantColumns = ({ role, permissions, clusters }: Grants): GrantColumns => ({
-  role,
-  permissionsJson: JSON.stringify(permissions),
-  clustersJson: clusters === null ? null : JSON.stringify(clusters),
-});
+/** A grant with an empty cluster list has no permissions at all. */
+export const listGrantPermissions = (grant: Grant): Permission[] => {
+  if (grant.clusters?.length === 0) return [];
+  const applicable = grant.hasLegacyStackLimits ? legacyStackPermissions : stackPermissions;
+  return [...new Set([...roles[grant.role], ...grant.permissions])].filter(
+    (permission) => grant.stacks === null || applicable.includes(permission),
+  );
+};
 
-const serializeGrants = ({ role, permissions, clusters }: Grants): string =>
-  JSON.stringify([role, [...permissions].sort(), clusters && [...clusters].sort()]);
+export const includesPermission = (grant: Grant, permission: string): boolean => {
+  let permissions = permissionCache.get(grant);
+  if (!permissions) {
+    permissions = new Set(listGrantPermissions(grant));
+    permissionCache.set(grant, permissions);
+  }
+  return permissions.has(permission);
+};
 
-export const haveSameGrants = (a: Grants, b: Grants): boolean => serializeGrants(a) === serializeGrants(b);
+/** Null stands for everything. */
+const mergeScopes = (scopes: readonly (readonly string[] | null)[]): readonly string[] | null =>
+  scopes.includes(null) ? null : [...new Set(scopes.flatMap((scope) => scope ?? []))];
+
+/** Returns the clusters that any of the grants applies to, or null for all. */
+export const listGrantedClusters = (grants: Grants): readonly string[] | null =>
+  grants.length === 1 && grants[0] ? grants[0].clusters : mergeScopes(grants.map(({ clusters }) => clusters));
+
+export const listGrantedStacks = (grants: Grants, permission: string, cluster: string | null): StackScope =>
+  mergeScopes(
+    grants
+      .filter((grant) => includesPermission(grant, permission) && coversCluster(grant, cluster))
+      .map(({ stacks }) => stacks),
+  );
+
+/** Whether the grants show some cluster only in part. Every role can read, so any grant without stacks shows it all. */
+export const hasStackOnlyClusters = (grants: Grants): boolean =>
+  grants.some(
+    ({ stacks, clusters }) =>
+      stacks !== null &&
+      !(clusters ?? [null]).every((id) =>
+        grants.some((other) => other.stacks === null && coversCluster(other, id)),
+      ),
+  );
 
 /**
  * Whether a key's clusters are all within the caller's scope. A key for no cluster is only within the
@@ -51,64 +80,57 @@ export const haveSameGrants = (a: Grants, b: Grants): boolean => serializeGrants
 export const isWithinScope = (clusters: readonly string[] | null, scope: readonly string[] | null): boolean =>
   scope === null || (clusters !== null && clusters.length > 0 && clusters.every((id) => scope.includes(id)));
 
-/**
- * Returns the grants to store. An owner stores no permissions by name, because they would outlast a demotion.
- * @throws Failure BAD_USER_INPUT for an owner that is limited to clusters or stacks.
- */
-export const normalizeGrants = ({
-  role,
-  permissions,
-  clusters,
-  stacks,
-}: Grants & Pick<Principal, 'stacks'>): Grants => {
-  if (role !== 'owner') return { role, permissions, clusters };
-  if (clusters || stacks)
-    throw new Failure(
-      'BAD_USER_INPUT',
-      'an owner cannot be limited to clusters or stacks',
-      'remove the limit, or use the role admin and add permissions by name',
-    );
-  return ownerGrants;
-};
+const storedSchema = z.array(
+  z.object({
+    role: z.enum(roleNames),
+    permissions: z.array(z.string()).transform((names) => names.filter(isPermission)),
+    clusters: z.array(z.string()).nullable(),
+    stacks: z.array(z.string()).nullable(),
+    mayUseFormerObjects: z.boolean().optional(),
+    hasLegacyStackLimits: z.boolean().optional(),
+  }),
+);
 
-/**
- * Only owners manage owners, regardless of the permissions that others have.
- * @param target the affected key, account or user, or null if it no longer exists.
- * @param activity completes the message "only an owner can".
- * @throws Failure FORBIDDEN
- */
-export const assertCanManage = (
-  principals: Principals,
-  actor: Actor,
-  target: Pick<Grants, 'role'> | null,
-  activity: string,
-): void => {
-  if (target?.role === 'owner' && !principals.isOwner(actor))
-    throw new Failure('FORBIDDEN', `only an owner can ${activity}`, principals.getOwnerHint());
-};
+/** Returns a principal's row with its grants parsed. In 0.2.0, a name with `*` matched no stack, and it still must not. */
+export const parseGrantsColumn = <Row extends { grantsJson: string }>({
+  grantsJson,
+  ...row
+}: Row): Omit<Row, 'grantsJson'> & { grants: Grants } => ({
+  ...row,
+  grants: storedSchema
+    .parse(JSON.parse(grantsJson))
+    .map((grant) =>
+      grant.hasLegacyStackLimits
+        ? { ...grant, stacks: grant.stacks?.filter((name) => !name.includes('*')) ?? [] }
+        : grant,
+    ),
+});
 
-/**
- * An actor cannot grant more than it has.
- * @param subject describes the recipient, for the message.
- * @throws Failure FORBIDDEN
- */
-export const assertCanGrant = (
-  principals: Principals,
-  actor: Actor,
-  grants: Grants,
-  subject: string,
-): void => {
-  assertCanManage(principals, actor, grants, 'grant the role owner');
-  const missing = [...roles[grants.role], ...grants.permissions].find(
-    (permission) => !principals.authorize(actor, permission),
+/** Grants with the same result allow the same. */
+export const serializeGrants = (grants: Grants): string =>
+  JSON.stringify(
+    grants
+      .map(({ role, permissions, clusters, stacks, mayUseFormerObjects, hasLegacyStackLimits }) =>
+        JSON.stringify([
+          role,
+          ...[permissions, clusters, stacks].map((list) => list?.toSorted()),
+          !!mayUseFormerObjects,
+          !!hasLegacyStackLimits,
+        ]),
+      )
+      .sort(),
   );
-  const scope = principals.getClusterScope(actor);
-  const isOutside =
-    scope !== null && (grants.clusters === null || grants.clusters.some((id) => !scope.includes(id)));
-  if (missing ?? isOutside)
-    throw new Failure(
-      'FORBIDDEN',
-      `${subject} cannot have more rights than you have (${missing ?? 'clusters'})`,
-      principals.getOwnerHint(),
-    );
+
+export const haveSameGrants = (a: Grants, b: Grants): boolean => serializeGrants(a) === serializeGrants(b);
+
+/** Returns the only grant if it has no stacks, which is all that accounts and groups could have in 0.2.0. */
+export const findSimpleGrant = (grants: Grants): Grant | null =>
+  grants.length === 1 && grants[0]?.stacks === null ? grants[0] : null;
+
+/** The grants in the audit record of a sign-in. Readers of earlier releases expect the fields of a simple grant. */
+export const toSignInRecord = (grants: Grants): Record<string, unknown> => {
+  const simple = findSimpleGrant(grants);
+  return simple
+    ? { role: simple.role, permissions: simple.permissions, clusters: simple.clusters }
+    : { grants };
 };

@@ -6,6 +6,7 @@ import type { OidcClient } from './oidc-provider.ts';
 export type OidcConfig = {
   client: OidcClient;
   rules: readonly GroupRule[];
+  combinesGroups: boolean;
   /** The provider's name on the sign-in page. */
   name: string;
 };
@@ -17,6 +18,7 @@ export type OidcSettings = {
   SKEP_OIDC_SCOPES?: string | undefined;
   SKEP_OIDC_GROUPS_CLAIM: string;
   SKEP_OIDC_GROUPS?: string | undefined;
+  SKEP_OIDC_COMBINE_GROUPS: boolean;
   SKEP_OIDC_NAME?: string | undefined;
 };
 
@@ -70,6 +72,7 @@ export const parseOidcConfig = (
     SKEP_OIDC_SCOPES: scopes,
     SKEP_OIDC_GROUPS_CLAIM: groupsClaim,
     SKEP_OIDC_GROUPS: groups,
+    SKEP_OIDC_COMBINE_GROUPS: combinesGroups,
     SKEP_OIDC_NAME: name,
   }: OidcSettings,
   { isReachedElsewhere }: { isReachedElsewhere: boolean },
@@ -107,6 +110,7 @@ export const parseOidcConfig = (
       groupsClaim,
     },
     rules: loadGroupRules(groups),
+    combinesGroups,
     name: name ?? url.hostname,
   };
 };

@@ -8,7 +8,7 @@ import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Log } from '../platform/log.ts';
-import { haveSameGrants } from './grants.ts';
+import { haveSameGrants, toSignInRecord } from './grants.ts';
 import { type GroupRule, resolveGroupGrants } from './oidc-groups.ts';
 import type { OidcChecks, OidcIdentity, OidcProvider } from './oidc-provider.ts';
 import { createOneTimeSecrets } from './one-time-secrets.ts';
@@ -42,6 +42,7 @@ export const sanitizeReturnPath = (requested: string | null): string => {
 type Deps = {
   provider: OidcProvider;
   rules: readonly GroupRule[];
+  combinesGroups: boolean;
   clusterIds: (idOrName: string) => readonly string[];
   users: Users;
   sessions: Sessions;
@@ -56,7 +57,10 @@ type Deps = {
  * Creates a session for a user who has returned from the provider.
  * @throws Failure NO_GROUP_FITS, AUDIT_UNAVAILABLE, RATE_LIMITED
  */
-const createSignIn = ({ rules, clusterIds, users, sessions, denials, hours, clock }: Deps, log: Log) => {
+const createSignIn = (
+  { rules, combinesGroups, clusterIds, users, sessions, denials, hours, clock }: Deps,
+  log: Log,
+) => {
   const toRequester = (user: User, sourceAddress: string | null): Requester => ({
     actor: toActor(user),
     requestId: uuidv7(),
@@ -67,7 +71,7 @@ const createSignIn = ({ rules, clusterIds, users, sessions, denials, hours, cloc
     sourceAddress: string | null,
   ) => {
     const id = deriveUserId(issuer, subject);
-    const grants = resolveGroupGrants(rules, groups, clusterIds);
+    const grants = resolveGroupGrants(rules, groups, clusterIds, combinesGroups);
     const openSessions = sessions.list().filter(({ holderId }) => holderId === id);
     if (!grants) {
       log.warn(
@@ -90,14 +94,14 @@ const createSignIn = ({ rules, clusterIds, users, sessions, denials, hours, cloc
       throw failure;
     }
     const expiresAt = new Date(clock.now().getTime() + hours * 3_600_000);
-    const user: User = { kind: 'PERSON', id, issuer, subject, name, ...grants, expiresAt, endedAt: null };
+    const user: User = { kind: 'PERSON', id, issuer, subject, name, grants, expiresAt, endedAt: null };
     const requester = toRequester(user, sourceAddress);
     const before = users.find(id);
     // Open sessions were created with the old permissions, and still receive data based on them.
-    if (before && !haveSameGrants(before, user))
+    if (before && !haveSameGrants(before.grants, grants))
       for (const session of openSessions) await sessions.signOut(session, requester);
     return sessions.signIn(user, requester, 'OIDC', {
-      input: { issuer, subject, ...grants },
+      input: { issuer, subject, ...toSignInRecord(grants) },
       write: (tx) => users.write(tx, user),
     });
   };

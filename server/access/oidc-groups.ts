@@ -2,31 +2,33 @@
 import { readFileSync } from 'node:fs';
 import { parse, YAMLParseError } from 'yaml';
 import * as z from 'zod';
-import { isPermission, type Permission, permissions } from '../operations/permissions.ts';
+import { parseGrant, roleNames } from '../../shared/grants.ts';
+import { grantSchema, normalizeGrants, permissionsSchema } from './grant-input.ts';
 import type { Grants } from './grants.ts';
-import { type RoleName, roleNames } from './permissions.ts';
 
-export type GroupRule = {
-  group: string;
-  role: RoleName;
-  /** Permissions in addition to those of the role. */
-  permissions: readonly Permission[];
-  /** Cluster ids or names. Null means all clusters, and objects that belong to none. */
-  clusters: readonly string[] | null;
-};
+/** The clusters of its grants are ids or names. */
+export type GroupRule = { group: string; grants: Grants };
 
 const allClusters = '*';
 const nameSchema = z.string().trim().min(1).max(255);
-const permissionNames = Object.keys(permissions).filter(isPermission);
-const upperCaseRoles = roleNames.map((name) => name.toUpperCase());
 
-const ruleSchema = z
+/** Reports what a conversion throws as an issue of the value. */
+const withIssue =
+  <Input, Output>(convert: (input: Input) => Output) =>
+  (input: Input, context: z.RefinementCtx): Output => {
+    try {
+      return convert(input);
+    } catch (error) {
+      context.addIssue({ code: 'custom', message: error instanceof Error ? error.message : String(error) });
+      return z.NEVER;
+    }
+  };
+
+const roleRuleSchema = z
   .strictObject({
     group: nameSchema,
-    role: z
-      .enum(upperCaseRoles)
-      .transform((value): RoleName => roleNames.find((name) => name.toUpperCase() === value) ?? 'viewer'),
-    permissions: z.array(z.enum(permissionNames)).default([]),
+    role: z.enum(roleNames.map((name) => name.toUpperCase())).transform((name) => parseGrant(name).role),
+    permissions: permissionsSchema.default([]),
     clusters: z
       .array(nameSchema)
       .min(1)
@@ -40,11 +42,29 @@ const ruleSchema = z
     message: `an owner cannot be limited to clusters; write ["${allClusters}"]`,
   })
   .transform(
-    ({ clusters, ...rest }): GroupRule => ({
-      ...rest,
-      clusters: clusters.includes(allClusters) ? null : clusters,
+    ({ group, clusters, ...grant }): GroupRule => ({
+      group,
+      grants: [{ ...grant, clusters: clusters.includes(allClusters) ? null : clusters, stacks: null }],
     }),
   );
+
+const grantTextSchema = z
+  .string('must be text such as "operator:stack=shop-*"')
+  .transform(withIssue((text): unknown => parseGrant(text)))
+  .pipe(grantSchema);
+
+const grantsRuleSchema = z.strictObject({
+  group: nameSchema,
+  grants: z.array(grantTextSchema).min(1).max(50).transform(withIssue(normalizeGrants)),
+});
+
+/** A union would report the issues of both forms. */
+const ruleSchema = z.unknown().transform((entry, context): GroupRule => {
+  const parsed = ('grants' in Object(entry) ? grantsRuleSchema : roleRuleSchema).safeParse(entry);
+  if (parsed.success) return parsed.data;
+  for (const { path, message } of parsed.error.issues) context.addIssue({ code: 'custom', path, message });
+  return z.NEVER;
+});
 
 const rulesSchema = z
   .array(ruleSchema)
@@ -104,22 +124,22 @@ export const resolveClusterIds = (
 };
 
 /**
- * Only the first entry that matches one of the groups applies. Combining two could grant more than either
- * does, such as the role of one on the clusters of the other.
- * @param clusterIds resolves an id or a name to cluster ids, or to none if there is no such cluster yet.
+ * @param clusterIds resolves an id or a name to cluster ids.
+ * @param combinesGroups whether all matching entries apply. Files of 0.2.0 rely on only the first one applying.
  * @returns null if no entry matches.
  */
 export const resolveGroupGrants = (
   list: readonly GroupRule[],
   groups: readonly string[],
   clusterIds: (idOrName: string) => readonly string[],
+  combinesGroups: boolean = false,
 ): Grants | null => {
-  const found = list.find(({ group }) => groups.includes(group));
-  if (!found) return null;
-  const { role, permissions: extra, clusters } = found;
-  return {
-    role,
-    permissions: extra,
-    clusters: clusters && [...new Set(clusters.flatMap(clusterIds))],
-  };
+  const matching = list.filter(({ group }) => groups.includes(group));
+  if (matching.length === 0) return null;
+  return (combinesGroups ? matching : matching.slice(0, 1))
+    .flatMap(({ grants }) => grants)
+    .map((grant) => ({
+      ...grant,
+      clusters: grant.clusters && [...new Set(grant.clusters.flatMap(clusterIds))],
+    }));
 };

@@ -4,6 +4,7 @@ import type { Requester } from '../audit/actor.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { createAccounts } from './accounts.ts';
 import { createApiKeys, isSignInLinkKey } from './api-keys.ts';
+import { includesOwner } from './grants.ts';
 import type { OidcConfig } from './oidc-config.ts';
 import { createCheckPassword } from './password-sign-in.ts';
 import { createPasswords } from './passwords.ts';
@@ -35,12 +36,14 @@ export const openAccess = async ({
     apiKeys,
     users,
     isAccount: (id) => accounts.find(id) !== null,
+    isKeyNameUnique: (name) =>
+      apiKeys.list().filter((key) => key.name === name && apiKeys.isValid(key.id)).length === 1,
     hasOwner: () =>
       [
         ...apiKeys.list().filter((key) => apiKeys.isValid(key.id) && !isSignInLinkKey(key)),
         ...accounts.list().filter(({ disabledAt }) => disabledAt === null),
         ...(oidc?.rules ?? []),
-      ].some(({ role }) => role === 'owner'),
+      ].some(({ grants }) => includesOwner(grants)),
     dataDir,
   });
   const sessions = await createSessions({ db, events, audit, principals, hours, wasRestored, clock, log });
@@ -51,8 +54,13 @@ export const openAccess = async ({
     checkPassword: createCheckPassword({ accounts, passwords, wrongPerMinute }),
     users,
     principals,
-    /** Returns the clusters that a requester may see, or null for all. */
-    scopeOf: ({ actor }: Requester) => principals.getClusterScope(actor),
+    /** Returns the clusters that a request may use, or null for all. See `Requester.scope`. */
+    scopeOf: ({ actor, scope }: Requester) =>
+      principals.getClusterScope(
+        actor,
+        scope?.permission ?? 'cluster:read',
+        scope?.includesStackGrants ?? false,
+      ),
     sessions,
     tickets: createTickets(clock),
   };

@@ -6,7 +6,7 @@ import { anonymousActor, type Denials } from '../audit/denials.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Account, Accounts } from './accounts.ts';
-import { haveSameGrants } from './grants.ts';
+import { haveSameGrants, includesOwner, toSignInRecord } from './grants.ts';
 import type { Passwords } from './passwords.ts';
 import { toActor } from './principals.ts';
 import { createFailedAttemptLimiter, toSourceKey } from './rate-limits.ts';
@@ -102,7 +102,7 @@ export const createPasswordSignIn = ({
         throw new Failure(
           'FORBIDDEN',
           'this account is disabled',
-          `${account.role === 'owner' ? 'another owner' : 'an admin'} can enable it: ${sh`skep account update ${account.name} --enable`}`,
+          `${includesOwner(account.grants) ? 'another owner' : 'an admin'} can enable it: ${sh`skep account update ${account.name} --enable`}`,
         );
       return account;
     } catch (error) {
@@ -115,11 +115,10 @@ export const createPasswordSignIn = ({
     }
   };
   return async (credentials, sourceAddress) => {
-    const { id, name, role, permissions, clusters, passwordSetAt } = await check(credentials, sourceAddress);
+    const { id, name, grants, passwordSetAt } = await check(credentials, sourceAddress);
     const expiresAt = new Date(clock.now().getTime() + hours * 3_600_000);
-    const grants = { role, permissions, clusters };
     const user: User = {
-      ...grants,
+      grants,
       kind: 'PERSON',
       id,
       name,
@@ -130,13 +129,14 @@ export const createPasswordSignIn = ({
     };
     const requester = { actor: toActor(user), requestId: uuidv7(), sourceAddress };
     return sessions.signIn(user, requester, 'PASSWORD', {
-      input: grants,
+      input: toSignInRecord(grants),
       write: (tx) => {
         const current = accounts.find(id);
         // If the account changed after the check, its sessions were ended, and this one must not survive
         // that.
         const isUnchanged =
-          current?.passwordSetAt.getTime() === passwordSetAt.getTime() && haveSameGrants(current, grants);
+          current?.passwordSetAt.getTime() === passwordSetAt.getTime() &&
+          haveSameGrants(current.grants, grants);
         if (!isUnchanged || current.disabledAt)
           throw new Error(`the account ${name} was changed during the sign-in`);
         return users.write(tx, user);

@@ -1,25 +1,64 @@
 // Tells a key or user how to get a missing permission, with a command to paste.
+import { coversPlace, formatGrant, type GrantSpec, type Place } from '../../shared/grants.ts';
 import { quoteForShell } from '../../shared/shell-quote.ts';
-import { type RoleName, roles, stackPermissions } from './permissions.ts';
+import { findSimpleGrant, type Grants } from './grants.ts';
+import { roles, stackPermissions } from './permissions.ts';
 
-export type HintRecipient = {
-  kind: 'key' | 'account' | 'oidc';
-  name: string;
-  role: RoleName;
-  permissions: readonly string[];
-  clusters: readonly string[] | null;
-  stacks?: readonly string[] | null;
-};
+/** `name` is what the command takes: the id of a key whose name is not unique. */
+export type HintRecipient = { kind: 'key' | 'account' | 'oidc'; name: string; grants: Grants };
 
 const includes = (permissions: readonly string[], permission: string): boolean =>
   permissions.includes(permission);
 
-const repeatFlag = (flag: string, values: readonly string[] | null | undefined): string[] =>
-  (values ?? []).flatMap((value) => [flag, value]);
-
-const formatCommand = (command: string, name: string, flags: readonly string[]): string => {
+const formatCommand = (command: string, name: string, flag: string, values: readonly string[]): string => {
+  const flags = values.flatMap((value) => [flag, value]);
   const args = name.startsWith('-') ? [...flags, '--', name] : [name, ...flags];
   return `skep ${command} ${args.map(quoteForShell).join(' ')}`;
+};
+
+const addPermissions = (grant: GrantSpec, added: readonly string[]): GrantSpec => ({
+  ...grant,
+  permissions: [...new Set([...grant.permissions, ...added])].filter(
+    (name) => !includes(roles[grant.role], name),
+  ),
+});
+
+/** Returns the grants with the permissions added, or a hint if that would widen a limit to clusters or stacks. */
+const widenGrants = (
+  grants: Grants,
+  required: readonly string[],
+  place: Place | 'anywhere',
+): GrantSpec[] | string => {
+  const usable = grants.filter(({ clusters, stacks }) => clusters?.length !== 0 && stacks?.length !== 0);
+  const fitsStacks = required.every((permission) => includes(stackPermissions, permission));
+  const candidates = usable.filter(
+    (grant) => (fitsStacks || grant.stacks === null) && (place === 'anywhere' || coversPlace(grant, place)),
+  );
+  const target = candidates.find(({ stacks }) => stacks !== null) ?? candidates[0];
+  if (!target)
+    return grants.some(({ stacks }) => stacks !== null)
+      ? 'use a key or an account that is not limited to stacks'
+      : 'use a key or an account that is not limited to clusters';
+  const hasStackGrants = usable.some(({ stacks }) => stacks !== null);
+  // A team that also sees the whole cluster gets another stack, not the permission for the cluster.
+  if (
+    hasStackGrants &&
+    fitsStacks &&
+    target.stacks === null &&
+    place !== 'anywhere' &&
+    place.stack !== null
+  ) {
+    const clusters = target.clusters && place.cluster !== null ? [place.cluster] : null;
+    return [
+      ...usable,
+      addPermissions({ role: 'viewer', permissions: [], clusters, stacks: [place.stack] }, required),
+    ];
+  }
+  const widened = addPermissions(target, required);
+  const isUnchanged = formatGrant(widened) === formatGrant(addPermissions(target, []));
+  if (isUnchanged && !target.hasLegacyStackLimits)
+    return 'use a key or an account that is not limited to clusters';
+  return usable.map((grant) => (grant === target ? widened : grant));
 };
 
 /**
@@ -27,27 +66,25 @@ const formatCommand = (command: string, name: string, flags: readonly string[]):
  * @param ownerSetupHint how to create the first owner, or null if there is one.
  */
 export const formatPermissionHint = (
-  { kind, name, role, permissions, clusters, stacks }: HintRecipient,
+  { kind, name, grants }: HintRecipient,
   required: readonly string[],
+  place: Place | 'anywhere',
   ownerSetupHint: string | null,
 ): string => {
-  if (stacks && required.some((permission) => !includes(stackPermissions, permission)))
-    return 'use a key that is not limited to stacks';
-  const missing = required.filter((permission) => !includes([...roles[role], ...permissions], permission));
-  if (missing.length === 0 || clusters?.length === 0)
-    return 'use a key or an account that is not limited to clusters';
-
-  const extra = [...new Set([...permissions, ...missing])].filter((other) => !includes(roles[role], other));
-  if (kind === 'oidc')
-    return `set this for your group in the server’s SKEP_OIDC_GROUPS file, restart the server and sign in again: permissions: [${extra.join(', ')}]`;
-
-  const permissionFlags = repeatFlag('--permission', extra);
-  const scopeFlags = [...repeatFlag('--for-cluster', clusters), ...repeatFlag('--for-stack', stacks)];
-  // A key cannot be changed, so it is replaced.
-  const remedy =
-    kind === 'key'
-      ? `create a key to use instead: ${formatCommand('key create', name, ['--role', role, ...scopeFlags, ...permissionFlags])}`
-      : `update your account: ${formatCommand('account update', name, permissionFlags)}`;
+  const widened = widenGrants(grants, required, place);
+  if (typeof widened === 'string') return widened;
+  const extra = widened.flatMap(({ permissions }) => permissions);
+  const texts = widened.map(formatGrant);
+  const isSimple = findSimpleGrant(grants) !== null;
+  if (kind === 'oidc') {
+    const setting = isSimple ? `permissions: [${extra.join(', ')}]` : `grants: ${JSON.stringify(texts)}`;
+    return `set this for your group in the server’s SKEP_OIDC_GROUPS file, restart the server and sign in again: ${setting}`;
+  }
+  const command =
+    kind === 'account' && isSimple
+      ? formatCommand('account update', name, '--permission', extra)
+      : formatCommand(`${kind} update`, name, '--grant', texts);
+  const remedy = `update your ${kind}: ${command}`;
   if (extra.every((permission) => includes(roles.admin, permission))) return `an admin can ${remedy}`;
   return ownerSetupHint === null ? `an owner can ${remedy}` : `${ownerSetupHint}. That owner can ${remedy}`;
 };

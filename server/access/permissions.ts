@@ -13,8 +13,8 @@ export const separatePermissions: readonly Permission[] = [
   'cluster:force',
 ];
 
-/** The only permissions that a key limited to stacks can have. Their scope is checked for each object. */
-export const stackPermissions: readonly Permission[] = [
+/** What a key for stacks could have in 0.2.0. */
+export const legacyStackPermissions: readonly Permission[] = [
   'cluster:read',
   'operation:read',
   'operation:cancel',
@@ -28,6 +28,14 @@ export const stackPermissions: readonly Permission[] = [
   'service:privileged',
   'service:engine',
   'task:exec',
+];
+
+/** The only permissions that a grant for stacks can have. Their scope is checked for each object. */
+export const stackPermissions: readonly Permission[] = [
+  ...legacyStackPermissions,
+  'audit:read',
+  'problem:silence',
+  'session:create',
 ];
 
 const viewer: readonly Permission[] = [
@@ -62,6 +70,3 @@ export const roles = {
   admin: allPermissions.filter((permission) => !separatePermissions.includes(permission)),
   owner: allPermissions,
 } as const;
-
-export type RoleName = keyof typeof roles;
-export const roleNames = ['viewer', 'operator', 'admin', 'owner'] as const satisfies readonly RoleName[];

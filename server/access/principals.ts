@@ -1,25 +1,25 @@
 // A principal is an API key or a signed-in user. Code that checks permissions need not know which.
+import { coversPlace, type Place, type StackScope } from '../../shared/grants.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import type { Actor } from '../audit/actor.ts';
 import type { Authorize } from '../operations/action.ts';
 import type { ExpiryNotifier } from './expiry-notifier.ts';
-import { formatPermissionHint } from './permission-hint.ts';
-import { type Permission, type RoleName, roles, stackPermissions } from './permissions.ts';
+import {
+  type Grants,
+  hasStackOnlyClusters,
+  includesOwner,
+  includesPermission,
+  listGrantedClusters,
+  listGrantedStacks,
+  ownerGrants,
+} from './grants.ts';
+import { formatPermissionHint, type HintRecipient } from './permission-hint.ts';
 
 export type Principal = {
   kind: 'API_KEY' | 'PERSON';
   id: string;
   name: string;
-  role: RoleName;
-  /** Permissions in addition to those of the role. */
-  permissions: readonly Permission[];
-  /** The cluster ids that it is limited to. Null means all clusters, and objects that belong to none. */
-  clusters: readonly string[] | null;
-  /**
-   * The stack names that it is limited to. Null or undefined means all stacks, and objects that belong to
-   * none.
-   */
-  stacks?: readonly string[] | null;
+  grants: Grants;
   /** Null if it never expires. */
   expiresAt: Date | null;
 };
@@ -38,16 +38,24 @@ export type PrincipalStore = Pick<ExpiryNotifier, 'onEnd'> & {
 
 export type Principals = PrincipalStore & {
   authorize: Authorize;
-  /** Returns the principal's permissions, regardless of cluster. */
-  getPermissions(principal: Principal): readonly Permission[];
-  /** Returns the clusters that the actor may see, or null for all. */
-  getClusterScope(actor: Actor): readonly string[] | null;
-  /** Returns the stacks that the actor may see, or null for all, including objects in no stack. */
-  getStackScope(actor: Actor): readonly string[] | null;
+  /** Returns the actor's current grants, also if it has expired. */
+  getGrants(actor: Actor): Grants;
+  /**
+   * Returns the clusters in which the actor has the permission, or null for all.
+   * @param includesStackGrants false leaves out the clusters in which it sees only some stacks.
+   */
+  getClusterScope(actor: Actor, permission: string, includesStackGrants?: boolean): readonly string[] | null;
+  /** Returns the stacks of a cluster for which the actor has the permission. */
+  getStackScope(actor: Actor, permission: string, clusterId: string | null): StackScope;
+  /** Whether the actor sees only some stacks of any cluster. */
+  isLimitedToStacks(actor: Actor): boolean;
+  /** See the fields of `Grant` with these names. */
+  hasLegacyStackLimits(actor: Actor): boolean;
+  mayUseFormerObjects(actor: Actor): boolean;
   /** The server itself counts as an owner, because its local commands need access to the data folder. */
   isOwner(actor: Actor): boolean;
   /** Returns the hint for a refusal that says how the actor gets these permissions. */
-  getPermissionHint(actor: Actor, permissions: readonly string[]): string;
+  getPermissionHint(actor: Actor, permissions: readonly string[], place: Place | 'anywhere'): string;
   /** Returns the hint for a refusal of something that an owner can do. */
   getOwnerHint(): string;
 };
@@ -61,6 +69,7 @@ export const createPrincipals = ({
   apiKeys,
   users,
   isAccount,
+  isKeyNameUnique,
   hasOwner,
   dataDir,
 }: {
@@ -68,31 +77,26 @@ export const createPrincipals = ({
   users: PrincipalStore;
   /** Whether a user signs in with a password rather than through OpenID Connect. */
   isAccount: (id: string) => boolean;
+  isKeyNameUnique: (name: string) => boolean;
   /** Whether an owner exists. After an upgrade from 0.2.0 or earlier, none does. */
   hasOwner: () => boolean;
   dataDir: string;
 }): Principals => {
   const getStore = (id: string): PrincipalStore => (id.startsWith(userIdPrefix) ? users : apiKeys);
-  /** A principal that changes is a new object, so entries never go stale. */
-  const permissionCache = new WeakMap<Principal, readonly Permission[]>();
-  /** A principal with an empty cluster list has no permissions at all. */
-  const getPermissions = (principal: Principal): readonly Permission[] => {
-    const cached = permissionCache.get(principal);
-    if (cached) return cached;
-    const granted = [...new Set([...roles[principal.role], ...principal.permissions])];
-    const applicable = principal.stacks
-      ? granted.filter((permission) => stackPermissions.includes(permission))
-      : granted;
-    const effective = principal.clusters?.length === 0 ? [] : applicable;
-    permissionCache.set(principal, effective);
-    return effective;
-  };
   const findPrincipal = ({ kind, id }: Actor): Principal | null => {
     const found = getStore(id).find(id);
     return found?.kind === kind ? found : null;
   };
   const findValidPrincipal = (actor: Actor): Principal | null =>
     getStore(actor.id).isValid(actor.id) ? findPrincipal(actor) : null;
+  const getGrants = (actor: Actor): Grants =>
+    actor.kind === 'SYSTEM' ? ownerGrants : (findPrincipal(actor)?.grants ?? []);
+  const getValidGrants = (actor: Actor): Grants =>
+    actor.kind === 'SYSTEM' ? ownerGrants : (findValidPrincipal(actor)?.grants ?? []);
+  const toHintRecipient = ({ kind, id, name, grants }: Principal): HintRecipient =>
+    kind === 'API_KEY'
+      ? { kind: 'key', name: isKeyNameUnique(name) ? name : id, grants }
+      : { kind: isAccount(id) ? 'account' : 'oidc', name, grants };
   const signInCommand = sh`skep-server sign-in-link --data ${dataDir}`;
   const ownerSetupHint = `there is no owner yet. Run "${signInCommand}" on the server, open the link and create an owner’s key under Settings`;
   return {
@@ -100,32 +104,36 @@ export const createPrincipals = ({
     use: (id) => getStore(id).use(id),
     isValid: (id) => getStore(id).isValid(id),
     onEnd: (id, listener) => getStore(id).onEnd(id, listener),
-    getPermissions,
-    authorize: (actor, permission, clusterId) => {
-      if (actor.kind === 'SYSTEM') return true;
-      const principal = findValidPrincipal(actor);
-      if (!principal) return false;
-      if (!getPermissions(principal).some((held) => held === permission)) return false;
-      if (clusterId === undefined || principal.clusters === null) return true;
-      return clusterId !== null && principal.clusters.includes(clusterId);
+    getGrants,
+    authorize: (actor, permission, place) =>
+      getValidGrants(actor).some(
+        (grant) =>
+          includesPermission(grant, permission) &&
+          // A person's own sessions and password are in no cluster or stack.
+          (place === 'anywhere' || permission === 'session:create' || coversPlace(grant, place)),
+      ),
+    getClusterScope: (actor, permission, includesStackGrants = true) => {
+      const grants = getGrants(actor);
+      const permitted = listGrantedClusters(grants.filter((grant) => includesPermission(grant, permission)));
+      if (includesStackGrants || !hasStackOnlyClusters(grants)) return permitted;
+      const whole = listGrantedClusters(grants.filter(({ stacks }) => stacks === null));
+      return permitted?.filter((id) => whole?.includes(id) ?? true) ?? whole;
     },
-    getClusterScope: (actor) => {
-      if (actor.kind === 'SYSTEM') return null;
-      const principal = findPrincipal(actor);
-      return principal ? principal.clusters : [];
-    },
-    getStackScope: (actor) => {
-      if (actor.kind === 'SYSTEM') return null;
-      const principal = findPrincipal(actor);
-      return principal ? (principal.stacks ?? null) : [];
-    },
-    isOwner: (actor) => actor.kind === 'SYSTEM' || findValidPrincipal(actor)?.role === 'owner',
-    getPermissionHint: (actor, permissions) => {
+    getStackScope: (actor, permission, clusterId) =>
+      listGrantedStacks(getGrants(actor), permission, clusterId),
+    isLimitedToStacks: (actor) => hasStackOnlyClusters(getGrants(actor)),
+    hasLegacyStackLimits: (actor) => getGrants(actor).some((grant) => grant.hasLegacyStackLimits),
+    mayUseFormerObjects: (actor) => getGrants(actor).some((grant) => grant.mayUseFormerObjects),
+    isOwner: (actor) => includesOwner(getValidGrants(actor)),
+    getPermissionHint: (actor, permissions, place) => {
       const principal = findValidPrincipal(actor);
       if (!principal) return 'your access has ended; sign in again, or use another key';
-      const userKind = isAccount(principal.id) ? 'account' : 'oidc';
-      const kind = principal.kind === 'API_KEY' ? 'key' : userKind;
-      return formatPermissionHint({ ...principal, kind }, permissions, hasOwner() ? null : ownerSetupHint);
+      return formatPermissionHint(
+        toHintRecipient(principal),
+        permissions,
+        place,
+        hasOwner() ? null : ownerSetupHint,
+      );
     },
     getOwnerHint: () =>
       `${hasOwner() ? 'ask an owner' : 'there is no owner yet'}. To sign in as one, run on the server: ${signInCommand}`,

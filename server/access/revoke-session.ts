@@ -5,7 +5,7 @@ import { defineAction } from '../operations/action.ts';
 import { defineMutation } from '../operations/mutation.ts';
 import { Failure } from '../platform/failure.ts';
 import type { AccountDeps } from './account-actions.ts';
-import { assertCanManage, isWithinScope } from './grants.ts';
+import { assertCanManage, canAdminister, getOwnCluster } from './delegation.ts';
 import type { Session } from './sessions.ts';
 
 type Deps = Pick<AccountDeps, 'sessions' | 'principals' | 'users' | 'tickets'>;
@@ -18,11 +18,7 @@ export const canAccessSession = (
 ): boolean => {
   if (holderId === actor.id) return true;
   const principal = principals.find(holderId);
-  return (
-    principal !== null &&
-    principals.authorize(actor, 'key:admin') &&
-    isWithinScope(principal.clusters, principals.getClusterScope(actor))
-  );
+  return principal !== null && canAdminister(principals, actor, principal.grants);
 };
 
 export const revokeSessionMutation = defineMutation(
@@ -42,9 +38,9 @@ export const revokeSessionAction = ({ sessions, principals, users, tickets }: De
       if (!session || !canAccessSession({ principals }, actor, session))
         throw new Failure('NOT_FOUND', `no session ${id}`, 'list sessions');
       const { holderId } = session;
-      assertCanManage(principals, actor, principals.find(holderId), 'end an owner’s session');
+      assertCanManage(principals, actor, principals.find(holderId)?.grants ?? [], 'end an owner’s session');
       return {
-        clusterId: principals.getClusterScope(actor)?.[0] ?? null,
+        clusterId: getOwnCluster(principals, actor),
         plan: { id, holderId },
         // Use the principal's name, because the session id means nothing to a reader of the audit log.
         targets: [{ kind: 'SESSION', id, name: principals.find(holderId)?.name ?? id }],

@@ -3,6 +3,5 @@ import './schema/enums.ts';
 import './schema/api-key.ts';
 import './schema/queries.ts';
 import './schema/mutations.ts';
-import './schema/role-fields.ts';
 import './schema/session.ts';
 import './schema/account.ts';

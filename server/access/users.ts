@@ -7,7 +7,7 @@ import type { Person as Row } from '../../prisma/generated/client.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Platform } from '../platform/platform.ts';
 import { createExpiryNotifier } from './expiry-notifier.ts';
-import { parseGrantColumns, toGrantColumns } from './grants.ts';
+import { parseGrantsColumn } from './grants.ts';
 import { type Principal, userIdPrefix } from './principals.ts';
 
 export type User = Principal & {
@@ -25,7 +25,7 @@ export type User = Principal & {
 export const deriveUserId = (issuer: string, subject: string): string =>
   `${userIdPrefix}${hash('sha256', JSON.stringify([issuer, subject]), 'base64url').slice(0, 22)}`;
 
-const toUser = (row: Row): User => ({ ...parseGrantColumns(row), kind: 'PERSON' });
+const toUser = (row: Row): User => ({ ...parseGrantsColumn(row), kind: 'PERSON' });
 
 export type Users = Awaited<ReturnType<typeof createUsers>>;
 
@@ -48,8 +48,8 @@ export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) 
      * @returns a function that updates the cache after the commit.
      */
     write: async (tx: Transaction, user: User): Promise<() => void> => {
-      const { kind: _, role, permissions, clusters, ...rest } = user;
-      const row = { ...rest, ...toGrantColumns({ role, permissions, clusters }) };
+      const { kind: _, grants, ...rest } = user;
+      const row = { ...rest, grantsJson: JSON.stringify(grants) };
       await tx.person.upsert({ where: { id: user.id }, create: row, update: row });
       return () => void users.set(user.id, user);
     },

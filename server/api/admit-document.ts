@@ -29,7 +29,7 @@ export type GraphQLOperationRequest = {
 
 export const createAdmit = (
   schema: GraphQLSchema,
-  { denials, counts, requests }: Pick<Deps, 'denials' | 'counts' | 'requests'>,
+  { denials, counts, requests, principals }: Pick<Deps, 'denials' | 'counts' | 'requests' | 'principals'>,
   { mutationsPerMinute, revealsPerHour }: RateLimits,
 ): AdmitRequest => {
   const takeMutation = createRateLimiter({
@@ -68,11 +68,14 @@ export const createAdmit = (
     }
   };
 
-  return ({ document, operationName, variables }, { requester, viewer }) => {
+  return ({ document, operationName, variables }, { requester }) => {
     const operation = getOperationAST(document, operationName);
     // graphql-js reports this error itself.
     if (!operation) return;
-    if (viewer.stacks) checkStackFields(schema, document);
+    if (principals.isLimitedToStacks(requester.actor)) {
+      const fragments = document.definitions.filter(({ kind }) => kind === Kind.FRAGMENT_DEFINITION);
+      checkStackFields(schema, { operation, fragments }, principals.getGrants(requester.actor));
+    }
     const cost = getCachedCost(document, operation, variables ?? {});
     if (cost > maxCost)
       throw new Failure(

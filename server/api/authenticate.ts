@@ -144,14 +144,14 @@ export const createEndpointGuard =
   async (request: IncomingMessage) => {
     const caller = await authenticate(readCredentials(request), deps.getSourceAddress(request));
     const { requester } = caller;
-    if (!deps.principals.authorize(requester.actor, permission)) {
-      const failure = needsPermission(deps, requester.actor, action, permission);
+    if (!deps.principals.authorize(requester.actor, permission, 'anywhere')) {
+      const failure = needsPermission(deps, requester.actor, 'anywhere', action, permission);
       await deps.denials.denied({ ...requester, action, failure });
       throw failure;
     }
     return {
       requester,
-      scope: deps.principals.getClusterScope(requester.actor),
+      scope: deps.principals.getClusterScope(requester.actor, permission, false),
       onEnd: (listener: () => void) => onAccessEnd(deps, caller, listener),
     };
   };

@@ -44,8 +44,8 @@ const explicitInputs: ReadonlySet<string> = new Set([
 /** These filters look up the remaining names in the audit log, which also has forgotten clusters. */
 const auditFilters: ReadonlySet<string> = new Set(['AuditFilter', 'OperationFilter']);
 
-const listVisibleClusters = ({ clusters, scopeOf, requester }: Context) =>
-  listClustersInScope(clusters, scopeOf(requester));
+const listVisibleClusters = ({ clusters, principals, requester }: Context) =>
+  listClustersInScope(clusters, principals.getClusterScope(requester.actor, 'cluster:read'));
 
 const resolveCluster: Resolve<string> = (reference, { context, isStrict }) => {
   const visible = listVisibleClusters(context);
@@ -55,9 +55,11 @@ const resolveCluster: Resolve<string> = (reference, { context, isStrict }) => {
   return cluster?.id ?? reference;
 };
 
-const resolveHost: Resolve<string> = (reference, { context: { hosts, scopeOf, requester } }) => {
+const resolveHost: Resolve<string> = (reference, { context: { hosts, principals, requester } }) => {
   const host = hosts.find(reference) ?? hosts.findByName(reference);
-  return host && isHostInScope(host, scopeOf(requester)) ? host.id : reference;
+  return host && isHostInScope(host, principals.getClusterScope(requester.actor, 'host:read'))
+    ? host.id
+    : reference;
 };
 
 const forEachItem =
@@ -134,7 +136,7 @@ export const acceptNames = (schema: GraphQLSchema): GraphQLSchema => {
       const isForbidden =
         permission !== null &&
         permission !== 'unknown' &&
-        !context.principals.authorize(context.requester.actor, permission);
+        !context.principals.authorize(context.requester.actor, permission, 'anywhere');
       if (isForbidden) return next(source, args, context, info);
       const resolved = resolveArgs(args, { context, isStrict });
       if (isMutation) resolved.references = pickReplaced(args.input as Values, resolved.input as Values);

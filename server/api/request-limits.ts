@@ -23,9 +23,9 @@ export const getBodyLimits = (
   { authorize }: Pick<Principals, 'authorize'>,
   { actor }: Requester,
 ): BodyLimits => {
-  if (!authorize(actor, 'config:write') && !authorize(actor, 'secret:write'))
+  if (!authorize(actor, 'config:write', 'anywhere') && !authorize(actor, 'secret:write', 'anywhere'))
     return { stack: maxBodyBytes, other: maxBodyBytes };
-  const stack = authorize(actor, 'service:write') ? maxStackBodyBytes : maxValueBodyBytes;
+  const stack = authorize(actor, 'service:write', 'anywhere') ? maxStackBodyBytes : maxValueBodyBytes;
   return { stack, other: maxValueBodyBytes };
 };
 

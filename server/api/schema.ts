@@ -30,5 +30,6 @@ import '../features/notifications/schema.ts';
 import type { GraphQLSchema } from 'graphql';
 import { builder } from '../graphql/builder.ts';
 import { acceptNames } from './references.ts';
+import { scopeRootFields } from './root-scope.ts';
 
-export const schema: GraphQLSchema = acceptNames(builder.toSchema({ sortSchema: false }));
+export const schema: GraphQLSchema = acceptNames(scopeRootFields(builder.toSchema({ sortSchema: false })));

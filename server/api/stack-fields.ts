@@ -1,23 +1,28 @@
-// Lists the fields that a key limited to stacks may query. All other fields are forbidden, including ones
-// added later.
+// Lists the fields that a grant for stacks opens. All other fields need a grant for the whole cluster, including
+// ones added later.
+
 import {
-  type DocumentNode,
+  type DefinitionNode,
   type GraphQLSchema,
   getNamedType,
+  Kind,
+  type OperationDefinitionNode,
   TypeInfo,
   visit,
   visitWithTypeInfo,
 } from 'graphql';
+import type { Grants } from '../access/grants.ts';
 import { Failure } from '../platform/failure.ts';
 
 /**
  * All fields of these types are allowed, because none leads to data outside a stack. The root fields return
  * only objects of the key's stacks.
  */
-const allowedTypes: ReadonlySet<string> = new Set([
+const legacyTypes: ReadonlySet<string> = new Set([
   // Each mutation is checked against its targets in features/stacks/stack-limits.ts.
   'Mutation',
   'Viewer',
+  'Grant',
   'Permission',
   'PageInfo',
   'Actor',
@@ -103,7 +108,7 @@ const allowedTypes: ReadonlySet<string> = new Set([
   'LogTask',
 ]);
 
-const allowedFields: Readonly<Record<string, readonly string[]>> = {
+const legacyFields: Readonly<Record<string, readonly string[]>> = {
   Query: [
     'viewer',
     'permissions',
@@ -137,37 +142,71 @@ const allowedFields: Readonly<Record<string, readonly string[]>> = {
   Node: ['id', 'hostname'],
 };
 
-const failureCache = new WeakMap<DocumentNode, Failure | null>();
+/** An upgrade must not open these to the keys for stacks of 0.2.0 and earlier. */
+const teamTypes: ReadonlySet<string> = new Set(['Session']);
 
-const findForbiddenField = (schema: GraphQLSchema, document: DocumentNode): Failure | null => {
-  const forbidden: string[] = [];
+const teamFields: Readonly<Record<string, readonly string[]>> = {
+  Query: ['sessions'],
+};
+
+export const isStackField = (type: string, field: string, hasLegacyLimits: boolean = false): boolean =>
+  field.startsWith('__') ||
+  type.startsWith('__') ||
+  legacyTypes.has(type) ||
+  (legacyFields[type]?.includes(field) ?? false) ||
+  (!hasLegacyLimits && (teamTypes.has(type) || (teamFields[type]?.includes(field) ?? false)));
+
+type Selection = { operation: OperationDefinitionNode; fragments: readonly DefinitionNode[] };
+
+const selectionCache = new WeakMap<
+  OperationDefinitionNode,
+  readonly (readonly [type: string, field: string])[]
+>();
+
+/** Lists the fields of the operation that are closed to a key with legacy limits. */
+const listRestrictedFields = (schema: GraphQLSchema, { operation, fragments }: Selection) => {
+  const cached = selectionCache.get(operation);
+  if (cached) return cached;
+  const fields: [type: string, field: string][] = [];
   const typeInfo = new TypeInfo(schema);
   visit(
-    document,
+    { kind: Kind.DOCUMENT, definitions: [operation, ...fragments] },
     visitWithTypeInfo(typeInfo, {
-      Field: ({ name: { value: name } }) => {
+      Field: ({ name: { value: field } }) => {
         const type = getNamedType(typeInfo.getParentType())?.name ?? '';
-        const isAllowed = name.startsWith('__') || type.startsWith('__') || allowedTypes.has(type);
-        if (!isAllowed && !allowedFields[type]?.includes(name)) forbidden.push(`${type}.${name}`);
+        if (!isStackField(type, field, true)) fields.push([type, field]);
       },
     }),
   );
-  const [first] = forbidden;
-  return first === undefined
-    ? null
-    : new Failure(
-        'FORBIDDEN',
-        `a key for stacks cannot read ${first}`,
-        'use a key that is not limited to stacks',
-      );
+  selectionCache.set(operation, fields);
+  return fields;
 };
 
-/** @throws Failure FORBIDDEN */
-export const checkStackFields = (schema: GraphQLSchema, document: DocumentNode): void => {
-  let failure = failureCache.get(document);
-  if (failure === undefined) {
-    failure = findForbiddenField(schema, document);
-    failureCache.set(document, failure);
-  }
-  if (failure) throw failure;
+/** Returns the first field of the operation that a grant for stacks does not open, as `Type.field`. */
+export const findClusterField = (
+  schema: GraphQLSchema,
+  selection: Selection,
+  hasLegacyLimits: boolean,
+): string | undefined =>
+  listRestrictedFields(schema, selection)
+    .find(([type, field]) => !isStackField(type, field, hasLegacyLimits))
+    ?.join('.');
+
+/**
+ * Refuses an operation of a caller that has only stacks, if it selects more.
+ * @throws Failure FORBIDDEN
+ */
+export const checkStackFields = (schema: GraphQLSchema, selection: Selection, grants: Grants): void => {
+  if (grants.length === 0 || grants.some(({ stacks }) => stacks === null)) return;
+  const field = findClusterField(
+    schema,
+    selection,
+    grants.some((grant) => grant.hasLegacyStackLimits),
+  );
+  if (field !== undefined)
+    throw new Failure(
+      'FORBIDDEN',
+      `a key for stacks cannot read ${field}`,
+      'use a key that is not limited to stacks',
+    );
 };

@@ -109,6 +109,7 @@ export const createTransports = ({
       clock,
       provider: createOidcProvider(config.oidc.client, { clock, log }),
       rules: config.oidc.rules,
+      combinesGroups: config.oidc.combinesGroups,
       clusterIds: (idOrName) => resolveClusterIds(deps.clusters.list(), idOrName),
       hours: config.sessionHours,
       cookie: createSignInCookie(secure),

@@ -13,4 +13,13 @@ export const systemActor: Actor = { kind: 'SYSTEM', id: 'skep', name: 'Skep' };
 export const externalActor: Actor = { kind: 'EXTERNAL', id: 'external', name: 'outside Skep' };
 
 /** The actor, id and source address of a request. */
-export type Requester = { actor: Actor; requestId: string; sourceAddress: string | null };
+export type Requester = {
+  actor: Actor;
+  requestId: string;
+  sourceAddress: string | null;
+  /**
+   * Set for a root field or an action, which may use only the clusters in which the actor has its permission.
+   * Without it, a request may use the clusters that the actor sees as a whole.
+   */
+  scope?: { permission: string; includesStackGrants: boolean };
+};

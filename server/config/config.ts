@@ -112,6 +112,8 @@ const environment = z.object({
   SKEP_OIDC_GROUPS_CLAIM: z.string().min(1).default('groups'),
   /** YAML or JSON file that maps groups to roles. */
   SKEP_OIDC_GROUPS: z.string().min(1).optional(),
+  /** `true` gives a user the grants of all matching groups, not only those of the first. */
+  SKEP_OIDC_COMBINE_GROUPS: z.stringbool().default(false),
   /** Name of the provider on the sign-in page; default: its host name. */
   SKEP_OIDC_NAME: z.string().trim().min(1).max(60).optional(),
   /** Other websites that may call the API: `https://a.example,https://b.example`. */

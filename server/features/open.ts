@@ -66,7 +66,7 @@ export const openFeatures = async ({
     swarm: Swarm;
     channels: Channels;
     authorize: Authorize;
-    principals: Pick<Principals, 'getStackScope' | 'getPermissionHint'>;
+    principals: Principals;
     identity: ServerIdentity;
     serverVersion: string;
     rejectedAgents: RejectedAgents;

@@ -1,4 +1,5 @@
-// Ends subscriptions and streams when the API key or session that opened them ends.
+// Ends subscriptions and streams when the API key or session that opened them ends, or its grants change.
+import { Failure } from '../platform/failure.ts';
 import type { Caller, Deps } from './context.ts';
 
 /** Calls the listener once when the caller's key or session ends. @returns a function that removes the listener. */
@@ -8,3 +9,15 @@ export const onAccessEnd = (
   listener: () => void,
 ): (() => void) =>
   session === null ? apiKeys.onEnd(viewer.id, listener) : sessions.onEnd(session, listener);
+
+/** The last item of a stream that `onAccessEnd` has ended. */
+export const createAccessEndFailure = ({
+  apiKeys,
+  viewer,
+  session,
+}: Pick<Deps, 'apiKeys'> & Caller): Failure => {
+  if (session !== null) return new Failure('UNAUTHENTICATED', 'the session has ended', 'sign in again');
+  return apiKeys.isValid(viewer.id)
+    ? new Failure('FORBIDDEN', 'the grants of the key have changed', 'subscribe again')
+    : new Failure('UNAUTHENTICATED', 'the key is no longer valid', 'use another key');
+};

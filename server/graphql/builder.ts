@@ -32,7 +32,7 @@ export const builder = new SchemaBuilder<{
   scopeAuth: {
     authorizeOnSubscribe: true,
     authScopes: ({ principals, requester }) => ({
-      permission: (permission) => principals.authorize(requester.actor, permission),
+      permission: (permission) => principals.authorize(requester.actor, permission, 'anywhere'),
     }),
     unauthorizedError: (_parent, { denials, principals, requester }, info, result) => {
       const missing = listMissingPermissions(result.failure);
@@ -40,7 +40,7 @@ export const builder = new SchemaBuilder<{
         'FORBIDDEN',
         `you lack the permission for ${info.fieldName}`,
         missing.length > 0
-          ? `it needs ${missing.join(', ')}; ${principals.getPermissionHint(requester.actor, missing)}`
+          ? `it needs ${missing.join(', ')}; ${principals.getPermissionHint(requester.actor, missing, 'anywhere')}`
           : 'the field’s description names the permission',
       );
       // Only denials of root fields are recorded. A client that selects every field would otherwise cause a

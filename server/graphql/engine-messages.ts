@@ -15,6 +15,6 @@ export const filterEngineMessage = (
   { principals, requester }: Pick<Context, 'principals' | 'requester'>,
   message: string,
 ): string =>
-  principals.getStackScope(requester.actor) === null
+  !principals.isLimitedToStacks(requester.actor)
     ? message
     : redactions.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), message);

@@ -1,10 +1,13 @@
 // The event stream behind subscription fields. It yields the events after a cursor that match a filter and
 // are visible to the caller.
+
+import { wholeCluster } from '../../shared/grants.ts';
 import type { Permission } from '../access/permissions.ts';
 import type { Operation } from '../operations/operation.ts';
+import { canAccessOperation } from '../operations/operation-access.ts';
 import type { StoredEvent, Topic } from '../platform/events/event.ts';
 import { Failure } from '../platform/failure.ts';
-import { onAccessEnd } from './access-end.ts';
+import { createAccessEndFailure, onAccessEnd } from './access-end.ts';
 import type { Context } from './context.ts';
 
 /** A subscriber that asked for cursors gets one after this many events that did not match. */
@@ -41,16 +44,19 @@ export const createChangeStream = <Scalars>(
     counts.sentEvent(topic);
     return event;
   };
-  /** A key that is limited to stacks receives only the events of its own operations. */
-  const isVisible = ({ after: current }: StoredEvent): boolean =>
-    principals.getStackScope(requester.actor) === null ||
-    (topic === 'OPERATION' && (current as Operation).actor.id === requester.actor.id);
+  const { actor, scope } = requester;
+  const isVisible = ({ clusterId: cluster, stack = null, after: current }: StoredEvent): boolean => {
+    if (principals.authorize(actor, permission, wholeCluster(cluster))) return true;
+    if (!scope?.includesStackGrants) return false;
+    return topic === 'OPERATION'
+      ? canAccessOperation(principals, actor, permission, current as Operation)
+      : principals.authorize(actor, permission, { cluster, stack });
+  };
   const follower = events.follow({
     topic,
     after,
     matches: (event) =>
       isVisible(event) &&
-      principals.authorize(requester.actor, permission, event.clusterId) &&
       (matches(event.after as Scalars, event) ||
         (event.before !== null && matches(event.before as Scalars, event))),
     offer: sendNow && ((event) => sendNow(event) && countEvent(event) !== null),
@@ -67,10 +73,7 @@ export const createChangeStream = <Scalars>(
     state = 'open';
     counts.subscribed(topic);
     removeAccessListener = onAccessEnd(context, context, () => {
-      finalFailure =
-        context.session === null
-          ? new Failure('UNAUTHENTICATED', 'the key is no longer valid', 'use another key')
-          : new Failure('UNAUTHENTICATED', 'the session has ended', 'sign in again');
+      finalFailure = createAccessEndFailure(context);
       follower.stop();
     });
   };

@@ -1,6 +1,8 @@
 // Defines actions. A slice exports an action, and operations.ts, the only entry point for changes, runs it.
+
 import type { z } from 'zod';
 import type { Clock } from '../../shared/clock.ts';
+import type { Place } from '../../shared/grants.ts';
 import type { Actor, Requester } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
 import type { Failure } from '../platform/failure.ts';
@@ -11,6 +13,11 @@ import type { TaskEffect } from './task-effect.ts';
 /** The cluster and targets of an action, resolved to ids when the intent is recorded. */
 export type ResolvedAction<Plan> = {
   clusterId: string | null;
+  /**
+   * The stack of each object that the action reads or changes, or null for an object of no stack. The actor needs the
+   * permission for all of them. The default is `[null]`, which requires it for the whole cluster.
+   */
+  stacks?: readonly (string | null)[];
   /**
    * Everything that `execute` needs. It must be plain JSON, because a restarted server resumes from it. It
    * may contain secrets only in the sensitive fields of a spec: those are masked when the plan is stored, and
@@ -204,7 +211,7 @@ export const defineAction = <Input, Plan, Secret = void>(
 export type AnyAction = Action<unknown, unknown, unknown>;
 
 /**
- * Returns whether the actor has the permission.
- * @param clusterId a cluster, undefined for any cluster, or null for resources that belong to no cluster.
+ * Returns whether one of the actor's grants has the permission and covers the place. `anywhere` only rejects a
+ * request early, and never replaces the check of the object's own place.
  */
-export type Authorize = (actor: Actor, permission: string, clusterId?: string | null) => boolean;
+export type Authorize = (actor: Actor, permission: string, place: Place | 'anywhere') => boolean;

@@ -1,11 +1,14 @@
 // The cancelOperation action, which ends an open operation early. The cancellation is itself recorded as an
 // operation.
+
 import * as z from 'zod';
 import { isFinal } from '../../shared/operation-states.ts';
 import { Failure } from '../platform/failure.ts';
-import { type Authorize, defineAction } from './action.ts';
+import { defineAction } from './action.ts';
 import { defineMutation } from './mutation.ts';
+import type { OperationPrincipals } from './operation-access.ts';
 import type { Operations } from './operations.ts';
+import { requireOperation } from './require-operation.ts';
 
 const permission = 'operation:cancel';
 
@@ -19,18 +22,16 @@ export const cancelOperationMutation = defineMutation(
  * @param getOperations is lazy, because the operations service is created from its actions, including this
  * one.
  */
-export const cancelOperationAction = (getOperations: () => Operations, authorize: Authorize) =>
+export const cancelOperationAction = (getOperations: () => Operations, principals: OperationPrincipals) =>
   defineAction({
     ...cancelOperationMutation,
     affectsTasks: false,
     writesServerData: true,
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, { actor }) => {
-      const operation = await getOperations().find(id);
-      if (!operation || !authorize(actor, permission, operation.clusterId))
-        throw new Failure('NOT_FOUND', `no operation ${id}`, 'list operations');
-      const { clusterId, action } = operation;
-      return { clusterId, plan: { id }, targets: [{ kind: 'OPERATION', id, name: action }] };
+      const deps = { operations: getOperations, principals };
+      const { clusterId, stacks, action } = await requireOperation(deps, actor, permission, id);
+      return { clusterId, stacks, plan: { id }, targets: [{ kind: 'OPERATION', id, name: action }] };
     },
     validate: async ({ id }) => {
       const operation = await getOperations().find(id);

@@ -1,4 +1,5 @@
 // Runs an operation: acquires its locks, validates it, then executes it.
+
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
@@ -7,12 +8,13 @@ import { failpoint } from '../platform/failpoints.ts';
 import { Failure, optionsLost, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Attributes, Trace } from '../platform/trace.ts';
-import type { AnyAction, Authorize, Run } from './action.ts';
+import type { AnyAction, Run } from './action.ts';
 import { type ActiveOperation, cancelActiveOperation } from './active-operation.ts';
 import { interruptBlockers } from './interrupt.ts';
 import { createLocks } from './locks.ts';
 import type { createMergeObservedChanges } from './observed-changes.ts';
 import type { Operation } from './operation.ts';
+import { canAccessOperation, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { computeOutcome, type OperationOutcome } from './outcome.ts';
 import { createRun, OperationStoppedError, toReportedFailure } from './run.ts';
 import { createOperationSaving } from './save-operation.ts';
@@ -54,17 +56,14 @@ const toSpanAttributes = ({ id, clusterId }: Operation, { resumed }: RunOptions)
 
 export const createOperationRunner = ({
   store,
-  authorize,
-  isLimited,
+  principals,
   mergeObservedChanges,
   trace,
   clock,
   log,
 }: {
   store: OperationStore;
-  authorize: Authorize;
-  /** Returns whether the caller of an operation may see only its own operations. */
-  isLimited: (operation: Operation) => boolean;
+  principals: OperationPrincipals;
   mergeObservedChanges: ReturnType<typeof createMergeObservedChanges>;
   trace: Trace;
   clock: Clock;
@@ -74,7 +73,12 @@ export const createOperationRunner = ({
   const locks = createLocks(clock, (owner, waiter) => {
     const operation = activeOperations.get(owner)?.operation;
     const waiting = activeOperations.get(waiter)?.operation;
-    if (!operation || (waiting && isLimited(waiting) && waiting.actor.id !== operation.actor.id))
+    if (
+      !operation ||
+      (waiting &&
+        principals.isLimitedToStacks(waiting.actor) &&
+        !canAccessOperation(principals, waiting.actor, 'operation:read', operation))
+    )
       return 'another change';
     return `${operation.action} of ${operation.targets.map(({ name }) => name).join(', ')}`;
   });
@@ -101,9 +105,9 @@ export const createOperationRunner = ({
   };
 
   const findRefusal = (action: AnyAction, operation: Operation): Promise<Failure | null> =>
-    authorize(operation.actor, action.permission, operation.clusterId)
-      ? validateOperation(trace, action, operation)
-      : Promise.resolve(permissionLost());
+    findForbiddenPlace(principals, operation.actor, action.permission, operation)
+      ? Promise.resolve(permissionLost())
+      : validateOperation(trace, action, operation);
 
   /**
    * Cancels the earlier operations that this action interrupts.

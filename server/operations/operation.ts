@@ -86,6 +86,10 @@ export type Operation = {
   state: OperationState;
   dryRun: boolean;
   clusterId: string | null;
+  /** The stack to which the operation belongs. It is null if the operation concerns none, or several. */
+  stack: string | null;
+  /** See `ResolvedAction.stacks`. It is empty until the targets are resolved, and in operations of earlier versions. */
+  stacks: readonly (string | null)[];
   actor: Actor;
   reason: string | null;
   requestId: string;
@@ -131,6 +135,7 @@ export const toOperationRow = (operation: Operation): Row => ({
   action: operation.action,
   state: operation.state,
   clusterId: operation.clusterId,
+  stack: operation.stack,
   actorJson: JSON.stringify(operation.actor),
   actorId: operation.actor.id,
   reason: operation.reason,
@@ -139,7 +144,7 @@ export const toOperationRow = (operation: Operation): Row => ({
   idempotencyKey: operation.idempotencyKey,
   inputHash: operation.inputHash,
   inputJson: JSON.stringify(operation.input),
-  planJson: JSON.stringify({ plan: operation.plan, locks: operation.locks }),
+  planJson: JSON.stringify({ plan: operation.plan, locks: operation.locks, stacks: operation.stacks }),
   targetsJson: JSON.stringify(operation.targets),
   stepsJson: JSON.stringify(operation.steps),
   guardsJson: JSON.stringify(operation.guards),
@@ -162,6 +167,8 @@ export const fromOperationRow = (row: Row): Operation => ({
   state: row.state as OperationState,
   dryRun: false,
   clusterId: row.clusterId,
+  stack: row.stack,
+  stacks: [],
   actor: JSON.parse(row.actorJson),
   reason: row.reason,
   requestId: row.requestId,
@@ -169,7 +176,10 @@ export const fromOperationRow = (row: Row): Operation => ({
   idempotencyKey: row.idempotencyKey,
   inputHash: row.inputHash,
   input: JSON.parse(row.inputJson),
-  ...(parseNullable<{ plan: unknown; locks: string[] }>(row.planJson) ?? { plan: null, locks: [] }),
+  ...(parseNullable<{ plan: unknown; locks: string[]; stacks?: Operation['stacks'] }>(row.planJson) ?? {
+    plan: null,
+    locks: [],
+  }),
   targets: JSON.parse(row.targetsJson),
   steps: JSON.parse(row.stepsJson),
   guards: JSON.parse(row.guardsJson),
@@ -191,5 +201,6 @@ export const toOperationScalars = ({
   locks: __,
   input: ___,
   report: ____,
+  stacks: _____,
   ...scalars
 }: Operation): unknown => scalars;

@@ -1,22 +1,25 @@
 // The single entry point for changes. It has no domain knowledge and runs only the actions that are passed to
 // it.
 
+import { wholeCluster } from '../../shared/grants.ts';
 import { isFinal } from '../../shared/operation-states.ts';
 import { redact, redactText } from '../../shared/redact.ts';
-import type { Requester } from '../audit/actor.ts';
+import type { Actor, Requester } from '../audit/actor.ts';
 import type { Denials } from '../audit/denials.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { auditUnavailable, Failure, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
+import { findCommonStack, toIndexedStack } from '../platform/indexed-stack.ts';
 import { createKeyedMutex } from '../platform/keyed-mutex.ts';
 import { noopTrace, type Trace } from '../platform/trace.ts';
-import type { AnyAction, Authorize } from './action.ts';
+import type { AnyAction } from './action.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
-import { needsPermission, type PermissionHintDeps } from './needs-permission.ts';
+import { needsPermission, notFoundOrHidden, refuseAt } from './needs-permission.ts';
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
 import type { Operation } from './operation.ts';
+import { findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { createOperationRunner, type OperationRunner } from './operation-runner.ts';
 import { createOperationStore } from './store.ts';
 import { validateOperation } from './validation.ts';
@@ -38,15 +41,10 @@ export type Operations = ReturnType<typeof createOperations>;
  */
 export type CheckLimits = (action: AnyAction, input: unknown, operation: Operation | null) => Promise<void>;
 
-/** The failure is the same for objects that do not exist and objects that the requester may not see. */
-const notFoundOrHidden = (): Failure =>
-  new Failure('NOT_FOUND', 'the object does not exist, or you may not see it', 'list what you can see');
-
 const keyLifetimeMs = 24 * 3_600_000;
 
 export const createOperations = ({
   actions,
-  authorize,
   principals,
   denials,
   onRecorded = () => undefined,
@@ -61,15 +59,14 @@ export const createOperations = ({
   ...auditDeps
 }: AuditDeps & {
   actions: readonly AnyAction[];
-  authorize: Authorize;
-  principals: PermissionHintDeps['principals'];
+  principals: OperationPrincipals;
   denials: Denials;
   /** Called with false when recording an intent first fails, and with true when it next succeeds. */
   onRecorded?: (succeeded: boolean) => void;
   /** Called for each operation once its outcome is recorded. */
   onEnd?: (operation: Operation) => void;
   /** Returns the check for a requester's limits other than clusters, or null if there are none. */
-  getLimits?: (requester: Requester) => CheckLimits | null;
+  getLimits?: (requester: Requester, action: AnyAction) => CheckLimits | null;
   findObservedChanges?: FindObservedChanges;
   /**
    * The HMAC key for input hashes, stored outside the database. Without a key, a short password in an input
@@ -86,8 +83,7 @@ export const createOperations = ({
   const store = createOperationStore({ ...auditDeps, clock, log, onEnd });
   const runner: OperationRunner = createOperationRunner({
     store,
-    authorize,
-    isLimited: (operation) => getLimits(operation) !== null,
+    principals,
     mergeObservedChanges: createMergeObservedChanges(findObservedChanges, log),
     trace,
     clock,
@@ -113,6 +109,8 @@ export const createOperations = ({
     state: 'QUEUED',
     dryRun: common.dryRun,
     clusterId: null,
+    stack: null,
+    stacks: [],
     actor: requester.actor,
     // The reason is stored and published, and a user may have pasted a token into it.
     reason: common.reason && redactText(common.reason),
@@ -168,6 +166,24 @@ export const createOperations = ({
     return runner.findActive(found.id) ?? found;
   };
 
+  /** Without this, a cluster that the actor can see but not change would be reported as missing. */
+  const findClusterRefusal = (
+    { name, permission }: AnyAction,
+    input: unknown,
+    actor: Actor,
+  ): Failure | null => {
+    const { cluster } = input as { cluster?: unknown };
+    if (
+      typeof cluster !== 'string' ||
+      (principals.getClusterScope(actor, permission)?.includes(cluster) ?? true)
+    )
+      return null;
+    const place = wholeCluster(cluster);
+    return principals.authorize(actor, 'cluster:read', place)
+      ? needsPermission({ principals }, actor, place, `${name} in this cluster`, permission)
+      : null;
+  };
+
   /**
    * Resolves the action's targets into the operation.
    * @returns false if it was refused; `operation.failure` then has the reason.
@@ -175,15 +191,34 @@ export const createOperations = ({
   const resolve = async (
     action: AnyAction,
     actionInput: unknown,
-    requester: Requester,
+    caller: Requester,
     operation: Operation,
   ): Promise<boolean> => {
-    const checkLimits = getLimits(requester);
+    const { actor } = caller;
+    const { permission } = action;
+    const requester = {
+      ...caller,
+      scope: { permission, includesStackGrants: caller.scope?.includesStackGrants ?? true },
+    };
+    const checkLimits = getLimits(requester, action);
     try {
+      const refusal = findClusterRefusal(action, actionInput, actor);
+      if (refusal) throw refusal;
       await checkLimits?.(action, actionInput, null);
       const resolved = await action.resolve(actionInput, requester);
-      if (!authorize(requester.actor, action.permission, resolved.clusterId)) throw notFoundOrHidden();
+      const stacks = [...new Set(resolved.stacks ?? [null])];
+      const forbidden = findForbiddenPlace(principals, actor, permission, { ...resolved, stacks });
+      if (forbidden)
+        throw refuseAt(
+          { principals, authorize: principals.authorize },
+          actor,
+          forbidden,
+          action.name,
+          permission,
+        );
       operation.clusterId = resolved.clusterId;
+      operation.stacks = stacks;
+      operation.stack = toIndexedStack(findCommonStack(stacks));
       operation.plan = resolved.plan;
       operation.locks = [...(resolved.locks ?? [])];
       operation.targets = resolved.targets.map((target) => ({ ...target, state: 'PENDING', failure: null }));
@@ -202,7 +237,11 @@ export const createOperations = ({
       }));
       Object.assign(
         operation,
-        toRefusedFields(checkLimits && error.code === 'NOT_FOUND' ? notFoundOrHidden() : error),
+        toRefusedFields(
+          checkLimits && principals.isLimitedToStacks(actor) && error.code === 'NOT_FOUND'
+            ? notFoundOrHidden()
+            : error,
+        ),
       );
       return false;
     }
@@ -253,8 +292,8 @@ export const createOperations = ({
     references: Record<string, unknown>,
   ): Promise<OperationResponse> => {
     const action = getAction(name);
-    if (!authorize(requester.actor, action.permission)) {
-      const failure = needsPermission({ principals }, requester.actor, name, action.permission);
+    if (!principals.authorize(requester.actor, action.permission, 'anywhere')) {
+      const failure = needsPermission({ principals }, requester.actor, 'anywhere', name, action.permission);
       await denials.denied({ ...requester, action: name, failure });
       throw failure;
     }

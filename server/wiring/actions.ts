@@ -7,7 +7,12 @@ import {
   setPasswordAction,
   updateAccountAction,
 } from '../access/account-actions.ts';
-import { createApiKeyAction, createSignInLinkAction, revokeApiKeyAction } from '../access/actions.ts';
+import {
+  createApiKeyAction,
+  createSignInLinkAction,
+  revokeApiKeyAction,
+  updateApiKeyAction,
+} from '../access/actions.ts';
 import type { ApiKeys } from '../access/api-keys.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
 import type { AuditSealer } from '../audit/sealer.ts';
@@ -146,11 +151,12 @@ export type ActionDeps = AccountDeps &
   };
 
 export const createActions = (deps: ActionDeps): AnyAction[] => {
-  const { operations, authorize, apiKeys, principals, enrolments, clock } = deps;
+  const { operations, apiKeys, principals, enrolments, clock } = deps;
   return [
-    cancelOperationAction(operations, authorize),
+    cancelOperationAction(operations, principals),
     sealAuditAction(deps.sealHistory),
     createApiKeyAction(apiKeys, principals, clock),
+    updateApiKeyAction(apiKeys, principals),
     revokeApiKeyAction(apiKeys, principals),
     createSignInLinkAction(principals, deps.tickets),
     revokeSessionAction(deps),

@@ -62,7 +62,6 @@ export const wireOperations = ({
     clusters,
     managers,
     commands,
-    operations: getOperations,
   });
   const actions = createActions({
     db,
@@ -138,7 +137,6 @@ export const wireOperations = ({
     db,
     events,
     audit,
-    authorize,
     principals,
     denials,
     inputHashKey: identity.sign('skep: hashes of inputs'),

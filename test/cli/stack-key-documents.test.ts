@@ -1,10 +1,10 @@
 // The server accepts the documents of the commands that a key limited to stacks may run.
 import { readFileSync } from 'node:fs';
 import { Kind, parse } from 'graphql';
-import { expect, it } from 'vitest';
+import { assert, expect, it } from 'vitest';
 import * as documents from '../../cli/generated/documents.ts';
 import { schema } from '../../server/api/schema.ts';
-import { checkStackFields } from '../../server/api/stack-fields.ts';
+import { findClusterField } from '../../server/api/stack-fields.ts';
 
 const listOperations = (file: string): string[] =>
   parse(
@@ -29,5 +29,8 @@ const names = [...files.flatMap(listOperations), 'ClusterNames', 'Viewer', 'Serv
 const texts = new Map(Object.entries(documents).map(([name, document]) => [name, String(document)]));
 
 it.each(names)('a key for stacks may send %s', (name) => {
-  expect(() => checkStackFields(schema, parse(texts.get(`${name}Document`) ?? ''))).not.toThrow();
+  const document = parse(texts.get(`${name}Document`) ?? '');
+  const operation = getOperationAST(document);
+  assert(operation);
+  expect(findClusterField(schema, { operation, fragments: document.definitions }, true)).toBeUndefined();
 });

@@ -8,19 +8,30 @@ import {
   updateAccountMutation,
 } from '../account-actions.ts';
 import type { Account } from '../accounts.ts';
-import { isWithinScope } from '../grants.ts';
-import { clustersFieldOptions, RoleEnum } from './enums.ts';
-import { isOwnerFieldOptions, roleFieldOptions } from './role-fields.ts';
+import { canAdminister } from '../delegation.ts';
+import { RoleEnum } from './enums.ts';
+import {
+  createClustersFieldOptions,
+  createRoleFieldOptions,
+  GrantInput,
+  getReportedClusterGrant,
+  grantsFieldOptions,
+  isOwnerFieldOptions,
+} from './grant.ts';
 
 const AccountRef = builder.objectRef<Account>('Account').implement({
   description: 'A person who signs in to the console with a name and password.',
   fields: (t) => ({
     id: t.exposeID('id', { description: 'Also the actor’s id in the audit log.' }),
     name: t.exposeString('name'),
-    role: t.field(roleFieldOptions),
+    role: t.field(createRoleFieldOptions(getReportedClusterGrant)),
     isOwner: t.boolean(isOwnerFieldOptions),
-    permissions: t.exposeStringList('permissions', { description: 'Permissions in addition to the role.' }),
-    clusters: t.exposeIDList('clusters', clustersFieldOptions),
+    permissions: t.stringList({
+      description: 'Permissions in addition to the role.',
+      resolve: (account) => getReportedClusterGrant(account).permissions,
+    }),
+    clusters: t.idList(createClustersFieldOptions(getReportedClusterGrant)),
+    grants: t.field(grantsFieldOptions),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
     passwordSetAt: t.expose('passwordSetAt', { type: 'DateTime' }),
     disabledAt: t.expose('disabledAt', {
@@ -38,8 +49,8 @@ builder.queryField('accounts', (t) =>
       'key:admin',
       'All accounts, sorted by name. A key limited to clusters sees only accounts for those.',
     ),
-    resolve: (_, __, { accounts, scopeOf, requester }) =>
-      accounts.list().filter(({ clusters }) => isWithinScope(clusters, scopeOf(requester))),
+    resolve: (_, __, { accounts, principals, requester }) =>
+      accounts.list().filter(({ grants }) => canAdminister(principals, requester.actor, grants)),
   }),
 );
 
@@ -49,9 +60,10 @@ operationMutation(createAccountMutation, {
   fields: (t) => ({
     name: t.string({ required: true, description: 'Ignores case.' }),
     password: t.string({ required: true, description: 'At least 12 characters. Not recorded.' }),
-    role: t.field({ type: RoleEnum, required: true }),
+    role: t.field({ type: RoleEnum, description: 'Required without `grants`.' }),
     permissions: t.stringList({ description: 'Permissions in addition to the role.' }),
     clusters: t.idList({ description: 'Cluster ids. Null: all clusters.' }),
+    grants: t.field({ type: [GrantInput], description: 'Instead of `role`, `permissions` and `clusters`.' }),
   }),
 });
 
@@ -64,6 +76,11 @@ operationMutation(updateAccountMutation, {
     permissions: t.stringList({ description: 'Replaces the permissions in addition to the role.' }),
     clusters: t.idList({ description: 'Replaces the cluster ids.' }),
     allClusters: t.boolean({ description: 'True: allow all clusters. Not with `clusters`.' }),
+    grants: t.field({
+      type: [GrantInput],
+      description:
+        'Replaces all grants. The four fields before it change only an account with one grant and no stacks.',
+    }),
     disabled: t.boolean({ description: 'True: the account cannot sign in.' }),
   }),
 });

@@ -1,13 +1,22 @@
 // The GraphQL types for API keys and the viewer.
 
+import { roleNames } from '../../../shared/grants.ts';
 import { ActorKindEnum } from '../../audit/schema/enums.ts';
 import { builder, deprecateId } from '../../graphql/builder.ts';
 import { type Permission, permissions } from '../../operations/permissions.ts';
 import type { ApiKey } from '../api-keys.ts';
-import { roleNames, roles } from '../permissions.ts';
+import { listGrantPermissions } from '../grants.ts';
+import { roles } from '../permissions.ts';
 import type { Principal } from '../principals.ts';
-import { clustersFieldOptions, RoleEnum } from './enums.ts';
-import { isOwnerFieldOptions, roleFieldOptions } from './role-fields.ts';
+import { RoleEnum } from './enums.ts';
+import {
+  createClustersFieldOptions,
+  createRoleFieldOptions,
+  getReportedGrant,
+  grantsFieldOptions,
+  isOwnerFieldOptions,
+  stacksFieldOptions,
+} from './grant.ts';
 
 export const PermissionRef = builder.objectRef<Permission>('Permission').implement({
   description: 'A permission that a key can have.',
@@ -28,18 +37,16 @@ export const ApiKeyRef = builder.objectRef<ApiKey>('ApiKey').implement({
   fields: (t) => ({
     id: t.exposeID('id'),
     name: t.exposeString('name'),
-    role: t.field(roleFieldOptions),
+    role: t.field(createRoleFieldOptions(getReportedGrant)),
     isOwner: t.boolean(isOwnerFieldOptions),
     permissions: t.field({
       type: [PermissionRef],
-      description: 'All its permissions, including those of its role.',
-      resolve: (key, _, { principals }) => [...principals.getPermissions(key)],
+      description: 'The permissions of the grant that `role` describes, including those of the role.',
+      resolve: (holder) => listGrantPermissions(getReportedGrant(holder)),
     }),
-    clusters: t.exposeIDList('clusters', clustersFieldOptions),
-    stacks: t.exposeStringList('stacks', {
-      nullable: true,
-      description: 'Names of the stacks that it is limited to. Null: not limited to stacks.',
-    }),
+    clusters: t.idList(createClustersFieldOptions(getReportedGrant)),
+    stacks: t.stringList(stacksFieldOptions),
+    grants: t.field(grantsFieldOptions),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
     expiresAt: t.expose('expiresAt', {
       type: 'DateTime',
@@ -62,18 +69,15 @@ export const Viewer = builder.objectRef<Principal>('Viewer').implement({
     id: t.exposeID('id', deprecateId('actorId')),
     actorId: t.exposeID('id'),
     name: t.exposeString('name'),
-    role: t.field(roleFieldOptions),
+    role: t.field(createRoleFieldOptions(getReportedGrant)),
     isOwner: t.boolean(isOwnerFieldOptions),
-    permissions: t.stringList({ resolve: (key, _, { principals }) => [...principals.getPermissions(key)] }),
+    permissions: t.stringList({ resolve: (holder) => listGrantPermissions(getReportedGrant(holder)) }),
     hasPassword: t.boolean({
       description: 'True if it signed in with a password, which `setPassword` changes.',
       resolve: ({ kind, id }, _, { accounts }) => kind === 'PERSON' && accounts.find(id) !== null,
     }),
-    clusters: t.exposeIDList('clusters', clustersFieldOptions),
-    stacks: t.stringList({
-      nullable: true,
-      description: 'Names of the stacks that it is limited to. Null: not limited to stacks.',
-      resolve: ({ stacks }) => (stacks ? [...stacks] : null),
-    }),
+    clusters: t.idList(createClustersFieldOptions(getReportedGrant)),
+    stacks: t.stringList(stacksFieldOptions),
+    grants: t.field(grantsFieldOptions),
   }),
 });

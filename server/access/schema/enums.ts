@@ -1,6 +1,7 @@
 // The GraphQL enums for access control.
+
+import type { roleNames } from '../../../shared/grants.ts';
 import { builder } from '../../graphql/builder.ts';
-import type { roleNames } from '../permissions.ts';
 
 export const RoleEnum = builder.enumType('Role', {
   description:
@@ -19,13 +20,7 @@ export const RoleEnum = builder.enumType('Role', {
     OWNER: {
       value: 'owner',
       description:
-        'Has every permission on all clusters, including future ones. Only an owner can create, change or remove an owner. For inputs only: `role` fields report ADMIN, and `isOwner` is true.',
+        'Has every permission on all clusters, including future ones. Only an owner can create, change or remove an owner. Outside of `Grant`, `role` fields report ADMIN, and `isOwner` is true.',
     },
   } as const satisfies Record<string, { value: (typeof roleNames)[number]; description: string }>,
 });
-
-/** The options of the `clusters` field of keys, accounts and the viewer. */
-export const clustersFieldOptions = {
-  nullable: true,
-  description: 'Cluster ids that it is limited to. Null: all clusters.',
-} as const;

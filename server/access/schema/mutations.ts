@@ -6,9 +6,15 @@ import {
   type PayloadFields,
   payloadMutation,
 } from '../../operations/schema/operation-mutation.ts';
-import { createApiKeyMutation, createSignInLinkMutation, revokeApiKeyMutation } from '../actions.ts';
+import {
+  createApiKeyMutation,
+  createSignInLinkMutation,
+  revokeApiKeyMutation,
+  updateApiKeyMutation,
+} from '../actions.ts';
 import { ApiKeyRef } from './api-key.ts';
 import { RoleEnum } from './enums.ts';
+import { GrantInput } from './grant.ts';
 
 const permissionNames = Object.keys(permissions).filter(isPermission);
 
@@ -16,12 +22,16 @@ payloadMutation(createApiKeyMutation, {
   description: 'Creates an API key. You cannot give it more rights than you have.',
   fields: (t) => ({
     name: t.string({ required: true }),
-    role: t.field({ type: RoleEnum, required: true }),
+    role: t.field({ type: RoleEnum, description: 'Required without `grants`.' }),
     permissions: t.stringList({ description: `In addition to the role: ${permissionNames.join(', ')}.` }),
     clusters: t.idList({ description: 'Cluster ids. Null: all clusters.' }),
     stacks: t.stringList({
       description:
-        'Names of stacks, for a pipeline that deploys only these: it sees and changes only their services, secrets, configs and networks, and its own operations. Null: not limited to stacks.',
+        'Exact names of stacks, for a pipeline that deploys only these: it sees and changes only what belongs to them. Null: not limited to stacks.',
+    }),
+    grants: t.field({
+      type: [GrantInput],
+      description: 'Instead of `role`, `permissions`, `clusters` and `stacks`.',
     }),
     expiresAt: t.field({ type: 'DateTime', description: 'At most 365 days ahead. Default: 365 days.' }),
   }),
@@ -37,6 +47,12 @@ payloadMutation(createApiKeyMutation, {
       resolve: ({ secret }) => secret?.key,
     }),
   }),
+});
+
+operationMutation(updateApiKeyMutation, {
+  description:
+    'Replaces the grants of a key, and ends its open subscriptions, logs and shells. You cannot give it more rights than you have.',
+  fields: (t) => ({ id: t.id({ required: true }), grants: t.field({ type: [GrantInput], required: true }) }),
 });
 
 operationMutation(revokeApiKeyMutation, {

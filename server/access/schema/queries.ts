@@ -1,7 +1,7 @@
 // The queries for the viewer, permissions and API keys.
 import { builder, withPermission } from '../../graphql/builder.ts';
 import { isPermission, permissions } from '../../operations/permissions.ts';
-import { isWithinScope } from '../grants.ts';
+import { canAdminister } from '../delegation.ts';
 import { ApiKeyRef, PermissionRef, Viewer } from './api-key.ts';
 
 builder.queryFields((t) => ({
@@ -25,9 +25,7 @@ builder.queryFields((t) => ({
       'key:admin',
       'All keys, including revoked ones. A key limited to clusters sees only keys for those.',
     ),
-    resolve: (_, __, { apiKeys, scopeOf, requester }) => {
-      const scope = scopeOf(requester);
-      return apiKeys.list().filter(({ clusters }) => isWithinScope(clusters, scope));
-    },
+    resolve: (_, __, { apiKeys, principals, requester }) =>
+      apiKeys.list().filter(({ grants }) => canAdminister(principals, requester.actor, grants)),
   }),
 }));

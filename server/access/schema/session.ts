@@ -3,11 +3,18 @@
 import { ActorRef } from '../../audit/schema/record.ts';
 import { builder } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
+import { includesOwner } from '../grants.ts';
 import { toActor } from '../principals.ts';
 import { canAccessSession, revokeSessionMutation } from '../revoke-session.ts';
 import type { Session } from '../sessions.ts';
 import { RoleEnum } from './enums.ts';
-import { isOwnerFieldOptions, roleFieldOptions, toReportedRole } from './role-fields.ts';
+import {
+  getReportedClusterGrant,
+  grantsFieldOptions,
+  isOwnerFieldOptions,
+  roleDescription,
+  toReportedRole,
+} from './grant.ts';
 
 const SessionRef = builder.objectRef<Session>('Session').implement({
   description: 'A browser that is signed in as a person or API key.',
@@ -25,23 +32,25 @@ const SessionRef = builder.objectRef<Session>('Session').implement({
     role: t.field({
       type: RoleEnum,
       nullable: true,
-      description: `${roleFieldOptions.description} Null if \`actor\` is null.`,
+      description: `${roleDescription} Null if \`actor\` is null.`,
       resolve: ({ holderId }, _, { principals }) => {
         const principal = principals.find(holderId);
-        return principal && toReportedRole(principal.role);
+        return principal && toReportedRole(getReportedClusterGrant(principal));
       },
     }),
     isOwner: t.boolean({
       description: isOwnerFieldOptions.description,
-      resolve: ({ holderId }, _, { principals }) => principals.find(holderId)?.role === 'owner',
+      resolve: ({ holderId }, _, { principals }) => includesOwner(principals.find(holderId)?.grants ?? []),
     }),
     clusters: t.idList({
       nullable: true,
       description: 'Cluster ids that it is limited to. Null: all clusters.',
-      resolve: ({ holderId }, _, { principals }) => {
-        const { clusters } = principals.find(holderId) ?? { clusters: [] };
-        return clusters && [...clusters];
-      },
+      resolve: ({ holderId }, _, { principals }) =>
+        getReportedClusterGrant(principals.find(holderId) ?? { grants: [] }).clusters,
+    }),
+    grants: t.field({
+      ...grantsFieldOptions,
+      resolve: ({ holderId }, _, { principals }) => principals.find(holderId)?.grants ?? [],
     }),
     createdAt: t.expose('createdAt', { type: 'DateTime' }),
     expiresAt: t.expose('expiresAt', { type: 'DateTime' }),

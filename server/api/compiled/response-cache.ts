@@ -67,10 +67,12 @@ export const createResponseCache = ({
 
   const getResponseBody = async (graphql: GraphqlRequest): Promise<Buffer | null> => {
     const { caller, body } = graphql;
+    const { actor } = caller.requester;
     // Building a cache key from the files of a stack would take longer than executing the request.
     if (body.length > maxBodyBytes) return null;
     // latin1 maps each byte to one character, so different bodies never have the same key.
-    const key = `${getPermissionsKey(caller.viewer)}\n${body.toString('latin1')}`;
+    const permissionsKey = getPermissionsKey(actor);
+    const key = `${permissionsKey}\n${body.toString('latin1')}`;
     const cached = cache.get(key);
     const query = cached?.query ?? prepareQuery(graphql);
     if (!query) return null;
@@ -78,7 +80,8 @@ export const createResponseCache = ({
     if (admission) await admission;
     graphql.isAdmitted = true;
     // The rest is synchronous, so the permissions and the state cannot change in between.
-    if (!query.permissions.every((permission) => principals.authorize(caller.requester.actor, permission)))
+    if (permissionsKey !== getPermissionsKey(actor)) return null;
+    if (!query.permissions.every((permission) => principals.authorize(actor, permission, 'anywhere')))
       return null;
     const version = `${clusters.version()} ${query.dependsOnEvents ? events.head() : ''}`;
     if (cached?.version === version) return cached.bytes;

@@ -58,7 +58,7 @@ type SharedResult = { result: Promise<ExecutionResult> | ExecutionResult; text: 
 
 /** @param mask converts the errors in a result to what clients may see. */
 export const createSubscribe = (
-  principals: Pick<Principals, 'getPermissions'>,
+  principals: Pick<Principals, 'getGrants'>,
   mask: (result: ExecutionResult) => ExecutionResult,
 ): Subscribe => {
   const getPermissionsKey = createPermissionsKey(principals);
@@ -83,7 +83,7 @@ export const createSubscribe = (
 
   return async ({ send, wantsCursors, ...args }) => {
     const context = args.contextValue as Context;
-    const key = getSubscriptionKey(args, getPermissionsKey(context.viewer));
+    const key = getSubscriptionKey(args, getPermissionsKey(context.requester.actor));
     if (send)
       context.sendNow = (event) => {
         const { text } = getSharedResult(event, key, args);

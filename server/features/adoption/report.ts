@@ -1,6 +1,8 @@
 // Reports what runs in a swarm, and what Skep still needs to manage all of it.
+
 import { engineControlGrant } from '../../../protocol/allow.ts';
 import { fullAccessNotice } from '../../../shared/allow-presets.ts';
+import { wholeCluster } from '../../../shared/grants.ts';
 import { classifyService, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import type { Actor } from '../../audit/actor.ts';
 import { formatSortedNames } from '../../hosts/format-names.ts';
@@ -49,7 +51,8 @@ const checkServices = async (
   actor: Actor,
 ): Promise<CheckedService[]> => {
   const { services } = await queryManager(deps, clusterId, { kind: 'ReadServices', ofService: null });
-  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, clusterId);
+  const hasPermission = (permission: string): boolean =>
+    deps.authorize(actor, permission, wholeCluster(clusterId));
   return mapInSlices(services, (raw) => {
     const { id, name, stack, spec, isInHostNetwork } = parseDeployedService(raw);
     const findings = classifyService(spec, {
@@ -116,6 +119,9 @@ export const readAdoptionReport = async (
       refusing,
       nodesWithoutAgent.filter(({ status }) => status.state !== 'DOWN'),
     ),
-    permissionHint: permissions.length > 0 ? deps.principals.getPermissionHint(actor, permissions) : null,
+    permissionHint:
+      permissions.length > 0
+        ? deps.principals.getPermissionHint(actor, permissions, wholeCluster(cluster.id))
+        : null,
   };
 };

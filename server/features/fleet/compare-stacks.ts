@@ -1,4 +1,5 @@
 // Compares declared stacks with those of the swarm, by planning a deployment of their files.
+import { wholeCluster } from '../../../shared/grants.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { Failure } from '../../platform/failure.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
@@ -44,12 +45,12 @@ export const compareStacks = async (
   { specsOnly }: PlanOptions,
 ): Promise<StackComparison[]> => {
   const hasPermission = (permission: string): boolean =>
-    deps.authorize(requester.actor, permission, clusterId);
+    deps.authorize(requester.actor, permission, wholeCluster(clusterId));
   if (entries.length > 0 && files && !hasPermission('service:write'))
     throw new Failure(
       'FORBIDDEN',
       'stacks also need the permission service:write',
-      deps.principals.getPermissionHint(requester.actor, ['service:write']),
+      deps.principals.getPermissionHint(requester.actor, ['service:write'], wholeCluster(clusterId)),
     );
   return Promise.all(
     entries.map(async (entry): Promise<StackComparison> => {

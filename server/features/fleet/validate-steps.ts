@@ -1,7 +1,9 @@
 // Validates a fleet plan: rejects differences that cannot be changed in place, and dry-runs the steps that
 // can be validated now.
-import type { Authorize, ValidationWithEffect } from '../../operations/action.ts';
+
+import type { ValidationWithEffect } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
+import { findForbiddenPlace, type OperationPrincipals } from '../../operations/operation-access.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { mergeGuards } from '../../operations/validation.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -56,7 +58,7 @@ export type StepValidationDeps = RefusalDeps &
   StepsEffectDeps & {
     /** A getter, because the operations are created from their actions, including this one. */
     operations: () => Operations;
-    authorize: Authorize;
+    principals: OperationPrincipals;
   };
 
 /**
@@ -80,7 +82,10 @@ export const validateSteps = async (
   const warnings: Warning[] = [];
   let refusal: Failure | null = null;
   const hasPermission = (permission: string): boolean =>
-    deps.authorize(operation.actor, permission, clusterId);
+    !findForbiddenPlace(deps.principals, operation.actor, permission, {
+      clusterId,
+      stacks: operation.stacks,
+    });
   const permissions = [...new Set(steps.map(({ permission }) => permission))];
   const { denial } = checkAccess([], hasPermission, { subject: 'this change', needs: [], permissions });
   const denials = denial ? [denial] : [];
@@ -113,7 +118,8 @@ export const validateSteps = async (
     if (missingAccess) denials.push({ code, message, missingAccess });
     else refusal ??= new Failure(code, message, hint);
   }
-  if (denials.length > 0) refusal = toAccessRefusal(deps, operation.actor, denials);
+  if (denials.length > 0)
+    refusal = toAccessRefusal(deps, operation.actor, { cluster: clusterId, stack: operation.stack }, denials);
   const result = { guards: mergeGuards(guards), warnings };
   if (refusal === null)
     return {

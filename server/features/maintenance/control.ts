@@ -1,6 +1,8 @@
 // The actions that control a running maintenance: proceedMaintenance, pauseMaintenance and resumeMaintenance.
 // Each is an audited operation that amends the plan of the maintenance.
+
 import * as z from 'zod';
+import { wholeCluster } from '../../../shared/grants.ts';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
@@ -36,7 +38,7 @@ const findMaintenance = async (
   const maintenance = await operations().find(id);
   if (
     maintenance?.action !== 'rollMaintenance' ||
-    !authorize(requester.actor, permission, maintenance.clusterId)
+    !authorize(requester.actor, permission, wholeCluster(maintenance.clusterId))
   )
     throw new Failure('NOT_FOUND', `no rolling maintenance ${id}`, 'list operations');
   return maintenance;

@@ -1,5 +1,6 @@
 // Finds the services whose tasks are spread unevenly, and decides which of them can be rebalanced.
 
+import { wholeCluster } from '../../../shared/grants.ts';
 import { listTemporaryChanges } from '../../../shared/temporary-changes.ts';
 import type { Actor } from '../../audit/actor.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
@@ -45,8 +46,8 @@ export type UnevenService = {
 
 /** @throws Failure FORBIDDEN, or NOT_ALLOWED if no manager's agent is new enough and may change services. */
 export const assertCanRebalance = (deps: ServicesDeps, { id }: Pick<Cluster, 'id'>, actor: Actor): void => {
-  if (!deps.authorize(actor, 'service:write', id))
-    throw needsPermission(deps, actor, 'rebalancing', 'service:write');
+  if (!deps.authorize(actor, 'service:write', wholeCluster(id)))
+    throw needsPermission(deps, actor, wholeCluster(id), 'rebalancing', 'service:write');
   assertAgentsCanWrite(deps, id);
 };
 

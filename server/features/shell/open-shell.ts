@@ -11,7 +11,12 @@ import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import { createTaskFinder, type TaskFinderDeps } from '../logs/find-tasks.ts';
 import type { RecordAccess } from '../logs/record-access.ts';
-import { explainShellRefusal, type ShellAccessDeps, type ShellTarget } from './shell-access.ts';
+import {
+  explainShellRefusal,
+  getShellPlace,
+  type ShellAccessDeps,
+  type ShellTarget,
+} from './shell-access.ts';
 import type { ShellRequest } from './shell-request.ts';
 
 export type OpenShell = (
@@ -41,11 +46,14 @@ export const createOpenShell = (
   const taskFinder = createTaskFinder(deps);
 
   const findTarget = async (requester: Requester, cluster: string, ref: string): Promise<ShellTarget> => {
-    const { id: clusterId } = findCluster(deps.clusters, cluster, scopeOf, requester);
+    const { id: clusterId } = findCluster(deps.clusters, cluster, scopeOf, {
+      ...requester,
+      scope: { permission: 'cluster:read', includesStackGrants: true },
+    });
     const [task] = await taskFinder.find(clusterId, {
       kind: 'TASK',
       ref,
-      stacks: principals.getStackScope(requester.actor),
+      stacks: principals.getStackScope(requester.actor, 'cluster:read', clusterId),
     });
     if (!task?.isRunning)
       throw new Failure('NOT_FOUND', `task ${ref} does not run`, 'list tasks: skep service ps SERVICE');
@@ -59,12 +67,13 @@ export const createOpenShell = (
     const { actor } = requester;
     const target = await findTarget(requester, cluster, ref).catch(catchFailure);
     const found = target instanceof Failure ? null : target;
+    const place = found ? getShellPlace(found) : 'anywhere';
     const hasPermission = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
-      principals.authorize(actor, permission, found?.clusterId);
+      principals.authorize(actor, permission, place);
     const explainRefusal = async (): Promise<Failure | null> =>
       found && explainShellRefusal(deps, actor, found);
     if (!hasPermission('task:exec')) {
-      const failure = (await explainRefusal()) ?? needsPermission(deps, actor, 'exec', 'task:exec');
+      const failure = (await explainRefusal()) ?? needsPermission(deps, actor, place, 'exec', 'task:exec');
       await denials.denied({ ...requester, action: 'exec', failure });
       throw failure;
     }

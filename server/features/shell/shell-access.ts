@@ -1,5 +1,6 @@
 // Explains everything that the caller and the host lack for running a program in a task.
 
+import type { Place } from '../../../shared/grants.ts';
 import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
@@ -14,6 +15,11 @@ import type { PlacedTask } from '../logs/find-tasks.ts';
 
 export type ShellTarget = { clusterId: string; task: PlacedTask; host: Host };
 export type ShellAccessDeps = RefusalDeps & { principals: Principals; services: ReadServices };
+
+export const getShellPlace = ({ clusterId, task }: ShellTarget): Place => ({
+  cluster: clusterId,
+  stack: task.stack,
+});
 
 /** Classifies the settings that the agent checks on the container. */
 const readFindings = async (services: ReadServices, { clusterId, task }: ShellTarget): Promise<Finding[]> => {
@@ -41,7 +47,7 @@ export const explainShellRefusal = async (
 ): Promise<Failure | null> => {
   const { denial } = checkAccess(
     [target.host],
-    (permission) => deps.principals.authorize(actor, permission, target.clusterId),
+    (permission) => deps.principals.authorize(actor, permission, getShellPlace(target)),
     {
       subject: `running a program in ${target.task.service}`,
       needs: ['RunInTask'],
@@ -49,5 +55,5 @@ export const explainShellRefusal = async (
       findings: await readFindings(deps.services, target),
     },
   );
-  return denial && toAccessRefusal(deps, actor, [denial]);
+  return denial && toAccessRefusal(deps, actor, getShellPlace(target), [denial]);
 };

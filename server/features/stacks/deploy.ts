@@ -144,7 +144,7 @@ export const deployStackAction = (
         detach,
         rollbackOnFailure,
         deadlineSeconds,
-        ...getHostAccessGrants(deps, requester, clusterId),
+        ...getHostAccessGrants(deps, requester, { cluster: clusterId, stack }),
         queue: input.queue,
         kept: [],
         done: [],
@@ -153,6 +153,7 @@ export const deployStackAction = (
       const targets = listIntendedTargets(loaded.source.stack, observedServices, prune);
       return {
         clusterId,
+        stacks: [stack],
         plan,
         targets,
         locks: [stackLockKey(clusterId, stack), ...getServiceLockKeys(targets)],
@@ -168,7 +169,7 @@ export const deployStackAction = (
       if (input.reloadSource) input.source = await input.reloadSource();
       if (plan.queue) plan.turnAt = deps.clock.now().toISOString();
       const cluster = getWritableCluster(deps, plan.clusterId);
-      const rights = getCallerRights(deps, operation, plan.clusterId);
+      const rights = getCallerRights(deps, operation, { cluster: plan.clusterId, stack: plan.stack });
       const planned = await planDeployment(deps, plan.clusterId, input.source, {
         ...input,
         ...rights,

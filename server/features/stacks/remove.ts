@@ -124,7 +124,7 @@ const listStackObjects = async (
   ];
   if (steps.length === 0)
     throw new Failure('NOT_FOUND', `nothing found in stack ${stack}`, 'see: skep stack ls');
-  const refusal = findAccessRefusal(deps, actor, clusterId, steps);
+  const refusal = findAccessRefusal(deps, actor, { cluster: clusterId, stack }, steps);
   if (refusal) throw refusal;
   return steps.map(({ kind, id, name }) => ({ kind, id, name }));
 };
@@ -145,6 +145,7 @@ export const removeStackAction = (deps: StacksDeps & RemoveDeps & LocalDataDeps)
     const targets = await listStackObjects(deps, clusterId, stack, requester.actor);
     return {
       clusterId,
+      stacks: [stack],
       plan: { clusterId, stack, detach, deadlineSeconds },
       targets,
       locks: [stackLockKey(clusterId, stack), ...getServiceLockKeys(targets)],

@@ -1,10 +1,15 @@
-// Enforces what a key that is limited to stacks may change. Every object that the input names is authorized before
+// Enforces what a caller that is limited to stacks may change. Every object that the input names is authorized before
 // the action reads it, and every target afterwards. Unknown actions and kinds of objects are refused.
+
+import { isInStackScope } from '../../../shared/grants.ts';
+import { includesPermission } from '../../access/grants.ts';
 import type { Principals } from '../../access/principals.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { GetClusterScope } from '../../hosts/actions.ts';
+import type { AnyAction } from '../../operations/action.ts';
+import { notFoundOrHidden, refuseAt } from '../../operations/needs-permission.ts';
 import type { Target } from '../../operations/operation.ts';
-import type { CheckLimits, Operations } from '../../operations/operations.ts';
+import type { CheckLimits } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
 import { toServiceSubject } from '../../swarm/versions/service-state.ts';
@@ -14,25 +19,24 @@ import { createStackObjectReader, type StackObjectDeps, type StackObjectReader }
 import { createForeignPrefixTest } from './stack-scope.ts';
 
 type Deps = StackObjectDeps & {
-  principals: Pick<Principals, 'getStackScope'>;
+  principals: Principals;
   scopeOf: GetClusterScope;
   versions: Pick<VersionStore, 'list'>;
-  /** A getter, because the operations are created with these limits. */
-  operations: () => Pick<Operations, 'find'>;
 };
 
-/**
- * These act on a whole stack or operation. The planner checks the objects of a stack (stack-scope.ts), and each step
- * of an undo is an operation with its own checks.
- */
-const compositeActions: ReadonlySet<string> = new Set([
+/** These act on a whole stack. The planner checks its objects (stack-scope.ts). */
+const stackActions: ReadonlySet<string> = new Set([
   'deployStack',
   'removeStack',
   'rollbackStack',
   'approveStack',
   'revokeStackApprovals',
-  'cancelOperation',
-  'undoOperation',
+]);
+/** These authorize their targets themselves. Each step of an undo is an operation with its own checks. */
+const selfAuthorizingPermissions: ReadonlySet<string> = new Set([
+  'operation:cancel',
+  'operation:undo',
+  'session:create',
 ]);
 const objectActions: ReadonlySet<string> = new Set([
   'updateService',
@@ -50,7 +54,6 @@ const forbiddenForStackKey = (
   action: string,
   hint: string = 'change the stack file and deploy it',
 ): Failure => new Failure('FORBIDDEN', `a key for stacks cannot ${action}`, hint);
-const notInStacks = (): Failure => new Failure('NOT_FOUND', 'it is not of these stacks');
 
 /** A name with another stack's prefix could block its deployment, and the engine would confuse a name with an id. */
 const checkNewName = async (
@@ -71,31 +74,51 @@ const checkNewName = async (
 };
 
 /** Returns the check for one request. */
-const createCheck = (deps: Deps, requester: Requester, stacks: readonly string[]): CheckLimits => {
-  const isInScope = (stack: string | null | undefined): boolean => stack != null && stacks.includes(stack);
-  const ownsStackOrOperation = async (kind: string, name: string): Promise<boolean> =>
-    kind === 'OPERATION'
-      ? (await deps.operations().find(name))?.actor.id === requester.actor.id
-      : kind === 'STACK' && isInScope(name);
+const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
+  const { actor } = requester;
   let objects: StackObjectReader | undefined;
 
   return async (action, input, operation) => {
+    const fields = input as Record<string, unknown>;
+    const cluster = typeof fields.cluster === 'string' ? fields.cluster : null;
+    const stacks = deps.principals.getStackScope(actor, action.permission, cluster);
+    if (stacks === null) return;
     const named = action.namedTargets?.(input) ?? [];
-    const isComposite = compositeActions.has(action.name);
-    if (named.length === 0 || !(isComposite || objectActions.has(action.name)))
+    const refuse = (stack: string | null): Failure =>
+      refuseAt(
+        { ...deps, authorize: deps.principals.authorize },
+        actor,
+        { cluster, stack },
+        action.name,
+        action.permission,
+      );
+    const isStackAction = stackActions.has(action.name);
+    if (named.length === 0 || !(isStackAction || objectActions.has(action.name))) {
+      // A grant for other clusters may allow this. The operation is authorized once its cluster is known.
+      if (
+        cluster === null &&
+        deps.principals
+          .getGrants(actor)
+          .some((grant) => grant.stacks === null && includesPermission(grant, action.permission))
+      )
+        return;
       throw forbiddenForStackKey(`run ${action.name}`);
-    if (isComposite) {
-      for (const { kind, name } of named) if (!(await ownsStackOrOperation(kind, name))) throw notInStacks();
+    }
+    if (isStackAction) {
+      for (const { name } of named) if (!isInStackScope(stacks, name)) throw refuse(name);
       return;
     }
 
-    const fields = input as Record<string, unknown>;
-    const { id: clusterId } = findWritableCluster(deps, String(fields.cluster), requester);
+    const { id: clusterId } = findWritableCluster(deps, String(cluster), requester);
+    const assertInScope = (object: { stack: string | null } | undefined): void => {
+      if (!object) throw notFoundOrHidden();
+      if (!isInStackScope(stacks, object.stack)) throw refuse(object.stack);
+    };
     objects ??= createStackObjectReader(deps, clusterId);
     if (operation !== null) {
       for (const target of operation.targets)
         if (target.id === null) await checkNewName(objects, stacks, target);
-        else if (!isInScope((await objects.find(target.kind, target.id))?.stack)) throw notInStacks();
+        else assertInScope(await objects.find(target.kind, target.id));
       return;
     }
 
@@ -105,12 +128,12 @@ const createCheck = (deps: Deps, requester: Requester, stacks: readonly string[]
       // A rollback can restore a removed service, which belongs to the stack of its last version.
       const [removed] =
         !found && isRollback ? await deps.versions.list(toServiceSubject(clusterId, name)) : [];
-      if (!isInScope((found ?? removed)?.stack)) throw notInStacks();
+      assertInScope(found ?? removed);
       if (
         isRollback &&
         fields.to === null &&
         found?.previousStack !== undefined &&
-        !isInScope(found.previousStack)
+        !isInStackScope(stacks, found.previousStack)
       )
         throw forbiddenForStackKey(`roll ${found.name} back to before it was in its stack`);
     }
@@ -121,7 +144,10 @@ const createCheck = (deps: Deps, requester: Requester, stacks: readonly string[]
 
 export const createStackLimits =
   (deps: Deps) =>
-  (requester: Requester): CheckLimits | null => {
-    const stacks = deps.principals.getStackScope(requester.actor);
-    return stacks && createCheck(deps, requester, stacks);
+  (requester: Requester, { permission }: AnyAction): CheckLimits | null => {
+    const hasStackGrant = deps.principals
+      .getGrants(requester.actor)
+      .some((grant) => grant.stacks !== null && includesPermission(grant, permission));
+    if (!hasStackGrant) return null;
+    return selfAuthorizingPermissions.has(permission) ? async () => undefined : createCheck(deps, requester);
   };

@@ -1,4 +1,5 @@
-// Which networks, secrets and configs a deployment may use when its key is limited to stacks.
+// Which networks, secrets and configs a deployment may use when its caller is limited to stacks.
+import { isInStackScope, type StackScope } from '../../../shared/grants.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../swarm/versions/version.ts';
@@ -8,8 +9,10 @@ import { getStackLabel, type StackState } from './stack-state.ts';
 
 type SwarmObject = { id: string; name: string; labels: Readonly<Record<string, string>> };
 
-const isOwned = (stacks: readonly string[], object: SwarmObject): boolean =>
-  stacks.includes(getStackLabel(object) ?? '');
+export type ObjectScopes = Readonly<Record<'NETWORK' | 'SECRET' | 'CONFIG', StackScope>>;
+
+const isOwned = (stacks: StackScope, object: SwarmObject): boolean =>
+  isInStackScope(stacks, getStackLabel(object));
 
 const filterObjects = (state: StackState, keep: (object: SwarmObject) => boolean): StackState => ({
   services: state.services,
@@ -18,12 +21,13 @@ const filterObjects = (state: StackState, keep: (object: SwarmObject) => boolean
   configs: state.configs.filter(keep),
 });
 
-/**
- * Returns the objects that the caller may change.
- * @param stacks the caller's stacks, or null for no limit.
- */
-export const filterOwnedObjects = (state: StackState, stacks: readonly string[] | null): StackState =>
-  stacks === null ? state : filterObjects(state, (object) => isOwned(stacks, object));
+/** Returns the objects that the caller may change. */
+export const filterOwnedObjects = (state: StackState, scopes: ObjectScopes): StackState => ({
+  services: state.services,
+  networks: state.networks.filter((object) => isOwned(scopes.NETWORK, object)),
+  secrets: state.secrets.filter((object) => isOwned(scopes.SECRET, object)),
+  configs: state.configs.filter((object) => isOwned(scopes.CONFIG, object)),
+});
 
 /**
  * The objects that the caller may attach: its own, and those that the services of this stack already use.
@@ -65,10 +69,10 @@ export const createForeignPrefixTest = (
   stacks: readonly string[],
   existing: readonly (string | null)[],
 ): ((name: string) => boolean) => {
-  const findOwner = createPrefixOwnerFinder([...stacks, ...existing]);
+  const findOwner = createPrefixOwnerFinder([...stacks.filter((name) => !name.endsWith('*')), ...existing]);
   return (name) => {
     const owner = findOwner(name);
-    return owner !== null && !stacks.includes(owner);
+    return owner !== null && !isInStackScope(stacks, owner);
   };
 };
 
@@ -81,30 +85,37 @@ export const createForeignPrefixTest = (
 export const refuseForeignNames = (
   steps: readonly StackStep[],
   state: StackState,
-  stacks: readonly string[],
+  scopes: Readonly<Record<StackStep['kind'], StackScope>>,
   services: readonly Service[],
 ): void => {
-  const hasForeignPrefix = createForeignPrefixTest(stacks, [
+  if (Object.values(scopes).every((stacks) => stacks === null)) return;
+  const existing = [
     ...services.map(getStackName),
     ...[...state.networks, ...state.secrets, ...state.configs].map(getStackLabel),
-  ]);
-  // SwarmKit compares names in lower case.
-  const getReservedNames = (objects: readonly SwarmObject[]): Set<string> =>
-    new Set(
+  ];
+  const createTest = (
+    stacks: StackScope,
+    objects: readonly SwarmObject[],
+  ): ((step: StackStep) => boolean) => {
+    if (stacks === null) return () => false;
+    const hasForeignPrefix = createForeignPrefixTest(stacks, existing);
+    // SwarmKit compares names in lower case.
+    const reserved = new Set(
       objects
         .filter((object) => !isOwned(stacks, object))
         .flatMap(({ id, name }) => [id, name.toLowerCase()]),
     );
-  const reservedByKind: Partial<Record<StackStep['kind'], Set<string>>> = {
-    NETWORK: getReservedNames(state.networks),
-    SECRET: getReservedNames(state.secrets),
-    CONFIG: getReservedNames(state.configs),
+    return ({ name, does }) =>
+      reserved.has(name.toLowerCase()) || (does === 'CREATE' && hasForeignPrefix(name));
+  };
+  const isForeign = {
+    SERVICE: createTest(scopes.SERVICE, []),
+    NETWORK: createTest(scopes.NETWORK, state.networks),
+    SECRET: createTest(scopes.SECRET, state.secrets),
+    CONFIG: createTest(scopes.CONFIG, state.configs),
   };
   for (const step of steps) {
-    const isForeign =
-      reservedByKind[step.kind]?.has(step.name.toLowerCase()) ||
-      (step.does === 'CREATE' && hasForeignPrefix(step.name));
-    if (step.problems.length > 0 || !isForeign) continue;
+    if (step.problems.length > 0 || !isForeign[step.kind](step)) continue;
     step.changes = [];
     step.problems.push(
       `a key for stacks cannot use the ${step.kind.toLowerCase()} name ${step.name}; choose another name${step.kind === 'SERVICE' ? '' : ', or set external: true if the stack already uses it'}`,

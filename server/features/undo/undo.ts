@@ -1,11 +1,13 @@
 // The undoOperation action: reverts an operation's changes with the regular mutations, each as a child
 // operation.
+
 import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Run } from '../../operations/action.ts';
 import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import type { Operation } from '../../operations/operation.ts';
+import { requireOperation } from '../../operations/require-operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import {
   type ChildRecord,
@@ -59,7 +61,7 @@ export const undoOperationMutation = defineMutation(
 );
 
 export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
-  const { operations, authorize } = deps;
+  const { operations } = deps;
   const planUndo = createUndoPlanner(deps);
   const find = (id: string): Promise<Operation | null> => operations().find(id);
 
@@ -93,9 +95,7 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
     ...undoOperationMutation,
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, { actor }) => {
-      const operation = await find(id);
-      if (!operation || !authorize(actor, permission, operation.clusterId))
-        throw new Failure('NOT_FOUND', `no operation ${id}`, 'list operations');
+      const operation = await requireOperation(deps, actor, permission, id);
       if (!isFinal(operation.state))
         throw new Failure(
           'BUSY',
@@ -107,6 +107,7 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
       const plan: UndoPlan = { id, clusterId: operation.clusterId, begun: {}, ...planned };
       return {
         clusterId: operation.clusterId,
+        stacks: operation.stacks,
         plan,
         targets: planned.restores.flatMap(({ kind, things }) =>
           things.map((object) => ({ kind, ...object })),

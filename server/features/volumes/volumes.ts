@@ -1,6 +1,7 @@
 // Lists the volumes on a cluster's nodes. It queries each agent, because Swarm does not track volumes.
 
 import type { ResultOf } from '../../../protocol/results.ts';
+import { isInStackScope } from '../../../shared/grants.ts';
 import { isNetworkVolume } from '../../../shared/network-storage.ts';
 import { getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -77,7 +78,7 @@ const readHostVolumes = async (deps: VolumeDeps, host: Host): Promise<ReportedVo
 /** Returns null unless one of these stacks created or mounts the volume. */
 const restrictToStacks = (volume: Volume, stacks: readonly string[] | null): Volume | null => {
   if (stacks === null) return volume;
-  const isVisible = (stack: string | null): boolean => stack !== null && stacks.includes(stack);
+  const isVisible = (stack: string | null): boolean => isInStackScope(stacks, stack);
   const services = volume.services.filter(({ stack }) => isVisible(stack));
   const stack = isVisible(volume.stack) ? volume.stack : null;
   const lastService = services.find(({ name }) => name === volume.lastService)?.name ?? null;

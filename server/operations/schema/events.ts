@@ -11,6 +11,7 @@ import type { Operation } from '../operation.ts';
 import { EventKindEnum } from './enums.ts';
 import { OperationFilter, operationMatches, resolveOperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';
+import { findVisibleOperation } from './visible-operations.ts';
 
 /** The fields that all events have in common. */
 export type ChangeEvent = {
@@ -32,8 +33,7 @@ export const ChangeEventRef = builder.interfaceRef<ChangeEvent>('Event').impleme
       type: OperationRef,
       nullable: true,
       ...withPermission('operation:read', 'The operation that caused the change. Null if none did.'),
-      resolve: ({ operationId }, _, { operations }) =>
-        operationId === null ? null : operations.find(operationId),
+      resolve: ({ operationId }, _, context) => findVisibleOperation(context, operationId),
     }),
   }),
 });

@@ -11,6 +11,7 @@ export const OperationFilter = builder.inputType('OperationFilter', {
   description: 'All conditions must match.',
   fields: (t) => ({
     cluster: t.id(),
+    stack: t.string(),
     actor: t.id({ description: 'Id or name of a key or user.' }),
     action: t.string({ description: 'The name of a mutation.' }),
     actions: t.field({ type: [getActionEnum()], description: 'Any of these mutations.' }),
@@ -26,9 +27,8 @@ export const resolveOperationFilter = async (
   filter: Filter | null | undefined,
 ): Promise<Filter | null | undefined> => {
   if (!filter) return filter;
-  if (principals.getStackScope(requester.actor) === null)
-    return resolveAuditFilter(filter, scopeOf(requester));
-  // A key for stacks sees only its own operations, and must not learn the names of other actors.
+  if (!principals.isLimitedToStacks(requester.actor)) return resolveAuditFilter(filter, scopeOf(requester));
+  // A caller that is limited to stacks must not learn the names of other actors.
   const { actor } = requester;
   return filter.actor === actor.name ? { ...filter, actor: actor.id } : filter;
 };
@@ -36,6 +36,7 @@ export const resolveOperationFilter = async (
 export const operationMatches = (filter: Filter | null | undefined, operation: Operation): boolean =>
   !filter ||
   ((filter.cluster == null || operation.clusterId === filter.cluster) &&
+    (filter.stack == null || operation.stack === filter.stack) &&
     (filter.actor == null || operation.actor.id === filter.actor) &&
     (filter.action == null || operation.action === filter.action) &&
     (filter.actions == null || filter.actions.includes(operation.action)) &&

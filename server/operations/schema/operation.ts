@@ -110,6 +110,10 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
     action: t.exposeString('action', { description: 'Name of the mutation.' }),
     state: t.expose('state', { type: OperationStateEnum }),
     dryRun: t.exposeBoolean('dryRun', { description: 'Only checked: nothing was changed or recorded.' }),
+    stack: t.exposeString('stack', {
+      nullable: true,
+      description: 'Null if it concerns no stack, or several.',
+    }),
     actor: t.expose('actor', { type: ActorRef }),
     reason: t.exposeString('reason', { nullable: true }),
     requestId: t.exposeString('requestId'),

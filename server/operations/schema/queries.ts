@@ -1,4 +1,5 @@
 // The `operations` and `operation` queries.
+
 import type { Operation as Row } from '../../../prisma/generated/client.ts';
 import { finalStates, openStates } from '../../../shared/operation-states.ts';
 import { builder, keysetArgs, withPermission } from '../../graphql/builder.ts';
@@ -6,6 +7,7 @@ import { paginateByKeyset } from '../../graphql/pagination.ts';
 import { fromOperationRow, type Operation } from '../operation.ts';
 import { OperationFilter, resolveOperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';
+import { findVisibleOperation, isOperationVisible, whereOperationVisible } from './visible-operations.ts';
 
 const OperationConnection = builder.connectionObject({ type: OperationRef, name: 'OperationConnection' });
 const isId = (value: unknown): value is string => typeof value === 'string' && value.length <= 64;
@@ -22,9 +24,9 @@ builder.queryFields((t) => ({
       ...keysetArgs(t.arg),
     },
     resolve: async (_, { filter: named, ...page }, context) => {
-      const { db, scopeOf, requester, principals } = context;
+      const { db } = context;
       const filter = await resolveOperationFilter(context, named);
-      const scope = scopeOf(requester);
+      const isVisible = await whereOperationVisible(context);
       const states = filter?.open == null ? null : filter.open ? [...openStates] : [...finalStates];
       return paginateByKeyset(
         page,
@@ -42,8 +44,8 @@ builder.queryFields((t) => ({
                       ...(below === null ? {} : { lt: below }),
                     },
                   },
-                  scope === null ? {} : { clusterId: { in: [...scope] } },
-                  principals.getStackScope(requester.actor) === null ? {} : { actorId: requester.actor.id },
+                  isVisible,
+                  filter?.stack == null ? {} : { stack: filter.stack },
                   filter?.cluster == null ? {} : { clusterId: filter.cluster },
                   filter?.actor == null ? {} : { actorId: filter.actor },
                   filter?.action == null ? {} : { action: filter.action },
@@ -64,12 +66,7 @@ builder.queryFields((t) => ({
     nullable: true,
     ...withPermission('operation:read', 'One operation. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
-    resolve: async (_, { id }, { operations, principals, requester }) => {
-      const operation = await operations.find(id);
-      const { actor } = requester;
-      if (!operation || !principals.authorize(actor, 'operation:read', operation.clusterId)) return null;
-      return principals.getStackScope(actor) === null || operation.actor.id === actor.id ? operation : null;
-    },
+    resolve: (_, { id }, context) => findVisibleOperation(context, id),
   }),
   operationByKey: t.field({
     type: OperationRef,
@@ -82,11 +79,13 @@ builder.queryFields((t) => ({
       action: t.arg.string({ required: true, description: 'The name of the mutation.' }),
       idempotencyKey: t.arg.string({ required: true }),
     },
-    resolve: async (_, { action, idempotencyKey }, { operations, principals, requester: { actor } }) => {
-      const operation = await operations.findByKey(actor.id, action, idempotencyKey);
-      return operation && principals.authorize(actor, 'operation:read', operation.clusterId)
-        ? operation
-        : null;
+    resolve: async (_, { action, idempotencyKey }, context) => {
+      const operation = await context.operations.findByKey(
+        context.requester.actor.id,
+        action,
+        idempotencyKey,
+      );
+      return operation && isOperationVisible(context, operation) ? operation : null;
     },
   }),
 }));

@@ -3,6 +3,7 @@
 // can resume after a restart.
 
 import * as z from 'zod';
+import { wholeCluster } from '../../../shared/grants.ts';
 import { hints } from '../../../shared/hints.ts';
 import {
   defineAction,
@@ -262,10 +263,16 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps & { dat
         { allowPrefix: false },
       );
       const missing = stepPermissions.filter(
-        (permission) => !deps.authorize(requester.actor, permission, resolved.clusterId),
+        (permission) => !deps.authorize(requester.actor, permission, wholeCluster(resolved.clusterId)),
       );
       if (missing.length > 0)
-        throw needsPermission(deps, requester.actor, 'decommissionNodes also', ...missing);
+        throw needsPermission(
+          deps,
+          requester.actor,
+          wholeCluster(resolved.clusterId),
+          'decommissionNodes also',
+          ...missing,
+        );
       const members = resolved.plan.nodeIds.flatMap((id) => hosts.findByMember(id)?.id ?? []);
       return { ...resolved, locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)] };
     },

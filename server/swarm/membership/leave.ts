@@ -2,6 +2,7 @@
 // see leave-by-force.ts. https://docs.docker.com/engine/swarm/manage-nodes/#leave-the-swarm
 
 import * as z from 'zod';
+import { wholeCluster } from '../../../shared/grants.ts';
 import { findHost, findHostsOfOneCluster } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import { type Host, hostOffline } from '../../hosts/host.ts';
@@ -188,8 +189,14 @@ export const leaveSwarmAction = (
     namedTargets: ({ hosts: requested }) => requested.map((name) => ({ kind: 'HOST', name })),
     resolve: async (requested, requester) => {
       const { found, clusterId } = findHostsOfOneCluster(hosts, requested.hosts, deps.scopeOf(requester));
-      if (requested.force && !deps.authorize(requester.actor, 'cluster:force', clusterId))
-        throw needsPermission(deps, requester.actor, 'leaving by force', 'cluster:force');
+      if (requested.force && !deps.authorize(requester.actor, 'cluster:force', wholeCluster(clusterId)))
+        throw needsPermission(
+          deps,
+          requester.actor,
+          wholeCluster(clusterId),
+          'leaving by force',
+          'cluster:force',
+        );
       // A pending join has no node id yet, but the host can still leave.
       const members = found.map((host) => ({ hostId: host.id, nodeId: getCurrentNodeId(host) }));
       return {

@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Network } from '../../../protocol/results/networks.ts';
+import { wholeCluster } from '../../../shared/grants.ts';
 import type { Json } from '../../../shared/json.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
@@ -233,7 +234,11 @@ export const createNetworkAction = (deps: NetworkDeps) => {
         clusterId: requested.cluster,
         plan: {
           ...requested,
-          mayControlEngine: deps.authorize(requester.actor, 'service:engine', requested.cluster),
+          mayControlEngine: deps.authorize(
+            requester.actor,
+            'service:engine',
+            wholeCluster(requested.cluster),
+          ),
         },
         targets: [{ kind: 'NETWORK', id: null, name: requested.name }],
         // Creations are serialized, because the engine would accept two networks with the same subnet.
@@ -243,7 +248,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
     isReachable: ({ cluster }) => canQueryManager(deps, cluster),
     validate: async (plan, { actor }) => {
       getWritableCluster(deps, plan.cluster);
-      authorizeChange(deps, actor, plan.cluster, {
+      authorizeChange(deps, actor, wholeCluster(plan.cluster), {
         subject: plan.name,
         needs: ['CreateNetwork', ...(plan.spec ? [capabilities.objectSpecs] : [])],
         findings: findUnknownFields(plan),

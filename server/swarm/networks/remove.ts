@@ -1,6 +1,7 @@
 // The removeNetwork action runs `docker network rm` on an unused network.
 
 import * as z from 'zod';
+import { namespaceLabel } from '../../../stack-file/conversion.ts';
 import { defineAction } from '../../operations/action.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
@@ -26,6 +27,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
       const { id, name } = before;
       return {
         clusterId: cluster,
+        stacks: [before.labels[namespaceLabel] ?? null],
         // An undo recreates the network from `before`.
         plan: { cluster, networkId: id, name, before },
         targets: [{ kind: 'NETWORK', id, name }],

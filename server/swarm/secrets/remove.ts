@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import type { CommandBody } from '../../../protocol/commands.ts';
+import { namespaceLabel } from '../../../stack-file/conversion.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { defineMutation, type Mutation } from '../../operations/mutation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
@@ -72,13 +73,14 @@ export const removeSecretOrConfigAction = (deps: ObjectDeps, kind: SecretOrConfi
     resolve: async (input, requester) => {
       const { cluster } = input;
       findWritableCluster(deps, cluster, requester);
-      const { id, name } = findSecretOrConfig(
+      const { id, name, labels } = findSecretOrConfig(
         kind,
         (await readSecretsOrConfigs(deps, kind, cluster, true)).kept,
         getRef(input),
       );
       return {
         clusterId: cluster,
+        stacks: [labels[namespaceLabel] ?? null],
         plan: { cluster, id, name },
         targets: [{ kind, id, name }],
         locks: [`${singular}:${cluster}:${name}`],

@@ -2,6 +2,7 @@
 // the service's update monitor period. https://docs.docker.com/engine/swarm/services/#create-a-service
 
 import * as z from 'zod';
+import { wholeCluster } from '../../../shared/grants.ts';
 import type { Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toCommandFailure } from '../../hosts/agents/command-result.ts';
@@ -216,7 +217,7 @@ export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
           envGiven: env !== null,
           credentialsGiven: credentials !== null,
           pinned,
-          ...getHostAccessGrants(deps, requester, id),
+          ...getHostAccessGrants(deps, requester, wholeCluster(id)),
           deadlineSeconds,
           detach,
           allowances: [] as string[],
@@ -231,7 +232,7 @@ export const createServiceAction = (deps: ServicesDeps & LocalDataDeps) => {
       const desired = getPlannedOptions(plan, false);
       const cluster = getWritableCluster(deps, clusterId);
       const spec = buildSpec(plan, desired);
-      plan.allowances = authorizeChange(deps, actor, clusterId, {
+      plan.allowances = authorizeChange(deps, actor, wholeCluster(clusterId), {
         subject: name,
         needs: ['CreateService'],
         findings: await findHostAccess(deps, clusterId, spec),

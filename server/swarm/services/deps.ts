@@ -9,6 +9,7 @@ import type { Cluster } from '../clusters/cluster.ts';
 import { findWritableCluster } from '../clusters/find.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import type { AccessDeps } from '../clusters/object-rules/access-refusal.ts';
+import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
@@ -51,6 +52,7 @@ export const resolveService = async <Extra extends object>(
   const { service } = await findServiceByRef(deps, cluster, ref);
   return {
     clusterId: cluster.id,
+    stacks: [getStackName(service)],
     plan: { clusterId: cluster.id, serviceId: service.id, ...extra },
     targets: [{ kind: 'SERVICE', id: service.id, name: service.name }],
     locks: [getServiceLock(service.id)],

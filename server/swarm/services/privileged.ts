@@ -1,5 +1,7 @@
 // Applies the spec policy to services on the server, before anything is sent. Older agents have a weaker check.
+
 import type { Network } from '../../../protocol/results/networks.ts';
+import type { Place } from '../../../shared/grants.ts';
 import type { Json } from '../../../shared/json.ts';
 import { classifyWrite, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
@@ -20,7 +22,7 @@ export const changesWorkload = (options: ServiceOptionsInput, env: boolean, forc
   );
 
 /**
- * A caller's permissions in a cluster. `mayControlEngine` is absent in plans of earlier versions, and if it
+ * A caller's permissions for a service or stack. `mayControlEngine` is absent in plans of earlier versions, and if it
  * is not granted.
  */
 export type HostAccessGrants = { mayPrivileged: boolean; mayControlEngine?: boolean };
@@ -29,11 +31,11 @@ export type HostAccessGrants = { mayPrivileged: boolean; mayControlEngine?: bool
 export const getHostAccessGrants = (
   { authorize }: { authorize: Authorize },
   { actor }: { actor: Actor },
-  clusterId: string,
+  place: Place,
 ): HostAccessGrants =>
-  authorize(actor, 'service:engine', clusterId)
+  authorize(actor, 'service:engine', place)
     ? { mayPrivileged: true, mayControlEngine: true }
-    : { mayPrivileged: authorize(actor, 'service:privileged', clusterId) };
+    : { mayPrivileged: authorize(actor, 'service:privileged', place) };
 
 /** Copies the grants from a plan for its command. */
 export const pickHostAccessGrants = ({

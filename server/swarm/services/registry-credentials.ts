@@ -1,6 +1,8 @@
 // saveRegistryCredentials and removeRegistryCredentials: like `docker login` and `docker logout`, for the
 // services of a cluster.
+
 import * as z from 'zod';
+import { wholeCluster } from '../../../shared/grants.ts';
 import { getDockerConfigKey, getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -123,8 +125,14 @@ export const saveRegistryCredentialsAction = (deps: RenewalDeps) =>
       const { id: clusterId } = findCluster(deps.clusters, ref, deps.scopeOf, requester);
       const saved = toResolvedPlan({ clusterId, registry: name, username, updateServices });
       if (!updateServices) return saved;
-      if (!deps.authorize(requester.actor, 'service:write', clusterId))
-        throw needsPermission(deps, requester.actor, 'updateServices', 'service:write');
+      if (!deps.authorize(requester.actor, 'service:write', wholeCluster(clusterId)))
+        throw needsPermission(
+          deps,
+          requester.actor,
+          wholeCluster(clusterId),
+          'updateServices',
+          'service:write',
+        );
       const services = (await findServicesUsingRegistry(deps, saved.plan)).map((service) => ({
         kind: 'SERVICE',
         id: service.id,

@@ -5,12 +5,14 @@ import * as z from 'zod';
 import type { UsingService } from '../../../protocol/results/secrets.ts';
 import { findSuccessorInUse } from '../../../shared/rotation.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
+import { namespaceLabel } from '../../../stack-file/conversion.ts';
 import { defineAction, type ValidationWithEffect } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation, type Mutation } from '../../operations/mutation.ts';
-import { needsPermission } from '../../operations/needs-permission.ts';
+import { refuseAt } from '../../operations/needs-permission.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
+import { findCommonStack } from '../../platform/indexed-stack.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager } from '../clusters/managers/query-manager.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
@@ -154,7 +156,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
     plan.allowances = authorizeChange(
       deps,
       operation.actor,
-      clusterId,
+      { cluster: clusterId, stack: operation.stack },
       { subject: old.name, needs },
       ...updates,
     );
@@ -183,12 +185,10 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
     namedTargets: (input) => [{ kind, name: getRef(input) }],
     resolve: async (input, requester) => {
       const { id: clusterId } = findWritableCluster(deps, input.cluster, requester);
-      if (!deps.authorize(requester.actor, 'service:write', clusterId))
-        throw needsPermission(deps, requester.actor, `${mutation.name} also`, 'service:write');
       const { kept, services } = await readSecretsOrConfigs(deps, kind, clusterId);
       const old = findSecretOrConfig(kind, kept, getRef(input));
       const users = findServicesUsing(services, old.id);
-      const stacks = deps.principals.getStackScope(requester.actor);
+      const stacks = deps.principals.getStackScope(requester.actor, 'cluster:read', clusterId);
       const visibleName = createNameFilter(stacks, deps.state.services(clusterId));
       const isVisible = (service: UsingService): boolean => visibleName(service.name) === service.name;
       const moved = input.services
@@ -197,8 +197,19 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
           )
         : users;
       const newName = input.name ?? chooseNextVersionName(old.name, kept);
+      const findStack = ({ id }: UsingService): string | null => {
+        const service = deps.state.service(clusterId, id);
+        return service ? getStackName(service) : null;
+      };
+      const affected = [old.labels[namespaceLabel] ?? null, ...moved.map(findStack)];
+      const forbidden = affected
+        .map((stack) => ({ cluster: clusterId, stack }))
+        .find((place) => !deps.authorize(requester.actor, 'service:write', place));
+      if (forbidden)
+        throw refuseAt(deps, requester.actor, forbidden, `${mutation.name} also`, 'service:write');
       return {
         clusterId,
+        stacks: affected,
         plan: {
           clusterId,
           old: { id: old.id, name: old.name },
@@ -210,7 +221,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
           templateDriver: old.templateDriver ?? null,
           services: moved.map(({ id, name: service }) => ({ id, name: service })),
           removeOld: input.removeOld,
-          ...getHostAccessGrants(deps, requester, clusterId),
+          ...getHostAccessGrants(deps, requester, { cluster: clusterId, stack: findCommonStack(affected) }),
           privileged: [],
           deadlineSeconds: input.deadlineSeconds,
         },

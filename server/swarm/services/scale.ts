@@ -8,6 +8,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { getStackName } from '../clusters/object-rules/stack-scope.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from './input.ts';
 import { toSpecChange } from './options.ts';
@@ -50,6 +51,7 @@ export const scaleServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         throw new Failure('BAD_USER_INPUT', 'input.services names a service twice', 'name each once');
       return {
         clusterId: cluster.id,
+        stacks: found.map(({ service }) => getStackName(service)),
         plan: {
           clusterId: cluster.id,
           replicas: Object.fromEntries(found.map(({ service, replicas }) => [service.id, replicas])),

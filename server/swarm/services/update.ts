@@ -16,6 +16,7 @@ import { Failure, interrupted } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
 import { markExempt } from '../clusters/object-rules/host-access.ts';
+import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
@@ -131,13 +132,13 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         envGiven: env !== null,
         envNames: env === null ? null : (JSON.parse(env) as string[]).map(getEnvName),
         forceUpdate,
-        ...getHostAccessGrants(deps, requester, cluster),
         deadlineSeconds,
         detach,
         /** What the agent must allow. Validation fills this in. */
         allowances: [] as string[],
       });
-      const { plan } = resolved;
+      const place = { cluster, stack: resolved.stacks?.[0] ?? null };
+      const plan = { ...resolved.plan, ...getHostAccessGrants(deps, requester, place) };
       if (image !== null) {
         const { service: before } = await requireService(deps, cluster, plan.serviceId, resolved.targets);
         const labels = edit ? applyLabelEdit(before.labels, edit.from, edit.spec) : options.labels;
@@ -150,7 +151,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         });
         plan.given = { ...options, image: plan.pinned.image };
       }
-      return resolved;
+      return { ...resolved, plan };
     },
     interrupts: isStuck(deps),
     isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
@@ -188,7 +189,7 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
           description,
         })),
       ];
-      plan.allowances = authorizeChange(deps, actor, clusterId, {
+      plan.allowances = authorizeChange(deps, actor, getServicePlace(clusterId, service), {
         subject: service.name,
         needs: ['UpdateService', ...(edit ? [capabilities.specEdits] : [])],
         findings: needsHostAccess ? findings : markExempt(findings),

@@ -1,4 +1,5 @@
 // Sends Skep's own writes to a service, which change neither what runs nor where it may run.
+
 import { randomUUID } from 'node:crypto';
 import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
@@ -7,6 +8,7 @@ import type { Run } from '../../operations/action.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { authorizeChange, checkManagerAccess } from '../clusters/object-rules/access-refusal.ts';
 import { type AccessRequest, markExempt } from '../clusters/object-rules/host-access.ts';
+import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import type { ServicesDeps } from './deps.ts';
 import type { ServiceRead } from './read.ts';
 import { saveBeforeWrite } from './record-version.ts';
@@ -64,6 +66,6 @@ export const forceUpdate = async (
   clusterId: string,
   read: ServiceRead,
 ): Promise<void> => {
-  authorizeChange(deps, run.operation.actor, clusterId, toAccessRequest(read));
+  authorizeChange(deps, run.operation.actor, getServicePlace(clusterId, read.service), toAccessRequest(read));
   await writeSpec(deps, run, clusterId, read, {}, {}, true);
 };

@@ -1,5 +1,6 @@
 // Adds and removes temporary constraints and replicas (shared/temporary-changes.ts). Every write is a three-way
 // merge of that change alone, so it can be repeated and never overwrites what others changed.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
@@ -19,6 +20,7 @@ import { catchFailure, Failure, toFailureInfo } from '../../platform/failure.ts'
 import { requireCluster } from '../clusters/find.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
+import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { hasOnlyUnstartedReplacements } from './contested-slots.ts';
 import { getServiceLock, type ServicesDeps } from './deps.ts';
@@ -68,7 +70,7 @@ export const authorizeTemporary = async (
       'INVALID_ARGUMENT',
       `${read.service.name} ${kind === 'once' ? 'runs once' : 'is periodic'}, and moving it would start another run`,
     );
-  authorizeChange(deps, actor, clusterId, toAccessRequest(read));
+  authorizeChange(deps, actor, getServicePlace(clusterId, read.service), toAccessRequest(read));
 };
 
 /** Any write would resume the update. Returns null for a running update, which ends by itself. */

@@ -111,9 +111,7 @@ it('an expiry beyond the maximum timer delay is also detected', async () => {
   const dayMs = 86_400_000;
   await keys.create('aaaaaaaa', {
     name: 'long',
-    role: 'viewer',
-    permissions: [],
-    clusters: null,
+    grants: [{ role: 'viewer', permissions: [], clusters: null, stacks: null }],
     expiresAt: new Date(now + 60 * dayMs),
     createdById: null,
   });

@@ -184,7 +184,7 @@ describe('the groups file', () => {
 
   it('is YAML or JSON, and the documented example is valid', () => {
     const rules = parseGroupRules(example);
-    expect(rules.map(({ group, role, clusters }) => [group, role, clusters])).toEqual([
+    expect(rules.map(({ group, grants: [grant] }) => [group, grant?.role, grant?.clusters])).toEqual([
       ['platform-admins', 'admin', null],
       ['ops', 'operator', null],
       ['shop-team', 'admin', ['shop', 'shop-staging']],

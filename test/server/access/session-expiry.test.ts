@@ -31,7 +31,11 @@ const createParts = async () => {
   const { clock, pass } = createClockByHand();
   const events = await createEvents({ db, clock, generation: 'g' });
   const apiKeys = await createApiKeys({ db, events, clock });
-  const key = { name: 'a', role: 'viewer', permissions: [], clusters: null, createdById: null } as const;
+  const key = {
+    name: 'a',
+    grants: [{ role: 'viewer', permissions: [], clusters: null, stacks: null }],
+    createdById: null,
+  } as const;
   const made = await apiKeys.create('aaaaaaaa', { ...key, expiresAt: null });
   const actor = { kind: 'API_KEY', id: made.key.id, name: made.key.name } as const;
   const requester = { actor, requestId: 'r', sourceAddress: null };
@@ -39,6 +43,7 @@ const createParts = async () => {
     apiKeys,
     users: await createUsers({ db, events, clock }),
     isAccount: () => false,
+    isKeyNameUnique: () => true,
     hasOwner: () => true,
     dataDir: 'data',
   });

@@ -1,4 +1,5 @@
 // Tests the expiry of users, which takes hours on a running server, and their state across restarts.
+
 import { expect, it, vi } from 'vitest';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
 import { createPrincipals, toActor } from '../../../server/access/principals.ts';
@@ -9,6 +10,7 @@ import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createLog } from '../../../server/platform/log.ts';
 import { createClock } from '../../../shared/clock.ts';
+import { wholeCluster } from '../../../shared/grants.ts';
 import { createTemporaryDatabase } from '../platform/temporary-database.ts';
 
 const hourMs = 3_600_000;
@@ -25,6 +27,7 @@ const createParts = async () => {
       apiKeys,
       users,
       isAccount: () => false,
+      isKeyNameUnique: () => true,
       hasOwner: () => true,
       dataDir: 'data',
     });
@@ -44,9 +47,7 @@ const createParts = async () => {
     issuer: 'https://id.example',
     subject: 'a',
     name: 'somebody',
-    role: 'operator',
-    permissions: ['secret:reveal'],
-    clusters: ['one'],
+    grants: [{ role: 'operator', permissions: ['secret:reveal'], clusters: ['one'], stacks: null }],
     expiresAt: new Date(now + 12 * hourMs),
     endedAt: null,
     ...more,
@@ -72,13 +73,13 @@ it('a user has the permissions of the sign-in for its clusters, and none before 
   const { start, signIn, personNow } = await createParts();
   const parts = await start();
   const { principals } = parts;
-  expect([principals.authorize(actor, 'cluster:read'), principals.getClusterScope(actor)]).toEqual([
-    false,
-    [],
-  ]);
+  expect([
+    principals.authorize(actor, 'cluster:read', 'anywhere'),
+    principals.getClusterScope(actor, 'cluster:read'),
+  ]).toEqual([false, []]);
   await signIn(parts, personNow());
   const may = (permission: string, clusterId?: string | null) =>
-    principals.authorize(actor, permission, clusterId);
+    principals.authorize(actor, permission, clusterId === undefined ? 'anywhere' : wholeCluster(clusterId));
   expect([may('node:promote'), may('node:promote', 'one'), may('secret:reveal', 'one')]).toEqual([
     true,
     true,
@@ -89,11 +90,11 @@ it('a user has the permissions of the sign-in for its clusters, and none before 
     false,
     false,
   ]);
-  expect(principals.getClusterScope(actor)).toEqual(['one']);
+  expect(principals.getClusterScope(actor, 'cluster:read')).toEqual(['one']);
   for (const kind of ['API_KEY', 'AGENT', 'EXTERNAL', 'ANONYMOUS'] as const)
     expect([
-      principals.authorize({ ...actor, kind }, 'cluster:read'),
-      principals.getClusterScope({ ...actor, kind }),
+      principals.authorize({ ...actor, kind }, 'cluster:read', 'anywhere'),
+      principals.getClusterScope({ ...actor, kind }, 'cluster:read'),
     ]).toEqual([false, []]);
 });
 
@@ -102,12 +103,12 @@ it('permissions outlast the session for started operations, survive a restart, a
   const parts = await start();
   const { session } = await signIn(parts, personNow());
   await parts.sessions.signOut(session, requester);
-  expect(parts.principals.authorize(actor, 'node:promote', 'one')).toBe(true);
+  expect(parts.principals.authorize(actor, 'node:promote', wholeCluster('one'))).toBe(true);
   const again = await start();
-  expect(again.principals.authorize(actor, 'node:promote', 'one')).toBe(true);
+  expect(again.principals.authorize(actor, 'node:promote', wholeCluster('one'))).toBe(true);
   pass(12 * hourMs);
-  expect(again.principals.authorize(actor, 'node:promote', 'one')).toBe(false);
-  expect((await start()).principals.authorize(actor, 'node:promote', 'one')).toBe(false);
+  expect(again.principals.authorize(actor, 'node:promote', wholeCluster('one'))).toBe(false);
+  expect((await start()).principals.authorize(actor, 'node:promote', wholeCluster('one'))).toBe(false);
 });
 
 it('an ended user has no permissions until the next sign-in, also after a restart, and listeners are notified', async () => {
@@ -120,14 +121,17 @@ it('an ended user has no permissions until the next sign-in, also after a restar
   });
   await parts.users.end(actor.id);
   expect(told).toBe(1);
-  expect([parts.sessions.authenticate(secret), parts.principals.authorize(actor, 'cluster:read')]).toEqual([
-    null,
-    false,
-  ]);
-  expect((await start()).principals.authorize(actor, 'cluster:read')).toBe(false);
-  await signIn(parts, personNow({ role: 'viewer' }));
-  expect(parts.principals.authorize(actor, 'cluster:read')).toBe(true);
-  expect(parts.principals.authorize(actor, 'node:promote')).toBe(false);
+  expect([
+    parts.sessions.authenticate(secret),
+    parts.principals.authorize(actor, 'cluster:read', 'anywhere'),
+  ]).toEqual([null, false]);
+  expect((await start()).principals.authorize(actor, 'cluster:read', 'anywhere')).toBe(false);
+  await signIn(
+    parts,
+    personNow({ grants: [{ role: 'viewer', permissions: [], clusters: ['one'], stacks: null }] }),
+  );
+  expect(parts.principals.authorize(actor, 'cluster:read', 'anywhere')).toBe(true);
+  expect(parts.principals.authorize(actor, 'node:promote', 'anywhere')).toBe(false);
 });
 
 it('a link cannot extend a user’s expiry', async () => {
@@ -158,10 +162,9 @@ it('a sign-in that cannot be recorded grants no permissions', async () => {
     write: (tx) => write(tx, person),
   });
   await expect(refused).rejects.toMatchObject({ code: 'AUDIT_UNAVAILABLE' });
-  expect([parts.users.find(actor.id), parts.principals.authorize(actor, 'cluster:read')]).toEqual([
-    null,
-    false,
-  ]);
+  expect([parts.users.find(actor.id), parts.principals.authorize(actor, 'cluster:read', 'anywhere')]).toEqual(
+    [null, false],
+  );
   expect((await start()).users.find(actor.id)).toBeNull();
 });
 

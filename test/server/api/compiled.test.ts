@@ -1,4 +1,5 @@
 // Compares compiled random documents of fast-path fields with graphql's own execution of the same schema.
+
 import fc from 'fast-check';
 import {
   executeSync,
@@ -11,6 +12,7 @@ import {
   validate,
 } from 'graphql';
 import { describe, expect, it } from 'vitest';
+import { ownerGrants } from '../../../server/access/grants.ts';
 import { createCompileQuery } from '../../../server/api/compiled/compile-query.ts';
 import { schema } from '../../../server/api/schema.ts';
 import type { Context } from '../../../server/graphql/context.ts';
@@ -131,7 +133,12 @@ const contextOf = (nodes: readonly object[], services: readonly object[]): Conte
       list: () => clusters,
       find: (id: string) => clusters.find((each) => each.id === id) ?? null,
     },
-    principals: { authorize: () => true, getStackScope: () => null },
+    principals: {
+      authorize: () => true,
+      getStackScope: () => null,
+      getGrants: () => ownerGrants,
+      getClusterScope: () => null,
+    },
     services: { isCurrent: (id: string) => id === 'one' },
     state: {
       services: (id: string) => (id === 'one' ? known : []),

@@ -13,8 +13,8 @@ builder.queryFields((t) => ({
       'Shows what a fleet document would change, without changing anything. The document is YAML or JSON with at most 131,072 characters; its schema is docs/fleet.schema.json. Reads live: always the nodes, and networks and services if the document has any. Compares only the fields that the document sets. Null if the document names a cluster by an id that does not exist or that you may not see. Codes: BAD_USER_INPUT with the line, NOT_FOUND for a host, CLUSTER_UNREACHABLE, NO_SUITABLE_MANAGER, NOT_ALLOWED (no manager’s agent allows reading services), and the engine’s. Also requires the permission host:read.',
     ),
     authScopes: (_, __, { principals, requester }) =>
-      principals.authorize(requester.actor, 'cluster:read') &&
-      principals.authorize(requester.actor, 'host:read'),
+      principals.authorize(requester.actor, 'cluster:read', 'anywhere') &&
+      principals.authorize(requester.actor, 'host:read', 'anywhere'),
     extensions: { cost: 1_000 },
     args: {
       document: t.arg.string({ required: true }),

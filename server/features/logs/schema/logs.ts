@@ -104,7 +104,7 @@ export const toLogQuery = (
   const selection: LogSelection = {
     kind: kind.toUpperCase() as LogSelection['kind'],
     ref: kind === 'node' ? findNodes.one(ref, clusterId, requester).node.id : ref,
-    stacks: principals.getStackScope(requester.actor),
+    stacks: principals.getStackScope(requester.actor, 'log:read', clusterId),
   };
   return {
     query: {

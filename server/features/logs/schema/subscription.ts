@@ -1,7 +1,8 @@
 // The subscription for live log lines or large ranges of past ones. It sends only as fast as the subscriber
 // reads.
 
-import { onAccessEnd } from '../../../graphql/access-end.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { createAccessEndFailure, onAccessEnd } from '../../../graphql/access-end.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -45,15 +46,14 @@ async function* streamBatches(
   });
   try {
     for await (const batch of context.readLogs(query, controller.signal)) {
-      if (!principals.authorize(requester.actor, 'log:read', query.clusterId))
-        throw new Failure(
-          'FORBIDDEN',
-          'you no longer have the permission log:read',
-          principals.getPermissionHint(requester.actor, ['log:read']),
-        );
+      if (hasAccessEnded) break;
+      // The grants can change between the selection and the first read, before anything listens for that.
+      const stacks = principals.getStackScope(requester.actor, 'log:read', query.clusterId);
+      if (!isDeepStrictEqual(stacks, query.selection.stacks))
+        throw new Failure('FORBIDDEN', 'your grants have changed', 'subscribe again');
       yield batch;
     }
-    if (hasAccessEnded) yield new Failure('UNAUTHENTICATED', 'the key or session has ended', 'sign in again');
+    if (hasAccessEnded) yield createAccessEndFailure(context);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     yield error;

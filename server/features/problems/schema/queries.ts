@@ -1,4 +1,5 @@
 // The problems query and the `isHealthy` field of a cluster.
+import { wholeCluster } from '../../../../shared/grants.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
@@ -6,7 +7,11 @@ import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
 
 const listVisibleProblems = ({ problems, principals, requester }: Context): Problem[] =>
-  problems.list().filter(({ clusterId }) => principals.authorize(requester.actor, 'cluster:read', clusterId));
+  problems
+    .list()
+    .filter(({ clusterId }) =>
+      principals.authorize(requester.actor, 'cluster:read', wholeCluster(clusterId)),
+    );
 
 builder.queryField('problems', (t) =>
   t.field({

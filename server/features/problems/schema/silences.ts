@@ -1,4 +1,5 @@
 // The GraphQL type, query and mutations for silences.
+import { wholeCluster } from '../../../../shared/grants.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import {
   operationMutation,
@@ -37,7 +38,9 @@ builder.queryField('silences', (t) =>
     resolve: (_, __, { silences, principals, requester }) =>
       silences
         .list()
-        .filter(({ clusterId }) => principals.authorize(requester.actor, 'cluster:read', clusterId)),
+        .filter(({ clusterId }) =>
+          principals.authorize(requester.actor, 'cluster:read', wholeCluster(clusterId)),
+        ),
   }),
 );
 

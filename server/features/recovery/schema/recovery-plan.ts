@@ -1,4 +1,5 @@
 // Adds `Cluster.recoveryPlan`.
+import { wholeCluster } from '../../../../shared/grants.ts';
 import { builder } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
@@ -46,7 +47,7 @@ builder.objectField(ClusterRef, 'recoveryPlan', (t) =>
       planRecovery(
         context,
         cluster,
-        context.principals.authorize(context.requester.actor, 'config:reveal', cluster.id),
+        context.principals.authorize(context.requester.actor, 'config:reveal', wholeCluster(cluster.id)),
       ),
   }),
 );

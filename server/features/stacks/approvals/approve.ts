@@ -136,6 +136,7 @@ export const approveStackAction = (deps: StacksDeps & GranteeDeps) =>
       });
       return {
         clusterId,
+        stacks: [stack],
         plan: { clusterId, stack, resources: planned },
         targets: [{ kind: 'STACK', id: stack, name: stack }],
         locks: [getApprovalsLock(clusterId)],

@@ -1,4 +1,5 @@
 // Who may approve or revoke a resource: only someone who could use it in the stack without an approval.
+import { wholeCluster } from '../../../../shared/grants.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { needsPermission } from '../../../operations/needs-permission.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -11,22 +12,22 @@ export type ApproverDeps = Pick<StacksDeps, 'authorize' | 'principals'>;
 export const findApproverRefusal = (
   deps: ApproverDeps,
   actor: Actor,
-  { cluster }: { cluster: string; stack: string },
+  place: { cluster: string; stack: string },
   resource: Resource,
   isRoot: boolean,
 ): Failure | null => {
   const subject = `an approval of the ${describeResource(resource)}`;
-  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, cluster);
-  if (!hasPermission('service:write')) return needsPermission(deps, actor, subject, 'service:write');
-  if (!isHostKind(resource.kind) && deps.principals.getStackScope(actor) !== null)
+  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, place);
+  if (!hasPermission('service:write')) return needsPermission(deps, actor, place, subject, 'service:write');
+  if (!isHostKind(resource.kind) && !deps.authorize(actor, 'service:write', wholeCluster(place.cluster)))
     return new Failure(
       'FORBIDDEN',
       `${subject} requires the permission service:write for the whole cluster`,
       'ask an operator of the cluster',
     );
   if (hasPermission('service:engine')) return null;
-  if (isRoot) return needsPermission(deps, actor, subject, 'service:engine');
+  if (isRoot) return needsPermission(deps, actor, place, subject, 'service:engine');
   return isHostKind(resource.kind) && !hasPermission('service:privileged')
-    ? needsPermission(deps, actor, subject, 'service:privileged')
+    ? needsPermission(deps, actor, place, subject, 'service:privileged')
     : null;
 };

@@ -48,7 +48,7 @@ export const listRequirements = (
   const requested = groups.flatMap(([use]) => use?.resource ?? []);
   const rootContext = { stack, approvals: deps.approvals.list(clusterId), requested };
   const stackApprovals = deps.approvals.list(clusterId, stack);
-  const seesCluster = deps.principals.getStackScope(actor) === null;
+  const seesCluster = deps.principals.getStackScope(actor, 'cluster:read', clusterId) === null;
 
   const checkResource = (resource: Resource): Omit<Requirement, 'stack' | 'services'> => {
     const approvals = stackApprovals.filter((approval) => coversResource(approval, resource));

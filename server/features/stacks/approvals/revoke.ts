@@ -37,6 +37,7 @@ export const revokeStackApprovalsAction = (deps: StacksDeps) =>
       const { id: clusterId } = findCluster(deps.clusters, cluster, deps.scopeOf, requester);
       return {
         clusterId,
+        stacks: [stack],
         plan: { clusterId, stack, ids },
         targets: [{ kind: 'STACK', id: stack, name: stack }],
         locks: [getApprovalsLock(clusterId)],

@@ -1,5 +1,6 @@
 // Deployment checks beyond the stack file itself: permissions, port conflicts and node placement.
 
+import { type ClusterPlace, intersectStackScopes, type StackScope } from '../../../../shared/grants.ts';
 import type { Json } from '../../../../shared/json.ts';
 import { classifyWrite } from '../../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../../shared/spec-policy/fields.ts';
@@ -83,14 +84,25 @@ export const getWritableKinds = (hasPermission: (permission: string) => boolean)
   CONFIG: hasPermission(writePermissions.CONFIG),
 });
 
-/** Returns what the caller may do in a cluster now, in the form that the planner takes. */
-export const getCallerRights = (deps: StacksDeps, { actor }: { actor: Actor }, clusterId: string) => {
-  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, clusterId);
+/** Returns what the caller may do in a stack now, in the form that the planner takes. */
+export const getCallerRights = (deps: StacksDeps, { actor }: { actor: Actor }, place: ClusterPlace) => {
+  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, place);
+  const getScope = (permission: string): StackScope =>
+    deps.principals.getStackScope(actor, permission, place.cluster);
+  const stackScope = getScope('service:write');
+  // A step that needs a missing permission is refused for that reason, which has the better message.
+  const getObjectScope = (permission: string): StackScope =>
+    hasPermission(permission) ? intersectStackScopes(stackScope, getScope(permission)) : stackScope;
   return {
     hasPermission,
     mayWrite: getWritableKinds(hasPermission),
-    stackScope: deps.principals.getStackScope(actor),
-    ...getHostAccessGrants(deps, { actor }, clusterId),
+    stackScope,
+    objectScopes: {
+      NETWORK: getObjectScope(writePermissions.NETWORK),
+      SECRET: getObjectScope(writePermissions.SECRET),
+      CONFIG: getObjectScope(writePermissions.CONFIG),
+    },
+    ...getHostAccessGrants(deps, { actor }, place),
   };
 };
 

@@ -9,7 +9,12 @@ import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import { createVolumeCheck } from '../foreign-volume.ts';
-import { filterOwnedObjects, filterUsableObjects, refuseForeignNames } from '../stack-scope.ts';
+import {
+  filterOwnedObjects,
+  filterUsableObjects,
+  type ObjectScopes,
+  refuseForeignNames,
+} from '../stack-scope.ts';
 import { readStackState, type StackState } from '../stack-state.ts';
 import {
   checkServiceAcceptable,
@@ -49,6 +54,8 @@ export type PlanStackOptions = ServicePlanOptions &
     hasPermission: (permission: string) => boolean;
     /** The stacks that the caller is limited to, or null if there is no limit. */
     stackScope: readonly string[] | null;
+    /** The stacks whose networks, secrets and configs the caller may change. The default is no limit. */
+    objectScopes?: ObjectScopes;
     /** The version to which a rollback returns, if a key for stacks may use what it used. */
     restoredContent?: VersionContent;
   };
@@ -82,12 +89,13 @@ export const planStack = async (
   const { objects: clusterObjects, allServices } =
     state ?? (await readClusterState(deps, clusterId, parsedStack.name));
   const current = filterUsableObjects(clusterObjects, options.stackScope, options.restoredContent);
+  const { objectScopes = { NETWORK: null, SECRET: null, CONFIG: null } } = options;
   const normalized = await normalizeStack(parsedStack);
   // Comparing a value with another stack's secret would let the caller guess it.
   const stack = await withVersions(
     { deps, clusterId, ...options },
     normalized,
-    filterOwnedObjects(clusterObjects, options.stackScope),
+    filterOwnedObjects(clusterObjects, objectScopes),
   ).catch((error: unknown) => {
     if (error instanceof Failure && error.code === 'NOT_ALLOWED')
       assertAgentsAllowStack(deps, clusterId, normalized, current);
@@ -98,7 +106,7 @@ export const planStack = async (
     ...planObjects(stack, current, options.stackScope !== null),
     ...(await planServices(deps, clusterId, stack, current, options)),
   ];
-  if (options.stackScope) refuseForeignNames(steps, clusterObjects, options.stackScope, allServices);
+  refuseForeignNames(steps, clusterObjects, { ...objectScopes, SERVICE: options.stackScope }, allServices);
   const findForeignVolume =
     options.stackScope && !options.restoredContent
       ? createVolumeCheck(parsedStack.name, options.stackScope, allServices)

@@ -1,6 +1,7 @@
 // Checks what the steps of a stack need of the caller and of the managers' agents, before anything is changed.
 
 import type { CommandName } from '../../../../protocol/commands.ts';
+import type { ClusterPlace } from '../../../../shared/grants.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Failure } from '../../../platform/failure.ts';
@@ -74,12 +75,12 @@ export type StepDenial = AccessDenial & { step: StackStep };
 export const listStepDenials = (
   deps: StacksDeps,
   actor: Actor,
-  clusterId: string,
+  place: ClusterPlace,
   steps: readonly StackStep[],
 ): StepDenial[] => {
-  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, clusterId);
+  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, place);
   return steps.filter(isWriting).flatMap((step) => {
-    const { denial } = checkStepAccess(deps, clusterId, hasPermission, step);
+    const { denial } = checkStepAccess(deps, place.cluster, hasPermission, step);
     return denial ? [{ ...denial, step }] : [];
   });
 };
@@ -88,12 +89,12 @@ export const listStepDenials = (
 export const findAccessRefusal = (
   deps: StacksDeps,
   actor: Actor,
-  clusterId: string,
+  place: ClusterPlace,
   steps: readonly StackStep[],
 ): Failure | null => {
-  const denials = listStepDenials(deps, actor, clusterId, steps).map((denial) => ({
+  const denials = listStepDenials(deps, actor, place, steps).map((denial) => ({
     ...denial,
     message: withLocation(denial.step.place, denial.message),
   }));
-  return denials.length > 0 ? toAccessRefusal(deps, actor, denials) : null;
+  return denials.length > 0 ? toAccessRefusal(deps, actor, place, denials) : null;
 };

@@ -12,9 +12,9 @@ export const findPlanRefusal = (
   deps: StacksDeps,
   actor: Actor,
   clusterId: string,
-  { steps, refusal }: StackPlan,
+  { stack, steps, refusal }: StackPlan,
 ): Failure | null => {
-  const accessRefusal = findAccessRefusal(deps, actor, clusterId, steps);
+  const accessRefusal = findAccessRefusal(deps, actor, { cluster: clusterId, stack: stack.name }, steps);
   if (accessRefusal) return accessRefusal;
   if (refusal) {
     const { code, message, hint } = refusal.failure;

@@ -118,7 +118,7 @@ export const planTarget = (
     credentials,
   }: { state: ClusterState; history: StackHistory; target: RollbackTarget; credentials: string | null },
 ): Promise<StackPlan> => {
-  const rights = getCallerRights(deps, operation, plan.clusterId);
+  const rights = getCallerRights(deps, operation, { cluster: plan.clusterId, stack: plan.stack });
   const added =
     target.number === null
       ? listCreatedObjects(plan.done, state.objects)

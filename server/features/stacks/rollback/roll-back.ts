@@ -114,11 +114,12 @@ export const rollbackStackAction = (
         to,
         done: [],
         deadlineSeconds,
-        ...getHostAccessGrants(deps, requester, clusterId),
+        ...getHostAccessGrants(deps, requester, { cluster: clusterId, stack }),
       };
       credentialsByPlan.set(plan, credentials);
       return {
         clusterId,
+        stacks: [stack],
         plan,
         targets: targets.length > 0 ? targets : [{ kind: 'STACK', id: null, name: stack }],
         locks: [stackLockKey(clusterId, stack), ...getServiceLockKeys(targets)],

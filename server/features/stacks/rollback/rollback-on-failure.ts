@@ -113,7 +113,7 @@ export const rollBackFailedDeployment = async (
     await run.acquireLocks(getServiceLockKeys(plan.done), serviceLockTimeoutMs);
     const state = await readClusterState(deps, clusterId, stack);
     const target = await findTarget(state.objects);
-    const rights = getCallerRights(deps, run.operation, clusterId);
+    const rights = getCallerRights(deps, run.operation, { cluster: clusterId, stack });
     const history = await readStackHistory(deps.versions, clusterId, stack);
     const complete = await planRollback(deps, history, state, target, {
       ...rights,

@@ -1,4 +1,5 @@
 // The GraphQL type, query and mutations for approvals.
+import { isInStackScope } from '../../../../shared/grants.ts';
 import { ActorRef } from '../../../audit/schema/record.ts';
 import { builder, toEnumValues, withPermission } from '../../../graphql/builder.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
@@ -56,10 +57,10 @@ builder.queryField('stackApprovals', (t) =>
     },
     resolve: (_, { cluster, stack }, context) =>
       listQueriedClusters(context, cluster).flatMap(({ id }) => {
-        const scope = context.principals.getStackScope(context.requester.actor);
+        const scope = context.principals.getStackScope(context.requester.actor, 'cluster:read', id);
         return context.approvals
           .list(id, stack ?? undefined)
-          .filter((approval) => scope?.includes(approval.stack) ?? true)
+          .filter((approval) => isInStackScope(scope, approval.stack))
           .sort((a, b) => Number(a.stack > b.stack) - Number(a.stack < b.stack));
       }),
   }),

@@ -1,4 +1,5 @@
 // The GraphQL query that exports a running stack.
+
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
@@ -7,6 +8,7 @@ import { exportStack, type StackExport } from '../export/export-stack.ts';
 import { readLastKnownServices, readLastKnownStack } from '../export/last-known.ts';
 import { type ExportLimitation, readRunningStack } from '../export/read-specs.ts';
 import { readStackServices } from '../stack-state.ts';
+import { findWritableStack } from './writable-stack.ts';
 
 const AttachmentRef = builder
   .objectRef<StackExport['attachments'][number]>('StackExportAttachment')
@@ -68,12 +70,13 @@ builder.queryField('exportStack', (t) =>
       const clusterId = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => id === cluster,
       )?.id;
-      if (!clusterId || principals.getStackScope(requester.actor)?.includes(name) === false) return null;
-      if (withConfigs && !principals.authorize(requester.actor, 'config:reveal', clusterId))
+      const place = clusterId && findWritableStack(context, clusterId, name, 'exporting');
+      if (!place) return null;
+      if (withConfigs && !principals.authorize(requester.actor, 'config:reveal', place))
         throw new Failure(
           'FORBIDDEN',
           'exporting the contents of configs needs the permission config:reveal',
-          `you can export without them. Otherwise, ${principals.getPermissionHint(requester.actor, ['config:reveal'])}`,
+          `you can export without them. Otherwise, ${principals.getPermissionHint(requester.actor, ['config:reveal'], place)}`,
         );
       const readLive = async () => ({
         services: await readStackServices(context, clusterId, name),

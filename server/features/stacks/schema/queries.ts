@@ -1,4 +1,5 @@
 // GraphQL queries for stacks.
+
 import * as z from 'zod';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -15,6 +16,7 @@ import { groupByStack } from '../stacks.ts';
 import { PlanStackInput } from './inputs.ts';
 import { StackRef } from './stack.ts';
 import { StackPlanRef } from './stack-plan.ts';
+import { findWritableStack } from './writable-stack.ts';
 
 const sourceSchema = z.object({ ...stackSourceFields, ...deployOptionFields, stack: stackNameSchema });
 
@@ -40,7 +42,7 @@ builder.queryFields((t) => ({
         ({ id }) => id === String(cluster),
       );
       if (!found) return null;
-      const stackScope = principals.getStackScope(requester.actor);
+      const stackScope = principals.getStackScope(requester.actor, 'cluster:read', found.id);
       const toStacks = (all: readonly ServiceView[]) =>
         groupByStack(all.filter((service) => isInStacks(stackScope, service)));
       const readLive = async () =>
@@ -67,8 +69,8 @@ builder.queryFields((t) => ({
       const found = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => id === String(input.cluster),
       );
-      const stackScope = principals.getStackScope(requester.actor);
-      if (!found || stackScope?.includes(input.stack) === false) return null;
+      const place = found && findWritableStack(context, found.id, input.stack, 'planning');
+      if (!found || !place) return null;
       const parsed = sourceSchema.safeParse(input);
       if (!parsed.success)
         throw new Failure(
@@ -77,10 +79,10 @@ builder.queryFields((t) => ({
         );
       const deps = { ...context, authorize: principals.authorize };
       const source = await loadStack(deps, found.id, parsed.data.stack, parsed.data);
-      const rights = getCallerRights(deps, requester, found.id);
+      const rights = getCallerRights(deps, requester, place);
       const plan = await planDeployment(deps, found.id, source, { ...parsed.data, ...rights });
       const hint = findPlanRefusal(deps, requester.actor, found.id, plan)?.hint ?? null;
-      for (const { step, message } of listStepDenials(deps, requester.actor, found.id, plan.steps))
+      for (const { step, message } of listStepDenials(deps, requester.actor, place, plan.steps))
         step.problems.unshift(message);
       return { ...plan, refusalHint: hint };
     },

@@ -1,5 +1,7 @@
 // The query `stackRequirements`.
+
 import * as z from 'zod';
+import { isInStackScope } from '../../../../shared/grants.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import { optional } from '../../../operations/input.ts';
 import { needsPermission } from '../../../operations/needs-permission.ts';
@@ -125,8 +127,8 @@ builder.queryField('stackRequirements', (t) =>
           error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
       const { stack, files, version } = data;
-      const scope = principals.getStackScope(actor);
-      const isVisible = (name: string): boolean => scope?.includes(name) ?? true;
+      const scope = principals.getStackScope(actor, 'cluster:read', cluster.id);
+      const isVisible = (name: string): boolean => isInStackScope(scope, name);
       if (stack !== null && !isVisible(stack)) return null;
       const deps = { ...context, authorize: principals.authorize };
       if (stack === null || (files ?? version) === null)
@@ -136,8 +138,9 @@ builder.queryField('stackRequirements', (t) =>
           cluster.id,
           (name) => isVisible(name) && name === (stack ?? name),
         );
-      if (!principals.authorize(actor, 'service:write', cluster.id))
-        throw needsPermission(context, actor, 'checking files or a version', 'service:write');
+      const place = { cluster: cluster.id, stack };
+      if (!principals.authorize(actor, 'service:write', place))
+        throw needsPermission(context, actor, place, 'checking files or a version', 'service:write');
       const content =
         files === null
           ? await readVersion(deps, cluster.id, stack, Number(version))

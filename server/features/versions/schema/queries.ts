@@ -1,7 +1,9 @@
 // GraphQL queries for the versions of stacks and services.
 
+import { isInStackScope } from '../../../../shared/grants.ts';
 import { builder, type FieldArgBuilder, withPermission } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
+import type { Permission } from '../../../operations/permissions.ts';
 import { findCommonStack } from '../../../platform/indexed-stack.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../../../swarm/networks/network.ts';
@@ -17,15 +19,16 @@ type SubjectArgs = { cluster: string; kind: VersionSubject['kind']; name: string
 const listVisibleVersions = async (
   { clusters, scopeOf, requester, principals, state, versions }: Context,
   { cluster: clusterId, kind, name: ref }: SubjectArgs,
+  permission: Permission = 'cluster:read',
 ): Promise<(Version & { isCurrent: boolean })[] | null> => {
   if (!listClustersInScope(clusters, scopeOf(requester)).some(({ id }) => id === clusterId)) return null;
   const name = (kind === 'SERVICE' && state.service(clusterId, ref)?.name) || ref;
-  const stacks = principals.getStackScope(requester.actor);
+  const stacks = principals.getStackScope(requester.actor, permission, clusterId);
   const all = await versions.list({ clusterId, kind, name });
   const written = findLastWritten({ versions: all });
   return all
     .map((version, index) => ({ ...version, isCurrent: index === 0 || version === written }))
-    .filter(({ stack }) => stacks === null || (stack !== null && stacks.includes(stack)));
+    .filter(({ stack }) => isInStackScope(stacks, stack));
 };
 
 /** Records the access first. Returns null unless the caller may see all of these versions. */
@@ -36,12 +39,14 @@ const readContents = async (
   numbers: readonly number[],
 ): Promise<VersionContent[] | null> => {
   const { requester, principals, recordAccess, versions } = context;
-  const visible = (await listVisibleVersions(context, subject)) ?? [];
+  const visible = (await listVisibleVersions(context, subject, 'service:write')) ?? [];
   const found = numbers.flatMap((number) => visible.find((version) => version.number === number) ?? []);
   const [first] = found;
   if (!first || found.length < numbers.length) return null;
   const { clusterId, kind, name } = first;
-  const revealsConfigs = principals.authorize(requester.actor, 'config:reveal', clusterId);
+  const revealsConfigs = found.every(({ stack }) =>
+    principals.authorize(requester.actor, 'config:reveal', { cluster: clusterId, stack }),
+  );
   await recordAccess(requester, {
     action,
     clusterId,

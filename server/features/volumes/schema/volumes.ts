@@ -60,7 +60,7 @@ const VolumeGapRef = builder.objectRef<VolumeGap>('VolumeGap').implement({
       resolve: ({ failure }, _, { principals, requester }) => ({
         ...toFailureInfo(failure),
         // The hint can quote the agent's settings.
-        ...(principals.getStackScope(requester.actor) !== null && { hint: null }),
+        ...(principals.isLimitedToStacks(requester.actor) && { hint: null }),
       }),
     }),
   }),
@@ -116,7 +116,7 @@ builder.queryField('volumes', (t) =>
       const { volumes, gaps } = await listVolumes(context, cluster, {
         nodes: selectNodes(cluster, args.node),
         withSizes: args.withSizes ?? false,
-        stacks: context.principals.getStackScope(context.requester.actor),
+        stacks: context.principals.getStackScope(context.requester.actor, 'cluster:read', cluster.id),
       });
       volumes.sort((a, b) => compareText(a.name, b.name) || compareText(a.node.hostname, b.node.hostname));
       gaps.sort((a, b) => compareText(a.node.hostname, b.node.hostname));

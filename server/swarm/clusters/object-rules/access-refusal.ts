@@ -1,3 +1,4 @@
+import type { ClusterPlace, Place } from '../../../../shared/grants.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { buildAllowHint } from '../../../hosts/agents/allow-hint.ts';
 import type { Host } from '../../../hosts/host.ts';
@@ -36,13 +37,14 @@ export const mergeMissingAccess = (denials: readonly AccessDenial[]): MissingAcc
 export const toAccessRefusal = (
   { hosts, principals }: RefusalDeps,
   actor: Actor,
+  place: Place,
   denials: readonly AccessDenial[],
 ): Failure => {
   const { permissions, hostIds, needs } = mergeMissingAccess(denials);
   const lines = denials.slice(0, maxLines).map(({ message }) => message);
   if (denials.length > maxLines) lines.push(`and ${denials.length - maxLines} more`);
   const hints = [
-    permissions.length > 0 ? principals.getPermissionHint(actor, permissions) : '',
+    permissions.length > 0 ? principals.getPermissionHint(actor, permissions, place) : '',
     buildAllowHint(
       hosts.list().filter(({ id }) => hostIds.includes(id)),
       needs,
@@ -79,17 +81,17 @@ export const checkManagerAccess = (
 export const authorizeChange = (
   deps: AccessDeps,
   actor: Actor,
-  clusterId: string,
+  place: ClusterPlace,
   ...requests: AccessRequest[]
 ): string[] => {
   const invalid = findInvalidSetting(requests.flatMap(({ findings = [] }) => findings));
   if (invalid) throw invalid;
-  const cluster = requireCluster(deps.clusters, clusterId);
-  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, clusterId);
+  const cluster = requireCluster(deps.clusters, place.cluster);
+  const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, place);
   const results = requests.map((request) =>
     checkAccess(listCandidateManagers(deps.managers, cluster, request.needs), hasPermission, request),
   );
   const denials = results.flatMap(({ denial }) => denial ?? []);
-  if (denials.length > 0) throw toAccessRefusal(deps, actor, denials);
+  if (denials.length > 0) throw toAccessRefusal(deps, actor, place, denials);
   return [...new Set(results.flatMap(({ allowances }) => allowances))];
 };

@@ -1,11 +1,11 @@
 // Keeps the names of other stacks' services out of the messages that a key limited to stacks receives.
 import type { Actor } from '../../../audit/actor.ts';
-import { isInStacks } from './stack-scope.ts';
+import { isInStacks, type StackScopeReader } from './stack-scope.ts';
 
 type NamedService = { name: string; labels: readonly { key: string; value: string }[] };
 
 export type VisibilityDeps = {
-  principals: { getStackScope(actor: Actor): readonly string[] | null };
+  principals: StackScopeReader;
   state: { services(clusterId: string): readonly NamedService[] };
 };
 
@@ -31,6 +31,9 @@ export const listServiceNames = (
   { actor, clusterId }: { actor: Actor; clusterId: string | null },
   services: readonly { name: string }[],
 ): string => {
-  const visibleName = createNameFilter(principals.getStackScope(actor), state.services(clusterId ?? ''));
+  const visibleName = createNameFilter(
+    principals.getStackScope(actor, 'cluster:read', clusterId),
+    state.services(clusterId ?? ''),
+  );
   return [...new Set(services.map(({ name }) => visibleName(name)))].join(', ');
 };

@@ -1,7 +1,9 @@
 // The GraphQL query that reads the content of a config.
+
 import { isUtf8 } from 'node:buffer';
 import { namespaceLabel } from '../../../../stack-file/conversion.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
+import { needsPermission } from '../../../operations/needs-permission.ts';
 import { queryManager } from '../../clusters/managers/query-manager.ts';
 import { filterByStackScope } from '../../clusters/object-rules/stack-scope.ts';
 import { listQueriedClusters } from '../../clusters/query-scope.ts';
@@ -50,11 +52,14 @@ builder.queryField('configContent', (t) =>
         visible.map(({ object }) => object),
         args.config.trim(),
       );
+      const place = { cluster: clusterId, stack: labels[namespaceLabel] ?? null };
+      if (!context.principals.authorize(context.requester.actor, 'config:reveal', place))
+        throw needsPermission(context, context.requester.actor, place, `reading ${name}`, 'config:reveal');
       const { data } = await queryManager(context, clusterId, { kind: 'ReadConfigData', id });
       await context.recordAccess(context.requester, {
         action: 'readConfig',
         clusterId,
-        stack: labels[namespaceLabel] ?? null,
+        stack: place.stack,
         target: { kind: 'CONFIG', id, name },
         input: {},
       });

@@ -39,7 +39,7 @@ export const getPlacementWarnings = (
     clusterId,
     getRequirementsAfter(change),
     before?.service.id ?? null,
-    principals.getStackScope(actor),
+    principals.getStackScope(actor, 'cluster:read', clusterId),
   );
   const { nodes, excluded, room } = placement;
   if (excluded.length === 0 || replicas === 0) return [];

@@ -3,6 +3,7 @@ import { differsOnlyInPlacement, hasPlacement } from '../../../../shared/spec-po
 import type { Actor } from '../../../audit/actor.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { authorizeChange } from '../../clusters/object-rules/access-refusal.ts';
+import { getServicePlace } from '../../clusters/object-rules/stack-scope.ts';
 import type { ServicesDeps } from '../deps.ts';
 import type { ServiceRead } from '../read.ts';
 
@@ -18,7 +19,7 @@ export const authorizeRollback = (
 ): string[] => {
   const { spec, previous, hostNetworks, isFromOlderAgent } = stored;
   if (previous === null) return [];
-  const allowances = authorizeChange(deps, actor, clusterId, {
+  const allowances = authorizeChange(deps, actor, getServicePlace(clusterId, service), {
     subject: service.name,
     needs: ['RollBackService'],
     findings: classifyService(previous, { hostNetworks: new Set(hostNetworks), includeExempt: true }),

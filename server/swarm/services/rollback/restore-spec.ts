@@ -10,6 +10,7 @@ import { computeDeadline } from '../../../operations/wait.ts';
 import { diffValues } from '../../../platform/changes.ts';
 import { changeThroughManager } from '../../clusters/managers/change-through-manager.ts';
 import { authorizeChange } from '../../clusters/object-rules/access-refusal.ts';
+import { getServicePlace } from '../../clusters/object-rules/stack-scope.ts';
 import { readNetworks } from '../../networks/network.ts';
 import { getCredentialNeeds, getServiceImage, resolveRegistryAuth } from '../../registries/credentials.ts';
 import { readSecretsOrConfigs } from '../../secrets/secret-or-config.ts';
@@ -27,7 +28,7 @@ import type { ServiceRead } from '../read.ts';
 import { changeServiceWithVersion, recordCreation } from '../record-version.ts';
 import { converge } from '../rollout/converge.ts';
 import { splitEnv } from '../split-env.ts';
-import { getUserSetFields } from '../swarm-service.ts';
+import { getUserSetFields, parseSettableFields } from '../swarm-service.ts';
 import { cannotRollBack } from './rollback-target.ts';
 
 type Restore = { clusterId: string; name: string; target: StoredSpec; current: ServiceRead | null };
@@ -72,12 +73,13 @@ export const validateRestore = async (
       `cannot roll back, because that spec needs objects that no longer exist: ${missing.join(', ')}`,
     );
   const stored = { spec: current?.stored.spec ?? {}, hostNetworks: target.hostNetworks };
-  const allowances = authorizeChange(deps, actor, clusterId, {
+  const place = getServicePlace(clusterId, current?.service ?? parseSettableFields(target.spec));
+  const allowances = authorizeChange(deps, actor, place, {
     subject: name,
     needs: [current ? 'ReplaceService' : 'CreateService'],
     findings: await findHostAccess(deps, clusterId, target.spec, stored),
   });
-  const stacks = deps.principals.getStackScope(actor);
+  const stacks = deps.principals.getStackScope(actor, 'cluster:read', clusterId);
   const options = { ...specToOptions(target.spec), networks: null, secrets: null, configs: null };
   const before = current?.service ?? null;
   const failure = await findServiceValidationFailure(deps, { clusterId, name, options, before, stacks });

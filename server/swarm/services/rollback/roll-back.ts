@@ -10,8 +10,10 @@ import { noEffect } from '../../../operations/task-effect.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { Failure, interrupted } from '../../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../clusters/find.ts';
+import { getStackName } from '../../clusters/object-rules/stack-scope.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../../networks/network.ts';
 import { imageInputFields } from '../../registries/credentials.ts';
+import { toServiceSubject } from '../../versions/service-state.ts';
 import { findServiceByRef, getServiceLock, requireService, type ServicesDeps } from '../deps.ts';
 import { deadlineSchema, detachSchema, serviceRefSchema } from '../input.ts';
 import { warnOfRollbackChanges } from '../plan/differences.ts';
@@ -103,16 +105,20 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         ? findServiceByRef(deps, cluster, ref)
         : deps.services.one(clusterId, ref));
       const { id = null, name = ref } = found?.service ?? {};
+      // A removed service belongs to the stack of its last version.
+      const stack = found
+        ? getStackName(found.service)
+        : ((await deps.versions.list(toServiceSubject(clusterId, name)))[0]?.stack ?? null);
       const plan: RollbackPlan = {
         clusterId,
         serviceId: id,
         to,
         credentialsGiven: credentials !== null,
-        ...getHostAccessGrants(deps, requester, clusterId),
+        ...getHostAccessGrants(deps, requester, { cluster: clusterId, stack }),
         ...options,
       };
       const lock = id === null ? `service-name:${clusterId}:${name}` : getServiceLock(id);
-      return { clusterId, plan, targets: [{ kind: 'SERVICE', id, name }], locks: [lock] };
+      return { clusterId, stacks: [stack], plan, targets: [{ kind: 'SERVICE', id, name }], locks: [lock] };
     },
     // The update that is rolled back may never finish on its own.
     interrupts: (other) => updateActions.has(other.action) || isStuck(deps)(other),

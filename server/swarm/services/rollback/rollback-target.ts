@@ -1,4 +1,5 @@
 // Chooses the spec to which the rollback of a service returns, and how it is written.
+import { isInStackScope } from '../../../../shared/grants.ts';
 import type { Json } from '../../../../shared/json.ts';
 import { hasPlacement } from '../../../../shared/spec-policy/placement.ts';
 import { carryOverTemporaryChanges } from '../../../../shared/temporary-changes.ts';
@@ -42,9 +43,9 @@ export const findRequestedSource = async (
   number: number,
   actor: Actor,
 ): Promise<RollbackSource> => {
-  const stacks = principals.getStackScope(actor);
-  const visible = (await versions.list(toServiceSubject(clusterId, name))).filter(
-    ({ stack }) => stacks === null || (stack !== null && stacks.includes(stack)),
+  const stacks = principals.getStackScope(actor, 'service:write', clusterId);
+  const visible = (await versions.list(toServiceSubject(clusterId, name))).filter(({ stack }) =>
+    isInStackScope(stacks, stack),
   );
   const version = visible.find((item) => item.number === number);
   if (!version)

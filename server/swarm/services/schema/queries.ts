@@ -62,8 +62,11 @@ const readAllowingStale = <Result>(
     ? lastKnown.readWithFallback(clusterId, readLive, readStale)
     : readStale(state);
 
-const canSeeService = ({ principals, requester }: Context, service: Pick<ServiceView, 'labels'>): boolean =>
-  isInStacks(principals.getStackScope(requester.actor), service);
+const canSeeService = (
+  { principals, requester }: Context,
+  service: Pick<ServiceView, 'labels' | 'clusterId'>,
+): boolean =>
+  isInStacks(principals.getStackScope(requester.actor, 'cluster:read', service.clusterId), service);
 
 /** Returns the id if the cluster exists and the caller may see it, and null otherwise. */
 const findVisibleClusterId = ({ clusters, scopeOf, requester }: Context, id: string): string | null =>
@@ -89,8 +92,9 @@ builder.queryFields((t) => ({
       if (clusterId === null) return null;
       const { state, services, clock } = context;
       const toPage = (all: readonly ServiceView[], observedAt: Date | null, isStale = false) => {
+        const stacks = context.principals.getStackScope(context.requester.actor, 'cluster:read', clusterId);
         const found = all.filter(
-          (service) => matchesServiceFilter(filter, service) && canSeeService(context, service),
+          (service) => matchesServiceFilter(filter, service) && isInStacks(stacks, service),
         );
         return { ...paginateSorted(found, byName, page), clusterId, observedAt, isStale };
       };

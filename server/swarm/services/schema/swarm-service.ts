@@ -1,8 +1,11 @@
 // The GraphQL types of a Docker service.
+
 import { builder, deprecateId } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
 import { totalCountField } from '../../../graphql/pagination.ts';
 import { projectionFields } from '../../../graphql/projection.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
+import { getServicePlace } from '../../clusters/object-rules/stack-scope.ts';
 import { LabelRef } from '../../nodes/schema/node.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
 import type { Task } from '../../nodes/tasks.ts';
@@ -20,16 +23,16 @@ export const listStaleServices = (staleState: SwarmState, clusterId: string): Se
 const nullable = { nullable: true } as const;
 type ServiceField<Name extends keyof Service> = NonNullable<Service[Name]>;
 
+const mayReadValues = ({ principals, requester }: Context, service: ServiceView): boolean =>
+  principals.authorize(requester.actor, 'service:write', getServicePlace(service.clusterId, service));
+
 const EnvRef = builder.objectRef<{ name: string; value: string | null }>('EnvironmentVariable').implement({
   description: 'An environment variable of a service.',
   fields: (t) => ({
     name: t.exposeString('name'),
-    value: t.string({
+    value: t.exposeString('value', {
       nullable: true,
-      authScopes: { permission: 'service:write' },
-      unauthorizedResolver: () => null,
       description: 'Null without the permission service:write, and always in events.',
-      resolve: ({ value }) => value,
     }),
   }),
 });
@@ -178,11 +181,13 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
     stopGraceSeconds: t.exposeFloat('stopGraceSeconds', nullable),
     env: t.field({
       type: [EnvRef],
-      resolve: ({ env }) =>
-        env.map((variable) => {
+      resolve: (service, _, context) => {
+        const withValues = mayReadValues(context, service);
+        return service.env.map((variable) => {
           const name = getEnvName(variable);
-          return { name, value: variable === name ? null : variable.slice(name.length + 1) };
-        }),
+          return { name, value: withValues && variable !== name ? variable.slice(name.length + 1) : null };
+        });
+      },
     }),
     containerLabels: t.expose('containerLabels', { type: [LabelRef] }),
     mounts: t.expose('mounts', { type: [MountRef] }),
@@ -244,8 +249,10 @@ export const ServiceRef = builder.objectRef<ServiceView>('Service').implement({
       description:
         'The service as `docker service inspect` prints it, read live unless it is stale. Without the permission service:write, environment variables and options of drivers have no values. Null if it is gone.',
       extensions: { cost: 500 },
-      resolve: ({ clusterId, id, staleState }, _, { services, lastKnown, principals, requester }) => {
-        const withValues = principals.authorize(requester.actor, 'service:write', clusterId);
+      resolve: (service, _, context) => {
+        const { clusterId, id, staleState } = service;
+        const { services, lastKnown } = context;
+        const withValues = mayReadValues(context, service);
         const readLive = () => services.docker(clusterId, id, withValues);
         if (!staleState) return readLive();
         return lastKnown.readWithFallback(clusterId, readLive, async () => {

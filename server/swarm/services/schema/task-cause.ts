@@ -52,7 +52,11 @@ builder.objectField(TaskRef, 'cause', (t) =>
         ({ id }) => task.serviceId !== null && state.tasks(id, task.serviceId).length > 0,
       );
       return cluster
-        ? explainTask.explain(cluster.id, task, principals.getStackScope(requester.actor))
+        ? explainTask.explain(
+            cluster.id,
+            task,
+            principals.getStackScope(requester.actor, 'cluster:read', cluster.id),
+          )
         : null;
     },
   }),

@@ -1,0 +1,22 @@
+// Finds the operation that a cancellation or an undo refers to.
+import type { Actor } from '../audit/actor.ts';
+import { Failure } from '../platform/failure.ts';
+import { needsPermission } from './needs-permission.ts';
+import type { Operation } from './operation.ts';
+import { canAccessOperation, type OperationPrincipals } from './operation-access.ts';
+import type { Operations } from './operations.ts';
+
+/** @throws Failure FORBIDDEN if the actor may only see the operation, or NOT_FOUND. */
+export const requireOperation = async (
+  { operations, principals }: { operations: () => Pick<Operations, 'find'>; principals: OperationPrincipals },
+  actor: Actor,
+  permission: string,
+  id: string,
+): Promise<Operation> => {
+  const operation = await operations().find(id);
+  if (operation && canAccessOperation(principals, actor, permission, operation)) return operation;
+  if (!operation || !canAccessOperation(principals, actor, 'operation:read', operation))
+    throw new Failure('NOT_FOUND', `no operation ${id}`, 'list operations');
+  const place = { cluster: operation.clusterId, stack: operation.stack };
+  throw needsPermission({ principals }, actor, place, 'this operation', permission);
+};
