@@ -78,6 +78,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   unlockHosts: 'swarm unlock',
   updateAccount: 'account update',
   updateAgents: 'host update',
+  updateApiKey: 'key update',
   updateCluster: 'swarm update',
   updateNodeLabels: 'node update',
   updateNotificationChannel: 'notify update',

@@ -15,6 +15,7 @@ const newerFields = [
 /** The fields of that sort that 0.2.0 lacks too. */
 const newestFields = [
   'isOwner',
+  'grants',
   'refusalHint',
   'classification',
   'runStatus',

@@ -29,6 +29,7 @@ import { addVersion, version } from './commands/version.ts';
 import { addVolume } from './commands/volume.ts';
 import { addWatch } from './commands/watch.ts';
 import { addWebhook } from './commands/webhook.ts';
+import { addWhoami } from './commands/whoami.ts';
 import { scrubSecrets } from './scrub.ts';
 
 type AddCommand = (runtime: CliRuntime, program: Command) => void;
@@ -66,6 +67,7 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
   },
   'Other commands:': {
     context: addContext,
+    whoami: addWhoami,
     completion: addCompletion,
     version: addVersion,
     help: addHelp,

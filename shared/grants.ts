@@ -53,6 +53,22 @@ export const coversCluster = ({ clusters }: GrantScope, cluster: string | null):
 export const coversPlace = (grant: GrantScope, { cluster, stack }: Place): boolean =>
   coversCluster(grant, cluster) && isInStackScope(grant.stacks, stack);
 
+/** Returns the permissions that the grants give everywhere in a scope. Their holder can pass those on there. */
+export const listPermissionsWithin = (
+  grants: readonly (GrantScope & { effectivePermissions: readonly string[] })[],
+  { clusters, stacks }: GrantScope,
+): string[] => {
+  const places = (clusters ?? [null]).flatMap((cluster) =>
+    (stacks ?? [null]).map((stack) => ({ cluster, stack })),
+  );
+  return [...new Set(grants.flatMap(({ effectivePermissions }) => effectivePermissions))].filter(
+    (permission) =>
+      places.every((place) =>
+        grants.some((grant) => grant.effectivePermissions.includes(permission) && coversPlace(grant, place)),
+      ),
+  );
+};
+
 const keys = ['stack', 'cluster', 'permission'] as const;
 type Key = (typeof keys)[number];
 

@@ -17,27 +17,35 @@ import {
   type Role,
   SetPasswordDocument,
   UpdateAccountDocument,
+  type UpdateAccountInput,
 } from '../generated/documents.ts';
-import { formatRole, parseRole, resolvePermissions } from '../permissions.ts';
+import {
+  type GrantFormatter,
+  type GrantOptions,
+  grantOption,
+  loadGrantFormatter,
+  resolveGrants,
+} from '../grants.ts';
+import { parseRole, resolvePermissions } from '../permissions.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
+import type { Session } from '../session.ts';
 import { readOrPromptPassword } from '../values.ts';
 
-const columns: Column<AccountFieldsFragment>[] = [
+const createColumns = (formatGrants: GrantFormatter): Column<AccountFieldsFragment>[] => [
   ['NAME', ({ name }) => name],
-  ['ROLE', formatRole],
-  ['PERMISSIONS', ({ permissions }) => permissions.join(',')],
-  ['CLUSTERS', ({ clusters }) => clusters?.join(',') ?? 'all'],
+  ['GRANTS', (account) => formatGrants(account, account.permissions).join(' ')],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['PASSWORD SET', ({ passwordSetAt }) => formatTimeAgo(passwordSetAt)],
   ['STATUS', ({ disabledAt }) => (disabledAt ? 'Disabled' : 'Active')],
 ];
 
-type AccessOptions = { role?: Role; permission?: string[]; forCluster?: string[] };
+type AccessOptions = GrantOptions & { role?: Role; permission?: string[]; forCluster?: string[] };
 
-const addAccessOptions = (command: Command): Command =>
+const addAccessOptions = (command: Command, grantHelp = ''): Command =>
   command
+    .addOption(grantOption(grantHelp))
     .addOption(parsedOption('--role <role>', 'viewer, operator, admin or owner', parseRole))
     .addOption(
       repeatableOption(
@@ -46,6 +54,18 @@ const addAccessOptions = (command: Command): Command =>
       ),
     )
     .addOption(repeatableOption('--for-cluster <cluster>', 'only for this cluster; can be repeated'));
+
+const resolveAccess = async (
+  session: Session,
+  options: AccessOptions,
+): Promise<Pick<UpdateAccountInput, 'grants' | 'role' | 'permissions' | 'clusters'>> =>
+  options.grant
+    ? { grants: await resolveGrants(session, options) }
+    : {
+        role: options.role,
+        permissions: await resolvePermissions(session, options.permission),
+        clusters: await resolveClusterIds(session, options.forCluster),
+      };
 
 const passwordFileOption = [
   '--password-file <file>',
@@ -64,16 +84,15 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
       isAction: true,
       examples: [
         'account create alice --role operator',
+        "account create dana --grant viewer --grant 'operator:stack=shop-*'",
         'account create bob --for-cluster shop --password-file bob.txt',
       ],
     },
     (command) => addAccessOptions(command).option(...passwordFileOption),
     async (session, [name = ''], options) => {
-      const { role = 'VIEWER', permission, forCluster } = options;
-      const permissions = await resolvePermissions(session, permission);
-      const clusters = await resolveClusterIds(session, forCluster);
+      const access = await resolveAccess(session, options.grant ? options : { role: 'VIEWER', ...options });
       const password = await readOrPromptPassword(options.passwordFile, `Password for ${name}: `);
-      const input = { name, role, permissions, clusters, password };
+      const input = { name, ...access, password };
       return runAction(session, CreateAccountDocument, input, options, () => [name]);
     },
   );
@@ -86,7 +105,7 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
     noOptions,
     async (session) => {
       const { accounts } = await session.request(AccountsDocument, {});
-      printList(session, accounts, columns);
+      printList(session, accounts, createColumns(await loadGrantFormatter(session, accounts)));
       return 'succeeded';
     },
   );
@@ -96,22 +115,25 @@ export const addAccount = (runtime: CliRuntime, program: Command): void => {
     account,
     'update <name>',
     {
-      summary: 'Change the rights of an account, or disable it; signs it out',
+      summary: 'Change the grants of an account, or disable it; signs it out',
       isAction: true,
-      examples: ['account update alice --role admin', 'account update bob --disable'],
+      examples: [
+        'account update alice --role admin',
+        'account update dana --grant viewer --grant operator:stack=blog',
+        'account update bob --disable',
+      ],
     },
     (command) =>
-      addAccessOptions(command)
+      addAccessOptions(command, '; replaces all grants')
         .option('--all-clusters', 'for all clusters')
         .option('--disable', 'the account can no longer sign in')
         .option('--enable', 'the account can sign in again'),
     async (session, [name = ''], options) => {
-      const { role, permission, forCluster, allClusters, disable, enable } = options;
+      const { allClusters, disable, enable } = options;
       if (disable && enable) throw usageError('Use --disable or --enable, not both.');
-      const permissions = await resolvePermissions(session, permission);
-      const clusters = await resolveClusterIds(session, forCluster);
+      const access = await resolveAccess(session, options);
       const disabled = disable ? true : enable ? false : undefined;
-      const input = { account: name, role, permissions, clusters, allClusters, disabled };
+      const input = { account: name, ...access, allClusters, disabled };
       return runAction(session, UpdateAccountDocument, input, options, () => [name]);
     },
   );

@@ -15,37 +15,66 @@ import {
   CreateApiKeyDocument,
   RevokeApiKeyDocument,
   type Role,
+  UpdateApiKeyDocument,
 } from '../generated/documents.ts';
-import { formatRole, parseRole, resolvePermissions } from '../permissions.ts';
+import {
+  type GrantFormatter,
+  type GrantOptions,
+  grantOption,
+  loadGrantFormatter,
+  resolveGrants,
+} from '../grants.ts';
+import { parseRole, resolvePermissions } from '../permissions.ts';
 import { type Column, formatTimeAgo, printList } from '../print.ts';
 import { resolveClusterIds } from '../resolve-names.ts';
 import { performAction, reportResult, runAction } from '../run-action.ts';
 import { checkSecretOutput, outputSecret } from '../secret-output.ts';
+import type { Session } from '../session.ts';
 import { parseDuration } from '../values.ts';
 
-const columns: Column<ApiKeyFieldsFragment>[] = [
+const createColumns = (formatGrants: GrantFormatter): Column<ApiKeyFieldsFragment>[] => [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
-  ['ROLE', formatRole],
-  ['CLUSTERS', ({ clusters }) => clusters?.join(',') ?? 'all'],
-  ['STACKS', ({ stacks }) => stacks?.join(',') ?? 'all'],
+  ['GRANTS', (key) => formatGrants(key).join(' ')],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['USED', ({ lastUsedAt }) => formatTimeAgo(lastUsedAt)],
   ['EXPIRES', ({ expiresAt }) => expiresAt ?? 'never'],
   ['REVOKED', ({ revokedAt }) => formatTimeAgo(revokedAt)],
 ];
 
+/** Finds a key by id, or by name among those that are not revoked. A valid key goes before an expired one. */
+const resolveKey = async (
+  session: Session,
+  ref: string,
+  command: 'revoke' | 'update',
+): Promise<ApiKeyFieldsFragment> => {
+  const { apiKeys } = await session.request(ApiKeysDocument, {});
+  const byId = apiKeys.find(({ id }) => id === ref);
+  const named = apiKeys.filter(({ name, revokedAt }) => name === ref && revokedAt === null);
+  const valid = named.filter(({ expiresAt }) => expiresAt === null || Date.parse(expiresAt) > Date.now());
+  if (!byId && valid.length > 1)
+    throw usageError(
+      `'${ref}' matches several keys: ${valid.map(({ id, createdAt }) => `${id} (created ${createdAt})`).join(', ')}`,
+      `Nothing was ${command}d. Use the id: skep key ${command} ID`,
+    );
+  const found = byId ?? valid[0] ?? named[0];
+  if (!found) throw notFoundError(`There is no key ${ref}.`, 'List keys: skep key ls');
+  return found;
+};
+
 export const addKey = (runtime: CliRuntime, program: Command): void => {
   const key = addGroup(program, 'key', 'Manage API keys');
 
-  addSubcommand<{
-    role?: Role;
-    forCluster?: string[];
-    forStack?: string[];
-    permission?: string[];
-    expires?: number;
-    output?: string;
-  }>(
+  addSubcommand<
+    GrantOptions & {
+      role?: Role;
+      forCluster?: string[];
+      forStack?: string[];
+      permission?: string[];
+      expires?: number;
+      output?: string;
+    }
+  >(
     runtime,
     key,
     'create <name>',
@@ -55,12 +84,13 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
       examples: [
         'key create deploy --role operator --output deploy.key',
         'key create me --role owner --output me.key',
-        'key create shop-pipeline --role operator --for-stack shop --permission secret:write',
+        "key create shop-pipeline --grant 'operator:stack=shop-*,permission=secret:write'",
         'key create dashboard --expires 30d -q | skep context create dashboard --server https://skep.example.org',
       ],
     },
     (command) =>
       command
+        .addOption(grantOption())
         .addOption(
           parsedOption('--role <role>', 'role: viewer (default), operator, admin or owner', parseRole),
         )
@@ -90,11 +120,17 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
     async (session, [name = ''], options) => {
       const { role = 'VIEWER', permission, expires, forCluster, forStack: stacks } = options;
       checkSecretOutput(session, options.output);
-      const clusters = await resolveClusterIds(session, forCluster);
-      const permissions = await resolvePermissions(session, permission);
+      const access = options.grant
+        ? { grants: await resolveGrants(session, options) }
+        : {
+            role,
+            stacks,
+            clusters: await resolveClusterIds(session, forCluster),
+            permissions: await resolvePermissions(session, permission),
+          };
       const expiresAt =
         expires === undefined ? undefined : new Date(Date.now() + expires * 1_000).toISOString();
-      const input = { name, role, clusters, stacks, permissions, expiresAt };
+      const input = { name, ...access, expiresAt };
       const result = await performAction(session, CreateApiKeyDocument, input, options, { secret: true });
       return reportResult(session, result, (_, { key: secret, apiKey }) =>
         outputSecret(session, secret, options.output, [
@@ -112,8 +148,25 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
     noOptions,
     async (session) => {
       const { apiKeys } = await session.request(ApiKeysDocument, {});
-      printList(session, apiKeys, columns);
+      printList(session, apiKeys, createColumns(await loadGrantFormatter(session, apiKeys)));
       return 'succeeded';
+    },
+  );
+
+  addSubcommand<GrantOptions>(
+    runtime,
+    key,
+    'update <key>',
+    {
+      summary: 'Replace the grants of an API key, by name or id; ends its open streams',
+      isAction: true,
+      examples: ["key update deploy --grant viewer --grant 'operator:stack=shop-*'"],
+    },
+    (command) => command.addOption(grantOption('; replaces all grants').makeOptionMandatory()),
+    async (session, [ref = ''], options) => {
+      const grants = await resolveGrants(session, options);
+      const { id, name } = await resolveKey(session, ref, 'update');
+      return runAction(session, UpdateApiKeyDocument, { id, grants }, options, () => [name]);
     },
   );
 
@@ -127,19 +180,9 @@ export const addKey = (runtime: CliRuntime, program: Command): void => {
       examples: ["key revoke deploy --reason 'it was in a log'"],
     },
     noOptions,
-    async (session, [ref], options) => {
-      const { apiKeys } = await session.request(ApiKeysDocument, {});
-      const byId = apiKeys.find(({ id }) => id === ref);
-      const named = apiKeys.filter(({ name, revokedAt }) => name === ref && revokedAt === null);
-      const valid = named.filter(({ expiresAt }) => expiresAt === null || Date.parse(expiresAt) > Date.now());
-      if (!byId && valid.length > 1)
-        throw usageError(
-          `'${ref}' matches several keys: ${valid.map(({ id, createdAt }) => `${id} (created ${createdAt})`).join(', ')}`,
-          'Nothing was revoked. Use the id: skep key revoke ID',
-        );
-      const found = byId ?? valid[0] ?? named[0];
-      if (!found) throw notFoundError(`There is no key ${ref}.`, 'List keys: skep key ls');
-      return runAction(session, RevokeApiKeyDocument, { id: found.id }, options, () => [found.name]);
+    async (session, [ref = ''], options) => {
+      const { id, name } = await resolveKey(session, ref, 'revoke');
+      return runAction(session, RevokeApiKeyDocument, { id }, options, () => [name]);
     },
   );
 };

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import packageFile from '../../package.json' with { type: 'json' };
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { ViewerDocument } from '../generated/documents.ts';
-import { formatRole } from '../permissions.ts';
+import { loadGrantFormatter } from '../grants.ts';
 
 export const { version } = packageFile;
 
@@ -30,10 +30,10 @@ export const addVersion = (runtime: CliRuntime, program: Command): void => {
         session.out(
           JSON.stringify({ ...clientInfo, serverVersion, signedInAs: viewer?.name ?? null }, null, 2),
         );
-      else if (viewer)
-        session.out(
-          `server ${serverVersion} at ${clientInfo.server}, as ${viewer.name} (${formatRole(viewer)})`,
-        );
+      else if (viewer) {
+        const grants = (await loadGrantFormatter(session, [viewer]))(viewer).join(' ');
+        session.out(`server ${serverVersion} at ${clientInfo.server}, as ${viewer.name} (${grants})`);
+      }
       return 'succeeded';
     },
   );

@@ -8,14 +8,20 @@ import { useServer } from 'graphql-ws/use/ws';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import {
+  AccountsDocument,
+  ApiKeysDocument,
+  CreateApiKeyDocument,
   OperationByIdDocument,
   OperationChangedDocument,
   ServiceDetailsDocument,
   StacksDocument,
+  WhoamiDocument,
 } from '../../cli/generated/documents.ts';
+import { loadGrantFormatter, resolveGrants } from '../../cli/grants.ts';
 import { inferServerAge, withoutNewerFields } from '../../cli/older-server.ts';
 import { createProgressReporter } from '../../cli/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
+import { parseGrant } from '../../shared/grants.ts';
 
 const schema = buildSchema(
   readFileSync(new URL('../fixtures/releases/8663e03/schema.graphql', import.meta.url), 'utf8'),
@@ -36,6 +42,8 @@ const operation = {
   steps: [{ name: 'converge', state: 'RUNNING', detail: '0 of 2 tasks run: no suitable node', startedAt }],
 };
 
+const viewer = { id: 'key_1', name: 'ci', role: 'OPERATOR', permissions: [], stacks: ['shop'] };
+
 const server = createServer(async (request, response) => {
   const { query, variables } = (await json(request)) as { query: string; variables: Record<string, unknown> };
   response.end(
@@ -44,7 +52,7 @@ const server = createServer(async (request, response) => {
         schema,
         source: query,
         variableValues: variables,
-        rootValue: { operation, stacks: [], eventCursor: '0' },
+        rootValue: { operation, stacks: [], eventCursor: '0', viewer, serverVersion: '0.1.0' },
       }),
     ),
   );
@@ -108,6 +116,17 @@ it('omits only what 0.2.0 lacks from a query to that release', () => {
     expect(validate(released, parse(adapted))).toEqual([]);
     expect(adapted).toContain('allowStale: true');
   }
+});
+
+it('manages keys and accounts without grants, and says that --grant needs a newer server', async () => {
+  for (const document of [ApiKeysDocument, AccountsDocument, CreateApiKeyDocument])
+    expect(validate(schema, parse(withoutNewerFields(String(document), 2)))).toEqual([]);
+  const session = connect();
+  const { viewer: received } = await session.request(WhoamiDocument, {});
+  expect((await loadGrantFormatter(session, [received]))(received)).toEqual(['operator:stack=shop']);
+  await expect(resolveGrants(session, { grant: [parseGrant('viewer')] })).rejects.toThrow(
+    'The server has version 0.1.0, which does not support --grant.',
+  );
 });
 
 it('subscribes to operations', async () => {

@@ -1,6 +1,6 @@
 // The server accepts the documents of the commands that a key limited to stacks may run.
 import { readFileSync } from 'node:fs';
-import { Kind, parse } from 'graphql';
+import { getOperationAST, Kind, parse } from 'graphql';
 import { assert, expect, it } from 'vitest';
 import * as documents from '../../cli/generated/documents.ts';
 import { schema } from '../../server/api/schema.ts';

@@ -6,7 +6,7 @@ import { builder, deprecateId } from '../../graphql/builder.ts';
 import { type Permission, permissions } from '../../operations/permissions.ts';
 import type { ApiKey } from '../api-keys.ts';
 import { listGrantPermissions } from '../grants.ts';
-import { roles } from '../permissions.ts';
+import { roles, stackPermissions } from '../permissions.ts';
 import type { Principal } from '../principals.ts';
 import { RoleEnum } from './enums.ts';
 import {
@@ -23,6 +23,10 @@ export const PermissionRef = builder.objectRef<Permission>('Permission').impleme
   fields: (t) => ({
     name: t.string({ resolve: (name) => name }),
     description: t.string({ resolve: (name) => permissions[name] }),
+    appliesToStacks: t.boolean({
+      description: 'Whether a grant for stacks can have it.',
+      resolve: (name) => stackPermissions.includes(name),
+    }),
     roles: t.field({
       type: [RoleEnum],
       description:

@@ -27,7 +27,7 @@ describe('access as documented, on no engines', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it('docs/console.md and docs/access.md: a link signs in once, until its session is revoked', async () => {
+  it('docs/console.md and docs/sign-in.md: a link signs in once, until its session is revoked', async () => {
     const { createSignInLink } = await graphql(snippet('docs/console.md', 'SignIn'));
     expect(createSignInLink.operation).toEqual({ state: 'SUCCEEDED', failure: null });
     const link = new URL(createSignInLink.link);
@@ -47,25 +47,25 @@ describe('access as documented, on no engines', () => {
     expect((await query()).status).toBe(200);
     const { sessions } = await graphql('{ sessions { id } }');
     expect(sessions).toHaveLength(1);
-    const { revokeSession } = await graphql(snippet('docs/access.md', 'Revoke'), sessions[0]);
+    const { revokeSession } = await graphql(snippet('docs/sign-in.md', 'Revoke'), sessions[0]);
     expect(revokeSession).toEqual({ state: 'SUCCEEDED', failure: null });
     expect((await query()).status).toBe(401);
     expect((await graphql('{ sessions { id } }')).sessions).toEqual([]);
   });
 
-  it('docs/access.md: accounts and keys, as typed', async () => {
+  it.each(['docs/access.md', 'docs/sign-in.md'])('%s: accounts and keys, as typed', async (page) => {
     const skep = createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
-    const lines = readSnippets('docs/access.md')
+    const lines = readSnippets(page)
       .filter(({ language }) => language === 'bash')
       .flatMap(({ text }) => text.trim().split('\n'));
-    expect(lines.length).toBeGreaterThan(8);
+    expect(lines.length).toBeGreaterThan(5);
     for (const line of lines) {
       const { code, err } = await skep(line.replace(/^skep /, ''), { input: 'a long password\n' });
       expect([line, code, code === 0 ? '' : err]).toEqual([line, 0, '']);
     }
   });
 
-  it('docs/access.md: commands on the server', async () => {
+  it('docs/sign-in.md: commands on the server', async () => {
     await createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey })(
       'account create alice',
       {
@@ -76,7 +76,7 @@ describe('access as documented, on no engines', () => {
       ['## Sign in for the first time', /#ticket=skep_ticket_/],
       ['## Accounts', /^[\w-]{20}$/m],
     ] as const) {
-      const box = readShellBlocks('docs/access.md', heading).find((text) => text.startsWith('skep-server'));
+      const box = readShellBlocks('docs/sign-in.md', heading).find((text) => text.startsWith('skep-server'));
       const [program, ...words] = (box ?? '').trim().replace('/var/lib/skep', join(dir, 'data')).split(' ');
       expect(program).toBe('skep-server');
       expect(await runServerCommand(words)).toMatchObject({ code: 0, text: expect.stringMatching(printed) });

@@ -190,7 +190,7 @@ describe('the groups file', () => {
       ['shop-team', 'admin', ['shop', 'shop-staging']],
       ['everybody', 'viewer', null],
     ]);
-    const document = readFileSync(new URL('../../../docs/access.md', import.meta.url), 'utf8');
+    const document = readFileSync(new URL('../../../docs/sign-in.md', import.meta.url), 'utf8');
     const shown = /```text\n([^`]+)```/.exec(document)?.[1] ?? '';
     expect(parseGroupRules(shown)).toEqual(rules);
     expect(parseGroupRules(JSON.stringify([{ group: 'ops', role: 'OPERATOR', clusters: ['*'] }]))).toEqual([

@@ -85,6 +85,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   unlockHosts: ['unlock', 'unlocking', 'unlocked'],
   updateAccount: ['change', 'changing', 'changed', 'the account {}'],
   updateAgents: ['update', 'updating', 'updated', 'the agents on {}'],
+  updateApiKey: ['change', 'changing', 'changed', 'the grants of the API key {}'],
   updateCluster: ['change', 'changing', 'changed', 'the settings of {}'],
   updateNodeLabels: ['change', 'changing', 'changed', 'the labels of {}'],
   updateNotificationChannel: ['change', 'changing', 'changed', 'the notification channel {}'],
