@@ -18,6 +18,7 @@ import { analyzeNodeEffect, applyNodeMutations, withRole } from '../../swarm/nod
 import { getCachedImpactState } from '../../swarm/services/impact-state.ts';
 import { formatRecord } from '../../swarm/services/inventory/record.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
+import { warnAboutWaitingTasks } from '../../swarm/services/inventory/waiting-tasks.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { Finding } from './problem.ts';
 
@@ -103,13 +104,14 @@ const findUpdateRisks = async (
 };
 
 const findNodeRisks = async (
-  { cluster, getModel }: Context,
+  { cluster, dataTracker, getModel }: Context,
   { name, input }: NonNullable<NextStep['mutation']>,
 ): Promise<string[]> => {
   const changed = applyNodeMutations(cluster.nodes, [{ mutation: name, input }]);
-  return changed.length === 0
-    ? []
-    : toRisks(withEffectWarnings([], await analyzeNodeEffect(await getModel(), changed)));
+  if (changed.length === 0) return [];
+  const model = await getModel();
+  const startWarnings = warnAboutWaitingTasks(model, changed, dataTracker.listInCluster(cluster.id));
+  return toRisks(withEffectWarnings(startWarnings, await analyzeNodeEffect(model, changed)));
 };
 
 /** Updates with these flags replace no task that is in its place. */

@@ -129,5 +129,8 @@ export const predictNodeEffect = async (
     const message = `Skep could not find out which tasks move: ${state.message}`;
     return { analysis: null, warnings: [{ code: 'WORKLOAD_UNKNOWN', message, target: null }] };
   }
-  return analyzeNodeEffect(await buildClusterModel(state), changed);
+  const model = await buildClusterModel(state);
+  const effect = await analyzeNodeEffect(model, changed);
+  const startWarnings = await workload.checkWaitingTasks(clusterId, model, changed);
+  return { ...effect, warnings: [...effect.warnings, ...startWarnings] };
 };

@@ -5,11 +5,13 @@ import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { HostDeps } from '../../hosts/deps.ts';
+import type { Warning } from '../../operations/operation.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { ClusterModel } from './impact/cluster-model.ts';
 import { readHostResources } from './impact/read-resources.ts';
 import {
   type ImpactState,
@@ -48,6 +50,7 @@ export const createWorkloadReader = ({
   explainKills,
   getLastObserved,
   readAnonymousData,
+  checkWaitingTasks,
   ...deps
 }: ManagerDeps &
   Pick<HostDeps, 'hosts' | 'agentConnections'> & {
@@ -57,6 +60,12 @@ export const createWorkloadReader = ({
       clusterId: string,
       nodes: readonly NodeObservation[],
     ): Promise<NonNullable<ImpactState['anonymousData']>>;
+    /** Warns about the waiting tasks that `changed` lets start away from their data. */
+    checkWaitingTasks(
+      clusterId: string,
+      model: ClusterModel,
+      changed: readonly NodeObservation[],
+    ): Promise<Warning[]>;
   }) => {
   const ofCluster = async (clusterId: string): Promise<Workload> => {
     const { services, tasks } = await queryManager(
@@ -97,6 +106,7 @@ export const createWorkloadReader = ({
      */
     ofCluster,
     readResources,
+    checkWaitingTasks,
     /** Returns the cached services and tasks, for a cluster that may have no working manager. */
     getLastObserved,
     /**

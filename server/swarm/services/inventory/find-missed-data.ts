@@ -15,7 +15,7 @@ export type MountStart = {
 /** `isCertain` means that no new task can get this data. */
 export type MissedData = { record: DataRecord; isCertain: boolean };
 
-const isPerSlot = ({ source }: StorageMount): boolean => source.includes('.Slot');
+export const isPerSlot = ({ source }: StorageMount): boolean => source.includes('.Slot');
 
 /** Swarm gives new tasks the lowest free slots. */
 const listNewSlots = ({ replicas, tasks }: MountStart): number[] => {

@@ -113,6 +113,16 @@ export const createDataTracker = async (
       await refresh(clusterId, nodes, ({ taskId, isExempt }) => taskId !== null && !isExempt);
       return listAnonymousData(clusterId);
     },
+    /** Like `listInCluster`, after measuring the data of these mounts on these nodes. */
+    readDataRecords: async (
+      clusterId: string,
+      nodes: readonly NodeObservation[],
+      mounts: readonly { source: string }[],
+    ): Promise<readonly DataRecord[]> => {
+      const prefixes = mounts.map(({ source }) => source.split('{{')[0] ?? '');
+      await refresh(clusterId, nodes, ({ source }) => prefixes.some((prefix) => source.startsWith(prefix)));
+      return inventory.listInCluster(clusterId);
+    },
     refresh,
     /** Reads only the nodes on which these tasks may have anonymous data that the inventory lacks. */
     refreshTasks: (cluster: Cluster, tasks: readonly Task[]): Promise<void> => {

@@ -57,16 +57,13 @@ export const warnAboutStarts = async (
   formatAdvice: FormatAdvice,
 ): Promise<Warning[]> => {
   const startsByService = await mapInSlices(changes, listMountStarts);
-  const prefixes = startsByService.flat().map(({ mount }) => mount.source.split('{{')[0] ?? '');
-  if (prefixes.length === 0) return [];
+  const mounts = startsByService.flat().map(({ mount }) => mount);
+  if (mounts.length === 0) return [];
   const nodes = [...cluster.nodes.values()];
-  await dataTracker.refresh(cluster.id, nodes, ({ source }) =>
-    prefixes.some((prefix) => source.startsWith(prefix)),
-  );
+  const records = await dataTracker.readDataRecords(cluster.id, nodes, mounts);
   const active = nodes.filter(
     ({ availability, status }) => availability === 'ACTIVE' && status.state === 'READY',
   );
-  const records = dataTracker.listInCluster(cluster.id);
   const warnings = await mapInSlices(startsByService, (starts): Warning[] => {
     if (!starts[0]) return [];
     const { service, replicas } = starts[0];

@@ -6,7 +6,7 @@ import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, listTasks, removeServices } from '../../../support/services.ts';
+import { createService, listTasks, removeServices, writingCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -172,6 +172,91 @@ describe(`the effect of node changes (${enginesLabel})`, () => {
     const home = await startService({ name: 'web', template });
     expect((await preview('drainNodes', { cluster, nodes: [home] })).fates).toEqual({ web: 'UNPLACEABLE' });
   });
+});
+
+describe(`a node change that lets a waiting task start (${enginesLabel})`, () => {
+  const label = (key: string, selected: string[]) => ({
+    cluster,
+    nodes: selected,
+    set: [{ key, value: 'yes' }],
+  });
+  const availability = (selected: string[], value: string) => ({
+    cluster,
+    nodes: selected,
+    availability: value,
+  });
+  /** A replacement has the desired state ready until the old task has stopped. */
+  const waitForPendingTask = () =>
+    until(
+      async () =>
+        (await listTasks(engine)).some(({ NodeID, DesiredState }) => !NodeID && DesiredState === 'running'),
+      'a task waits for a node',
+    );
+  const startWriter = async (name: string, options: object): Promise<string> => {
+    const home = await startService({ name, command: writingCommand, ...withVolume(name), ...options });
+    await until(async () => {
+      const { text } = await preview('decommissionNodes', { cluster, nodes: [home] });
+      return text.includes(`volume ${name}`);
+    }, `the inventory has the volume ${name}`);
+    return home;
+  };
+
+  it('warns if the node lacks its data, and not if the node has it', async () => {
+    const [home = '', other = ''] = workers;
+    await perform('updateNodeLabels', label('ledger', [home]));
+    await startWriter('ledger', constrained('node.labels.ledger==yes'));
+    await perform('setNodeAvailability', availability([home], 'DRAIN'));
+    await waitForPendingTask();
+    expect(await preview('updateNodeLabels', label('ledger', [other]))).toEqual({
+      fates: {},
+      codes: ['LOCAL_DATA'],
+      text: expect.stringContaining(
+        `ledger starts on another node without its data: volume ledger on ${home}`,
+      ),
+    });
+    expect(await preview('updateNodeLabels', label('unrelated', [other]))).toEqual(harmless);
+    expect(await preview('setNodeAvailability', availability([home], 'ACTIVE'))).toEqual(harmless);
+
+    await perform('setNodeAvailability', availability([other], 'PAUSE'));
+    expect((await perform('updateNodeLabels', label('ledger', [other]))).warnings).toEqual([]);
+    expect((await preview('setNodeAvailability', availability(workers, 'ACTIVE'))).text).toContain(
+      'ledger may start on another node',
+    );
+    expect(await perform('setNodeAvailability', availability([other], 'ACTIVE'))).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: [{ code: 'LOCAL_DATA' }],
+    });
+    await until(
+      async () => (await listTasks(engine)).some(({ NodeID }) => NodeID === nodes[other].ID),
+      'the task starts where the warning said',
+    );
+  });
+
+  it('warns about a demotion', async () => {
+    const home = await startWriter('queue', onWorkers);
+    const others = workers.filter((name) => name !== home);
+    await perform('promoteNodes', { cluster, nodes: others, ...overrides });
+    await perform('setNodeAvailability', availability([home], 'DRAIN'));
+    await waitForPendingTask();
+    expect((await preview('demoteNodes', { cluster, nodes: others, ...overrides })).codes).toEqual([
+      'LOCAL_DATA',
+    ]);
+  });
+
+  // A simulated engine ignores the maximum of replicas per node.
+  it.runIf(engines.kind === 'real')(
+    'does not warn about a further replica, which is expected to start empty',
+    async () => {
+      const [home = '', other = ''] = workers;
+      await perform('updateNodeLabels', label('shard', [home]));
+      await startWriter('shard', {
+        template: { Placement: { Constraints: ['node.labels.shard==yes'], MaxReplicas: 1 } },
+      });
+      await perform('scaleService', { cluster, services: [{ service: 'shard', replicas: 2 }], detach: true });
+      await waitForPendingTask();
+      expect(await preview('updateNodeLabels', label('shard', [other]))).toEqual(harmless);
+    },
+  );
 });
 
 describe(`the effect of service changes (${enginesLabel})`, () => {

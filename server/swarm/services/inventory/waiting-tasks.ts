@@ -1,0 +1,100 @@
+// Warns if a change of nodes lets waiting tasks start away from their data.
+import type { Warning } from '../../../operations/operation.ts';
+import { maxDetailed, warnIfAny } from '../../../operations/task-effect.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import type { NodeObservation } from '../../clusters/observe/observation.ts';
+import {
+  type ClusterModel,
+  createEligibilityTest,
+  isSchedulable,
+  type ServiceModel,
+} from '../../nodes/impact/cluster-model.ts';
+import type { StorageMount } from '../../nodes/impact/local-data.ts';
+import { isGlobal } from '../../nodes/impact/state.ts';
+import { warnAboutMissedData } from '../../nodes/impact/warnings.ts';
+import { findMissedData, isPerSlot, type MissedData } from './find-missed-data.ts';
+import type { DataRecord } from './record.ts';
+import type { DataTracker } from './tracker.ts';
+
+/**
+ * A service whose waiting tasks can start on `newNodes` after the change, and could not before. `mounts` are those
+ * that hold data.
+ */
+type WaitingStart = {
+  service: ServiceModel;
+  mounts: StorageMount[];
+  waitingCount: number;
+  newNodes: NodeObservation[];
+};
+
+const advice = 'It waits for a node now. Limit it to the nodes with its data, or move the data first';
+
+const listWaitingStarts = (model: ClusterModel, changed: readonly NodeObservation[]): WaitingStart[] =>
+  [...model.waitingTasks].flatMap(([service, waitingCount]) => {
+    const mounts = service.spec.mounts.filter(({ holdsData }) => holdsData);
+    if (isGlobal(service.spec) || mounts.length === 0) return [];
+    const isEligible = createEligibilityTest(service.spec);
+    const takesTasks = (node: NodeObservation): boolean => isSchedulable(node) && isEligible(node);
+    const newNodes = changed.filter((node) => {
+      const position = model.positions.get(node.id);
+      return position !== undefined && takesTasks(node) && !takesTasks(model.getNode(position));
+    });
+    return newNodes.length === 0 ? [] : [{ service, mounts, waitingCount, newNodes }];
+  });
+
+const listMissedData = (
+  model: ClusterModel,
+  { service: { spec, tasks: placed }, mounts, waitingCount, newNodes }: WaitingStart,
+  records: readonly DataRecord[],
+): MissedData[] => {
+  const tasks = placed.map(({ position, slot }) => ({ nodeId: model.getNode(position).id, slot }));
+  // A node that already has a task counts too: its replica does not miss its data.
+  const candidateIds = new Set([...newNodes.map(({ id }) => id), ...tasks.map(({ nodeId }) => nodeId)]);
+  const candidates = [...candidateIds].map((id) => ({ id }));
+  const maxPerNode = spec.hostPorts?.length ? 1 : spec.maxReplicas || waitingCount;
+  return mounts.flatMap((mount) => {
+    // If only some tasks fit, the scheduler may choose any of the waiting slots.
+    const count = isPerSlot(mount) ? waitingCount : Math.min(waitingCount, maxPerNode * newNodes.length);
+    return findMissedData(
+      { service: spec, mount, replicas: tasks.length + count, tasks },
+      candidates,
+      records,
+    );
+  });
+};
+
+/** @param changed the nodes that change, as they are afterwards. */
+export const warnAboutWaitingTasks = (
+  model: ClusterModel,
+  changed: readonly NodeObservation[],
+  records: readonly DataRecord[],
+): Warning[] => {
+  const affected = listWaitingStarts(model, changed).flatMap((start) => {
+    const missed = listMissedData(model, start, records);
+    if (missed.length === 0) return [];
+    const { spec, demands } = start.service;
+    // A task with reservations or host ports may not fit on the node.
+    const isCertain = demands.length === 0 && missed.some((item) => item.isCertain);
+    return [
+      { serviceId: spec.id, name: spec.name, isCertain, localData: missed.map(({ record }) => record) },
+    ];
+  });
+  const rest = affected.slice(maxDetailed).map(({ name }) => name);
+  return [
+    ...affected.slice(0, maxDetailed).map((service) => warnAboutMissedData(service, advice)),
+    ...warnIfAny('LOCAL_DATA', rest, `${formatNames(rest.sort())} may also start without their data`),
+  ];
+};
+
+/** Like `warnAboutWaitingTasks`, after measuring the data. It reads no node unless a task with data can start. */
+export const checkWaitingTasks = async (
+  dataTracker: DataTracker,
+  clusterId: string,
+  model: ClusterModel,
+  changed: readonly NodeObservation[],
+): Promise<Warning[]> => {
+  const mounts = listWaitingStarts(model, changed).flatMap((start) => start.mounts);
+  if (mounts.length === 0) return [];
+  const records = await dataTracker.readDataRecords(clusterId, model.state.nodes, mounts);
+  return warnAboutWaitingTasks(model, changed, records);
+};
