@@ -1,47 +1,66 @@
-// docs/maintenance.md, on SIMULATED engines.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readShellBlocks } from '../../support/doc-commands.ts';
-import { createManualShell, type ManualShell, readBashExamples } from '../../support/manual-shell.ts';
-import { type System, startSystem } from '../../support/system.ts';
+// Runs the pages about maintenance, impact and data on simulated engines, and compares their output.
+import { expect, it } from 'vitest';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
+import { prepare, readBashExamples, startManualSwarm } from '../../support/manual-shell.ts';
+import type { System } from '../../support/system.ts';
+import { until } from '../../support/until.ts';
 
-const page = 'docs/maintenance.md';
+const openStates = [/(?<= is )(?:QUEUED|RUNNING)/];
 
-describe('docs/maintenance.md, on SIMULATED engines', () => {
-  let system: System;
-  let reader: ManualShell;
+const listDrained = async (system: System): Promise<string[]> => {
+  const { nodes } = await system.graphql('{ nodes { edges { node { hostname availability } } } }');
+  return nodes.edges.flatMap(({ node }: any) => (node.availability === 'DRAIN' ? [node.hostname] : []));
+};
 
-  const drained = async (): Promise<number> => {
-    const { nodes } = await system.graphql('{ nodes { edges { node { availability } } } }');
-    return nodes.edges.filter(({ node }: any) => node.availability === 'DRAIN').length;
-  };
+const readMaintenance = async (system: System) => {
+  const { operations } = await system.graphql(
+    '{ operations(first: 20) { edges { node { action state steps { name state target } targets { id name } } } } }',
+  );
+  return operations.edges.find(({ node }: any) => node.action === 'rollMaintenance').node;
+};
 
-  beforeAll(async () => {
-    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
-    await system.formSwarm();
-    reader = createManualShell(system);
+const waitForTurn = async (system: System, hostname: string): Promise<void> => {
+  await until(async () => {
+    const { steps, targets } = await readMaintenance(system);
+    const step = steps.find(({ name, state }: any) => name === 'go-ahead' && state === 'RUNNING');
+    return targets.find(({ id }: any) => id === step?.target)?.name === hostname;
+  }, `${hostname} waits for the user`);
+  await until(async () => (await listDrained(system)).join() === hostname, `only ${hostname} is drained`);
+};
+
+it('docs/maintenance.md and docs/engine-upgrades.md', async () => {
+  const { system, shell } = await startManualSwarm();
+  await checkConsoleExamples('docs/maintenance.md', shell, {
+    varying: openStates,
+    before: { 'skep maintenance show': () => waitForTurn(system, 'web-2') },
   });
-  afterAll(() => system?.stop());
+  await waitForTurn(system, 'web-3');
+  await prepare(shell, 'skep maintenance proceed web-3');
+  await until(async () => (await readMaintenance(system)).state === 'SUCCEEDED', 'the maintenance succeeds');
+  expect(await listDrained(system)).toEqual([]);
 
-  it('processes one node at a time, each until it is marked as done', async () => {
-    const [roll = '', proceed = ''] = readShellBlocks('docs/maintenance.md', '# Rolling maintenance');
-    let hasEnded = false;
-    const rolled = reader.paste(roll).finally(() => {
-      hasEnded = true;
-    });
-    const wentOn = new Set<string>();
-    while (!hasEnded && wentOn.size < 2)
-      for (const name of ['web-2', 'web-3'])
-        if ((await reader.paste(proceed.replace('web-2', name))).code === 0) wentOn.add(name);
-        else expect(await drained()).toBeLessThan(2);
-    const { code, output } = await rolled;
-    expect(code, output).toBe(0);
-    expect([...wentOn].sort()).toEqual(['web-2', 'web-3']);
-    expect(await drained()).toBe(0);
-  });
+  for (const [, example] of readBashExamples('docs/maintenance.md')) {
+    await prepare(shell, example);
+    expect(await listDrained(system)).toEqual([]);
+  }
 
-  it.each(readBashExamples(page))('%s runs', async (_, example) => {
-    const { code, output } = await reader.paste(example);
-    expect(code, output).toBe(0);
-    expect(await drained()).toBe(0);
+  // test/e2e/reference-swarm/engine-upgrade.long.real.test.ts runs these commands to the end, with real upgrades.
+  await checkConsoleExamples('docs/engine-upgrades.md', shell, {
+    varying: openStates,
+    before: { 'skep maintenance proceed': () => waitForTurn(system, 'web-1') },
   });
+});
+
+it('docs/impact.md and docs/data.md', async () => {
+  const { shell } = await startManualSwarm();
+  // The database starts on web-2, because web-3 is paused.
+  await prepare(
+    shell,
+    `skep node update --availability pause web-3
+skep service create --name shop_db --constraint node.role==worker --mount source=shop_db_data,target=/data postgres:17-alpine
+skep node update --availability active web-3`,
+  );
+  await checkConsoleExamples('docs/impact.md', shell);
+  await prepare(shell, 'skep service scale shop_db=0');
+  await checkConsoleExamples('docs/data.md', shell);
 });
