@@ -3,11 +3,11 @@ import type { AuditRecord } from '../../prisma/generated/client.ts';
 import type { ColumnValue, PreparedRead } from '../platform/database/prepared-sql.ts';
 import { mapInSlices } from '../platform/time-slices.ts';
 import { buildConditions, type RecordFilter, type SqlCondition } from './filter.ts';
+import { type AuditScope, listStackRecords, listWholeClusters, toStackCondition } from './scope.ts';
 
 export type RecordQuery = {
   filter: RecordFilter | null | undefined;
-  /** The ids of the visible clusters. Null means all, including records of no cluster. */
-  scope: readonly string[] | null;
+  scope: AuditScope;
   /** Exclusive bounds for the sequence number. Null means unbounded. */
   above: number | null;
   below: number | null;
@@ -15,14 +15,14 @@ export type RecordQuery = {
   take: number;
 };
 
+type RecordSource = { from: string; seq: string; joinConditions: SqlCondition[] };
+
 /**
  * Returns the FROM clause and its sequence number column. The target index is preferred, because one node has
  * few of all the records. It is not used with an actor, action or operation filter, which may match fewer
  * still.
  */
-const chooseSource = (
-  filter: RecordFilter | null | undefined,
-): { from: string; seq: string; joinConditions: SqlCondition[] } => {
+const chooseSource = (filter: RecordFilter | null | undefined): RecordSource => {
   const [target] = [filter?.target].flat();
   const records = { from: '"AuditRecord" record', seq: 'record."seq"' };
   if (target == null) return { ...records, joinConditions: [] };
@@ -50,7 +50,22 @@ const chooseSource = (
   };
 };
 
-/** Supports one target. `readRecords` splits a filter with several. */
+/** The stack index is preferred, unless a target or an operation matches fewer records. */
+const chooseStackSource = (filter: RecordFilter | null | undefined, stack: string): RecordSource => {
+  const [text, ...values] = toStackCondition(stack);
+  const join = `record."seq" = owner."seq" AND ${text}`;
+  if (filter?.target == null && filter?.operation == null)
+    return {
+      from: '"AuditStack" owner CROSS JOIN "AuditRecord" record',
+      seq: 'owner."seq"',
+      joinConditions: [[join, ...values]],
+    };
+  const source = chooseSource(filter);
+  const exists: SqlCondition = [`EXISTS (SELECT 1 FROM "AuditStack" owner WHERE ${join})`, ...values];
+  return { ...source, joinConditions: [...source.joinConditions, exists] };
+};
+
+/** Supports one target, and either whole clusters or one stack. `readRecords` splits other queries. */
 export const buildRecordQuery = ({
   filter,
   scope,
@@ -59,8 +74,12 @@ export const buildRecordQuery = ({
   order,
   take,
 }: RecordQuery): { text: string; values: ColumnValue[] } => {
-  const { from, seq, joinConditions } = chooseSource(filter);
-  const conditions = [...joinConditions, ...buildConditions(filter, scope)];
+  const [limit] = listStackRecords(scope);
+  const { from, seq, joinConditions } = limit ? chooseStackSource(filter, limit.stack) : chooseSource(filter);
+  const conditions = [
+    ...joinConditions,
+    ...buildConditions(filter, limit?.clusterIds ?? listWholeClusters(scope)),
+  ];
   if (above !== null) conditions.push([`${seq} > ?`, above]);
   if (below !== null) conditions.push([`${seq} < ?`, below]);
   const where = conditions.map(([text]) => text).join(' AND ') || 'TRUE';
@@ -78,10 +97,18 @@ const splitFilter = (filter: RecordFilter): RecordFilter[] => {
   return [...new Set(actions)].map((name) => ({ ...filter, action: name, actions: null }));
 };
 
+const splitScope = (scope: AuditScope): AuditScope[] => [
+  listWholeClusters(scope),
+  ...listStackRecords(scope).map((part) => [part]),
+];
+
 export const readRecords = async (sql: PreparedRead, query: RecordQuery): Promise<AuditRecord[]> => {
   const bySeq = new Map<number, Omit<AuditRecord, 'at'> & { at: string }>();
-  await mapInSlices(splitFilter(query.filter ?? {}), async (filter) => {
-    const { text, values } = buildRecordQuery({ ...query, filter });
+  const queries = splitFilter(query.filter ?? {}).flatMap((filter) =>
+    splitScope(query.scope).map((scope) => ({ ...query, filter, scope })),
+  );
+  await mapInSlices(queries, async (part) => {
+    const { text, values } = buildRecordQuery(part);
     for (const row of await sql.all<Omit<AuditRecord, 'at'> & { at: string }>(text, values))
       bySeq.set(row.seq, row);
   });

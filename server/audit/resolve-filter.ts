@@ -7,8 +7,8 @@ import { suggestName } from '../platform/similar-names.ts';
 import type { AuditBackfill } from './backfill.ts';
 import { actorKind, findByName, type NamedObject } from './names.ts';
 import { readRecords } from './read-records.ts';
+import { type AuditScope, listStackRecords, listWholeClusters, narrowToCluster } from './scope.ts';
 
-type Scope = readonly string[] | null;
 type Field = 'cluster' | 'actor' | 'target';
 type Reference = string | null | undefined;
 type NamedFilter = { cluster?: Reference; actor?: Reference; action?: Reference; target?: Reference };
@@ -20,7 +20,7 @@ type Resolved<Filter> = Omit<Filter, 'target'> & { target: string | readonly str
  */
 export type ResolveAuditFilter = <Filter extends NamedFilter>(
   filter: Filter,
-  scope: Scope,
+  scope: AuditScope,
 ) => Promise<Resolved<Filter>>;
 
 const columns = { cluster: 'clusterId', actor: 'actorId', action: 'action' } as const;
@@ -50,7 +50,7 @@ export const createResolveAuditFilter = ({
   actionNames: readonly string[];
   db: Database;
   backfill: AuditBackfill;
-  findNodes: (name: string, scope: Scope) => string[];
+  findNodes: (name: string, clusterIds: readonly string[] | null) => string[];
   isCurrentNode: (id: string) => boolean;
 }): ResolveAuditFilter => {
   const isRecorded = async (field: keyof typeof columns | 'target', value: string): Promise<boolean> => {
@@ -62,33 +62,51 @@ export const createResolveAuditFilter = ({
     );
   };
 
-  /** The time distinguishes a key from its replacement, and a removed node from the one that joined later. */
-  const describe = async ({ kind, id }: NamedObject, field: Field, scope: Scope): Promise<string> => {
+  const findLastRecord = async (field: Field, id: string, scope: AuditScope) => {
     const range = { above: null, below: null, order: 'desc', take: 1 } as const;
-    const [last] = await readRecords(db.sql, { filter: { [field]: id }, scope, ...range });
+    return (await readRecords(db.sql, { filter: { [field]: id }, scope, ...range }))[0];
+  };
+
+  /** A grant for stacks must not reveal which ids the records of other stacks have. */
+  const isKnownId = async (field: Field, id: string, scope: AuditScope): Promise<boolean> =>
+    (await isRecorded(field, id)) &&
+    (listStackRecords(scope).length === 0 || (await findLastRecord(field, id, scope)) !== undefined);
+
+  /** Names are indexed by cluster, so with a grant for stacks an object counts only if a visible record has it. */
+  const findNamed = async (field: Field, name: string, scope: AuditScope): Promise<NamedObject[]> => {
+    const named = await findByName(db.sql, name, listWholeClusters(scope));
+    const limitedIds = new Set(listStackRecords(scope).flatMap(({ clusterIds }) => clusterIds));
+    for (const object of await findByName(db.sql, name, [...limitedIds]))
+      if (await findLastRecord(field, object.id, scope)) named.push(object);
+    return named;
+  };
+
+  /** The time distinguishes a key from its replacement, and a removed node from the one that joined later. */
+  const describe = async ({ kind, id }: NamedObject, field: Field, scope: AuditScope): Promise<string> => {
+    const last = await findLastRecord(field, id, scope);
     const what =
       kind === 'NODE' && !isCurrentNode(id) ? 'removed node' : kind.toLowerCase().replaceAll('_', ' ');
     return `${id} (${what})${last ? `, last recorded ${last.at.toISOString()}` : ''}`;
   };
 
-  const findCandidates = async (field: Field, name: string, scope: Scope) => {
+  const findCandidates = async (field: Field, name: string, scope: AuditScope) => {
     await backfill.waitUntilComplete();
-    const named = await findByName(db.sql, name, scope);
+    const named = await findNamed(field, name, scope);
     if (field === 'cluster') return named.filter(({ kind }) => kind === 'CLUSTER');
     if (field === 'actor') return named.filter(({ kind }) => actorKinds.includes(kind));
-    const nodes = findNodes(name, scope).map((id) => ({ kind: 'NODE', id }));
+    const nodes = findNodes(name, listWholeClusters(scope)).map((id) => ({ kind: 'NODE', id }));
     const targets = [...nodes, ...named.filter(({ kind }) => kind !== actorKind)];
     const owners = targets.filter(({ kind }) => !borrowedNameKinds.includes(kind));
     return owners.length > 0 ? owners : targets;
   };
 
-  const resolveIds = async (field: Field, value: string, scope: Scope) => {
+  const resolveIds = async (field: Field, value: string, scope: AuditScope) => {
     const isId = looksLikeId(value);
-    if ((await isRecorded(field, value)) || (isId && !backfill.isComplete())) return [value];
+    if ((await isKnownId(field, value, scope)) || (isId && !backfill.isComplete())) return [value];
     const candidates = distinctById(await findCandidates(field, value, scope));
     if (candidates.length === 1 || isOneMachine(candidates)) return candidates.map(({ id }) => id);
     // The id of a key has no distinctive form. Until the key acts, it is recorded only as a target.
-    const isActorId = async (): Promise<boolean> => field === 'actor' && isRecorded('target', value);
+    const isActorId = async (): Promise<boolean> => field === 'actor' && isKnownId('target', value, scope);
     if (candidates.length === 0 && (isId || (await isActorId()))) return [value];
     const name = redactText(value.slice(0, 255));
     if (candidates.length === 0)
@@ -124,7 +142,7 @@ export const createResolveAuditFilter = ({
     if (filter.action != null) await checkAction(filter.action);
     const [cluster] = filter.cluster == null ? [] : await resolveIds('cluster', filter.cluster, scope);
     // The cluster narrows the other names, because each cluster can have a node or service of the same name.
-    const narrowed = cluster === undefined ? scope : [cluster].filter((id) => scope?.includes(id) ?? true);
+    const narrowed = cluster === undefined ? scope : narrowToCluster(scope, cluster);
     const [actor] = filter.actor == null ? [] : await resolveIds('actor', filter.actor, scope);
     const targets = filter.target == null ? [] : await resolveIds('target', filter.target, narrowed);
     return { ...filter, cluster, actor, target: targets.length > 1 ? targets : targets[0] };

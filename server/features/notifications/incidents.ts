@@ -1,6 +1,12 @@
 // Decides which notifications are due. An incident is one problem from its first message to its last. All
 // functions are pure.
-import { isAtLeast, type Problem, type Severity, type Symptom } from '../problems/problem.ts';
+import {
+  affectsAllStacks,
+  isAtLeast,
+  type Problem,
+  type Severity,
+  type Symptom,
+} from '../problems/problem.ts';
 import type { Channel } from '../webhooks/webhook.ts';
 import type { ProblemNotification } from './notification.ts';
 
@@ -43,14 +49,6 @@ export const updateExposure = (
 
 const coversCluster = ({ clusters }: Channel, { clusterId }: Problem): boolean =>
   clusters === null || (clusterId !== null && clusters.includes(clusterId));
-
-/**
- * A cluster that cannot be read, or whose overlay networks are broken, affects all its stacks. A full subnet
- * affects only the services that are listed under it.
- */
-const affectsAllStacks = ({ kind, subject, severity }: Problem): boolean =>
-  kind === 'MANAGER_ADDRESS_CHANGED' ||
-  (subject.kind === 'CLUSTER' && severity === 'ERROR' && kind !== 'SUBNET_FULL');
 
 /** Returns the first message for each channel, or a second one if a warning has become an error. */
 export const listStartMessages = (

@@ -20,7 +20,7 @@ import { formatRecord } from '../../swarm/services/inventory/record.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import { warnAboutWaitingTasks } from '../../swarm/services/inventory/waiting-tasks.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
-import type { Finding } from './problem.ts';
+import type { Explanation, Finding } from './problem.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters'> & { state: SwarmState; dataTracker: DataTracker };
 /** Most steps need no model, so it is built on first use. */
@@ -149,11 +149,15 @@ export const checkNextSteps = (deps: Deps, findings: readonly Finding[]): Promis
   return mapInSlices(findings, async (finding) => {
     const context = contexts.get(finding.clusterId ?? '');
     if (!context) return finding;
-    const { next, alternative } = finding;
+    const checkSteps = async <Steps extends Explanation>(steps: Steps): Promise<Steps> => ({
+      ...steps,
+      next: await checkStep(context, finding, steps.next),
+      ...(steps.alternative && { alternative: await checkStep(context, finding, steps.alternative) }),
+    });
+    const { stackExplanation } = finding;
     return {
-      ...finding,
-      next: await checkStep(context, finding, next),
-      ...(alternative && { alternative: await checkStep(context, finding, alternative) }),
+      ...(await checkSteps(finding)),
+      ...(stackExplanation && { stackExplanation: await checkSteps(stackExplanation) }),
     };
   });
 };

@@ -8,6 +8,7 @@ import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import { type Finding, getProblemId, type ProblemKind } from './problem.ts';
+import { toStackExplanation } from './stack-view.ts';
 
 export type LinkedFinding = Omit<Finding, 'unavailableNodeIds'>;
 
@@ -92,7 +93,13 @@ const suggestWaiting = (hostname: string, { id, action }: Operation): NextStep =
     ? nextStep(`Wait for the maintenance of ${hostname}`, 'skep maintenance show')
     : nextStep(`Wait until ${hostname} is decommissioned`, `skep op wait ${id}`);
 
-/** Sets `stack`, `causedBy` and `isPlanned` where they apply. */
+const listDownHostnames = ({ nodes }: Cluster, nodeIds: readonly string[]): string[] =>
+  nodeIds.flatMap((id) => {
+    const node = nodes.get(id);
+    return node?.status.state === 'DOWN' ? [node.hostname] : [];
+  });
+
+/** Sets `stack`, `stackExplanation`, `causedBy` and `isPlanned` where they apply. */
 export const linkCauses = (
   findings: readonly Finding[],
   operations: readonly Operation[],
@@ -105,7 +112,7 @@ export const linkCauses = (
       .flatMap((cluster) => (cluster.readError && isCutOff(cluster, deps) ? [cluster.id] : [])),
   );
   return mapInSlices(findings, (finding) => {
-    const { unavailableNodeIds: _, destinationNodeIds, ...rest } = finding;
+    const { unavailableNodeIds: _, destinationNodeIds, stackExplanation, ...rest } = finding;
     const { kind, clusterId, subject, next } = finding;
     const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
     if (!cluster) return rest;
@@ -127,14 +134,21 @@ export const linkCauses = (
       (isPlanned ? nodeIds : listAwaitedNodeIds(next)).find((id) => inMaintenance.has(id)) ??
       '';
     const operation = service || outageId ? inMaintenance.get(awaitedId) : undefined;
+    const waiting = operation && {
+      next: suggestWaiting(cluster.nodes.get(awaitedId)?.hostname ?? awaitedId, operation),
+    };
     return {
       ...rest,
-      ...(stack && { stack }),
+      ...(stack && {
+        stack,
+        stackExplanation: toStackExplanation(
+          { ...(stackExplanation ?? finding), ...waiting },
+          listDownHostnames(cluster, nodeIds),
+        ),
+      }),
       ...(causedBy && { causedBy }),
       ...(isPlanned && { isPlanned }),
-      ...(operation && {
-        next: suggestWaiting(cluster.nodes.get(awaitedId)?.hostname ?? awaitedId, operation),
-      }),
+      ...waiting,
     };
   });
 };

@@ -69,6 +69,9 @@ export type ProblemSubject = {
   name: string;
 };
 
+/** Why a problem exists, and what to do about it. */
+export type Explanation = Pick<Problem, 'summary' | 'cause' | 'next' | 'alternative'>;
+
 export type Problem = {
   /** Stable while the problem lasts, across server restarts, and when the problem recurs. */
   id: string;
@@ -90,6 +93,8 @@ export type Problem = {
   isCovered?: boolean;
   /** The stack of its service. */
   stack?: string;
+  /** The explanation for a caller who sees only that stack. It names nothing of other stacks. */
+  stackExplanation?: Explanation;
   /** The id of the problem under which this one is listed. Only that one is sent as a notification. */
   causedBy?: string;
   symptomCount?: number;
@@ -125,6 +130,14 @@ export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered' | 'symptomCount
 
 export const getProblemId = ({ topic, kind, subject }: Pick<Finding, 'topic' | 'kind' | 'subject'>): string =>
   `${(topic ?? kind).toLowerCase().replaceAll('_', '-')}:${subject.id}`;
+
+/**
+ * A cluster that cannot be read, or whose overlay networks are broken, affects all its stacks. A full subnet
+ * affects only the services that are listed under it.
+ */
+export const affectsAllStacks = ({ kind, subject, severity }: Problem): boolean =>
+  kind === 'MANAGER_ADDRESS_CHANGED' ||
+  (subject.kind === 'CLUSTER' && severity === 'ERROR' && kind !== 'SUBNET_FULL');
 
 const getSeverityRank = ({ severity }: Problem): number => severities.indexOf(severity);
 /** Sorts by severity, then newest first. */

@@ -1,6 +1,7 @@
 // Publishes changes of the list of problems as events, and loads the list from them after a restart.
 import { diffValues } from '../../platform/changes.ts';
 import type { Database } from '../../platform/database/database.ts';
+import type { Change } from '../../platform/events/event.ts';
 import { findCommonStack } from '../../platform/indexed-stack.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { mapInSlices, yieldToEventLoop } from '../../platform/time-slices.ts';
@@ -8,6 +9,9 @@ import type { Problem } from './problem.ts';
 
 /** An outage can affect thousands of hosts at once, and one transaction for all would delay other callers. */
 const maxEventsPerWrite = 250;
+
+export const diffProblems = (before: Problem, after: Problem): Change[] =>
+  diffValues(JSON.parse(JSON.stringify(before)), JSON.parse(JSON.stringify(after)));
 
 /** Loads the problems that an earlier process published and that have not ended. */
 export const loadPublishedProblems = async ({ read }: Database): Promise<Map<string, Problem>> => {
@@ -40,8 +44,9 @@ export const createProblemPublisher = (
     const compared = await mapInSlices(new Set([...published.keys(), ...current.keys()]), (id) => {
       const [old, problem] = [published.get(id) ?? null, current.get(id) ?? null];
       if (!old || !problem) return [{ id, old, problem, changes: [] }];
-      const changes = diffValues(JSON.parse(JSON.stringify(old)), JSON.parse(JSON.stringify(problem)));
-      return changes.length > 0 ? [{ id, old, problem, changes }] : [];
+      const differences = diffProblems(old, problem);
+      const changes = differences.filter(({ path }) => !path.startsWith('stackExplanation'));
+      return differences.length > 0 ? [{ id, old, problem, changes }] : [];
     });
     const changed = compared.flat();
     for (let start = 0; start < changed.length; start += maxEventsPerWrite) {

@@ -1,0 +1,51 @@
+// Shows a problem to a caller whose grant is limited to stacks: without other stacks, and with steps that it can take.
+import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import type { Explanation, Problem } from './problem.ts';
+
+/** Matches a `skep` command about nodes, hosts or anything else outside a stack. */
+const clusterCommandPattern = /(?:^|&& |; )skep (?!service |stack |network ls)/;
+
+/** The command is left out, because only the problem of the whole cluster names its risks for other stacks. */
+const toStackStep = (step: NextStep): NextStep => {
+  if (!clusterCommandPattern.test(step.command ?? '')) return step;
+  if (step.text.startsWith('Wait ')) return nextStep(step.text);
+  const [request = ''] = step.text.split('. ', 1);
+  return nextStep(`Ask an operator of the cluster: ${request.charAt(0).toLowerCase()}${request.slice(1)}`);
+};
+
+/** @param downHostnames the lost nodes that explain the problem, whose own problems the caller does not see. */
+export const toStackExplanation = (
+  { summary, cause, next, alternative }: Explanation,
+  downHostnames: readonly string[],
+): Explanation => {
+  const outage = `${formatNames(downHostnames, 3)} ${downHostnames.length === 1 ? 'is' : 'are'} down`;
+  return {
+    ...(summary !== undefined && { summary }),
+    cause: downHostnames.length === 0 || cause.includes(outage) ? cause : `${cause}; ${outage}`,
+    next: toStackStep(next),
+    ...(alternative && { alternative: toStackStep(alternative) }),
+  };
+};
+
+const askOperatorStep = nextStep('Ask an operator of the cluster');
+export const unknownExplanation: Explanation = { cause: 'the cause is not known yet', next: askOperatorStep };
+
+/** Lists each field, so that a new one is hidden until it is added here. */
+export const toStackView = (problem: Problem): Problem => {
+  const { id, kind, severity, clusterId, subject, what, since, stack, isPlanned, silencedUntil } = problem;
+  const common = { id, kind, severity, clusterId, subject, what, since, ...(isPlanned && { isPlanned }) };
+  if (stack === undefined)
+    return {
+      ...common,
+      cause: 'it affects the whole cluster, and can hide problems of your services',
+      next: askOperatorStep,
+    };
+  return {
+    ...common,
+    stack,
+    ...(silencedUntil && { silencedUntil }),
+    // A problem that an earlier version published has no such explanation until it is detected again.
+    ...(problem.stackExplanation ?? unknownExplanation),
+  };
+};
