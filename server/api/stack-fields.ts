@@ -143,10 +143,36 @@ const legacyFields: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** An upgrade must not open these to the keys for stacks of 0.2.0 and earlier. */
-const teamTypes: ReadonlySet<string> = new Set(['Session']);
+const teamTypes: ReadonlySet<string> = new Set([
+  'Session',
+  'Event',
+  'ServiceEvent',
+  'SecretEvent',
+  'ConfigEvent',
+  'NetworkEvent',
+  'Problem',
+  'ProblemEvent',
+  'ProblemSubject',
+  'ProblemSymptom',
+  'Silence',
+  'CreateSilencePayload',
+  'AuditEvent',
+  'AuditRecord',
+  'AuditRecordConnection',
+  'AuditRecordEdge',
+  'AuditTarget',
+]);
 
 const teamFields: Readonly<Record<string, readonly string[]>> = {
-  Query: ['sessions'],
+  Query: ['sessions', 'problems', 'silences', 'auditLog'],
+  Subscription: [
+    'problemChanged',
+    'auditRecorded',
+    'serviceChanged',
+    'secretChanged',
+    'configChanged',
+    'networkChanged',
+  ],
 };
 
 export const isStackField = (type: string, field: string, hasLegacyLimits: boolean = false): boolean =>

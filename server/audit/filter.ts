@@ -4,6 +4,8 @@ import type { ColumnValue } from '../platform/database/prepared-sql.ts';
 /** All conditions that are set must match. */
 export type RecordFilter = {
   cluster?: string | null;
+  /** The name of a stack, or a pattern. */
+  stack?: string | null;
   actor?: string | null;
   action?: string | null;
   actions?: readonly string[] | null;
@@ -29,7 +31,7 @@ const oneOf = (column: string, values: readonly string[]): SqlCondition =>
   values.length === 0 ? ['FALSE'] : [`record."${column}" IN (${values.map(() => '?').join()})`, ...values];
 
 /**
- * Returns the conditions for everything but the target.
+ * Returns the conditions for everything but the target and the stack.
  * @param scope the ids of the visible clusters. Null means all, including records of no cluster.
  */
 export const buildConditions = (

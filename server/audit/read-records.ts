@@ -1,6 +1,8 @@
 // Reads audit records in sequence order, using the best index for the filter.
 import type { AuditRecord } from '../../prisma/generated/client.ts';
+import { intersectStackScopes } from '../../shared/grants.ts';
 import type { ColumnValue, PreparedRead } from '../platform/database/prepared-sql.ts';
+import { toIndexedStack } from '../platform/indexed-stack.ts';
 import { mapInSlices } from '../platform/time-slices.ts';
 import { buildConditions, type RecordFilter, type SqlCondition } from './filter.ts';
 import { type AuditScope, listStackRecords, listWholeClusters, toStackCondition } from './scope.ts';
@@ -75,11 +77,18 @@ export const buildRecordQuery = ({
   take,
 }: RecordQuery): { text: string; values: ColumnValue[] } => {
   const [limit] = listStackRecords(scope);
-  const { from, seq, joinConditions } = limit ? chooseStackSource(filter, limit.stack) : chooseSource(filter);
+  const stacks = intersectStackScopes(
+    limit ? [limit.stack] : null,
+    filter?.stack == null ? null : [filter.stack],
+  );
+  const stack = toIndexedStack(stacks?.[0]);
+  const { from, seq, joinConditions } =
+    stack === null ? chooseSource(filter) : chooseStackSource(filter, stack);
   const conditions = [
     ...joinConditions,
     ...buildConditions(filter, limit?.clusterIds ?? listWholeClusters(scope)),
   ];
+  if (stacks !== null && stack === null) conditions.push(['FALSE']);
   if (above !== null) conditions.push([`${seq} > ?`, above]);
   if (below !== null) conditions.push([`${seq} < ?`, below]);
   const where = conditions.map(([text]) => text).join(' AND ') || 'TRUE';

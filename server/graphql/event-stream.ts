@@ -29,11 +29,14 @@ export const createChangeStream = <Scalars>(
     permission,
     after,
     matches,
+    isVisibleWithStacks,
   }: {
     topic: Topic;
     permission: Permission;
     after: string | null | undefined;
     matches: (scalars: Scalars, event: StoredEvent) => boolean;
+    /** Decides for a caller that sees only some stacks of the cluster. By default, the event's stack does. */
+    isVisibleWithStacks?: ((event: StoredEvent) => boolean) | undefined;
   },
 ): AsyncIterableIterator<EventOrFailure> => {
   const { events, principals, requester, counts, sendNow, sendCursor } = context;
@@ -45,9 +48,11 @@ export const createChangeStream = <Scalars>(
     return event;
   };
   const { actor, scope } = requester;
-  const isVisible = ({ clusterId: cluster, stack = null, after: current }: StoredEvent): boolean => {
+  const isVisible = (event: StoredEvent): boolean => {
+    const { clusterId: cluster, stack = null, after: current } = event;
     if (principals.authorize(actor, permission, wholeCluster(cluster))) return true;
     if (!scope?.includesStackGrants) return false;
+    if (isVisibleWithStacks) return isVisibleWithStacks(event);
     return topic === 'OPERATION'
       ? canAccessOperation(principals, actor, permission, current as Operation)
       : principals.authorize(actor, permission, { cluster, stack });

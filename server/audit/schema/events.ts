@@ -5,6 +5,7 @@ import type { Context } from '../../graphql/context.ts';
 import { createChangeStream, type EventOrFailure, unwrapEvent } from '../../graphql/event-stream.ts';
 import { AuditFilter, matchesAuditFilter } from './filter.ts';
 import { AuditRecordRef } from './record.ts';
+import { getAuditScope } from './visible-records.ts';
 
 const AuditEvent = builder.objectRef<{ cursor: string; record: Row }>('AuditEvent').implement({
   description: 'A new audit record.',
@@ -22,13 +23,13 @@ builder.subscriptionField('auditRecorded', (t) =>
     subscribe: async (_, args, context: Context) => {
       // The position is taken first, so that no record is missed while the names are resolved.
       const after = args.after ?? context.events.head();
-      const scope = context.scopeOf(context.requester);
+      const scope = getAuditScope(context, 'audit:read');
       const filter = args.filter && (await context.resolveAuditFilter(args.filter, scope));
       return createChangeStream(context, {
         topic: 'AUDIT',
         permission: 'audit:read',
         after,
-        matches: (row: Row) => matchesAuditFilter(filter, row),
+        matches: (row: Row, { stack }) => matchesAuditFilter(filter, row, stack),
       });
     },
     resolve: (item: EventOrFailure, _, { events }) => {

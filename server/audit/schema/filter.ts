@@ -1,5 +1,6 @@
 // The audit record filter: its GraphQL input type and its predicate.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
+import { isInStackScope } from '../../../shared/grants.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { RecordFilter } from '../filter.ts';
 import type { AuditTarget } from '../record.ts';
@@ -11,6 +12,7 @@ export const AuditFilter = builder.inputType('AuditFilter', {
     'All conditions must match. Names ignore case. NOT_FOUND: an unknown name. AMBIGUOUS_REFERENCE: a name fits several objects.',
   fields: (t) => ({
     cluster: t.id(),
+    stack: t.string({ description: 'The exact name of a stack, or a pattern such as `shop-*`.' }),
     actor: t.id({ description: 'Id or name of a key, user or host.' }),
     action: t.string({ description: 'A value of `AuditAction`.' }),
     actions: t.field({ type: [getActionEnum()], description: 'Any of these actions.' }),
@@ -28,9 +30,14 @@ export const AuditFilter = builder.inputType('AuditFilter', {
   }),
 });
 
-export const matchesAuditFilter = (filter: RecordFilter | null | undefined, row: Row): boolean =>
+export const matchesAuditFilter = (
+  filter: RecordFilter | null | undefined,
+  row: Row,
+  stack: string | null,
+): boolean =>
   !filter ||
   ((filter.cluster == null || row.clusterId === filter.cluster) &&
+    (filter.stack == null || isInStackScope([filter.stack], stack)) &&
     (filter.actor == null || row.actorId === filter.actor) &&
     (filter.action == null || row.action === filter.action) &&
     (filter.actions == null || filter.actions.includes(row.action)) &&

@@ -7,6 +7,7 @@ import { AuditFilter } from './filter.ts';
 import { SignedHeadRef } from './head.ts';
 import { AuditRecordRef } from './record.ts';
 import { VerificationRef } from './verification.ts';
+import { getAuditScope } from './visible-records.ts';
 
 const AuditRecordConnection = builder.connectionObject({
   type: AuditRecordRef,
@@ -26,8 +27,9 @@ builder.queryFields((t) => ({
       filter: t.arg({ type: AuditFilter }),
       ...keysetArgs(t.arg),
     },
-    resolve: async (_, { filter: named, ...page }, { db, scopeOf, requester, resolveAuditFilter }) => {
-      const scope = scopeOf(requester);
+    resolve: async (_, { filter: named, ...page }, context) => {
+      const { db, resolveAuditFilter } = context;
+      const scope = getAuditScope(context, 'audit:read');
       const filter = named && (await resolveAuditFilter(named, scope));
       return paginateByKeyset(
         page,

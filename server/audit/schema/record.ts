@@ -4,6 +4,7 @@ import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder, deprecateId } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
+import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
 import { validatePageSize } from '../../graphql/pagination.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { FailedTask } from '../../platform/failure.ts';
@@ -11,6 +12,7 @@ import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';
 import { parseRedactedInput, parseRedactedJson } from '../redact-record.ts';
 import { ActorKindEnum, AuditPhase } from './enums.ts';
+import { seesAllRecords } from './visible-records.ts';
 
 export const ActorRef = builder.objectRef<Actor>('Actor').implement({
   description: 'Who acted.',
@@ -94,6 +96,12 @@ export const FailureRef = builder.objectRef<FailureView>('Failure').implement({
   }),
 });
 
+const toActor = (row: Row): Actor => ({
+  kind: row.actorKind as Actor['kind'],
+  id: row.actorId,
+  name: row.actorName,
+});
+
 export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
   description: 'One record of the append-only audit log. Each contains the hash of the record before.',
   fields: (t) => ({
@@ -107,13 +115,12 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
       nullable: true,
       description: 'The operation’s final state. Null in other phases.',
     }),
-    actor: t.field({
-      type: ActorRef,
-      resolve: (row): Actor => ({
-        kind: row.actorKind as Actor['kind'],
-        id: row.actorId,
-        name: row.actorName,
-      }),
+    actor: t.field({ type: ActorRef, resolve: toActor }),
+    stack: t.string({
+      nullable: true,
+      description:
+        'Null if it concerns no stack or several, and in records of 0.2.0 and earlier. The hash does not cover it.',
+      resolve: async ({ seq }, _, { db }) => (await db.read.auditStack.findUnique({ where: { seq } }))?.stack,
     }),
     targets: t.field({
       type: [AuditTargetRef],
@@ -124,8 +131,8 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
       type: 'JSON',
       nullable: true,
       description:
-        'The request, without secrets. For an observed change: when it happened, and the versions before and after.',
-      resolve: parseRedactedInput,
+        'The request, without secrets. For an observed change: when it happened, and the versions before and after. Null if you see only some stacks.',
+      resolve: (row, _, context) => (seesAllRecords(context, row.clusterId) ? parseRedactedInput(row) : null),
     }),
     changes: t.field({
       type: [ChangeRef],
@@ -134,17 +141,22 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
     failure: t.field({
       type: FailureRef,
       nullable: true,
-      resolve: ({ failureJson }): FailureView | null =>
-        failureJson === null ? null : parseRedactedJson(failureJson),
+      resolve: (row, _, context): FailureView | null =>
+        hideOtherStacks(
+          context,
+          { clusterId: row.clusterId, actor: toActor(row) },
+          parseRedactedJson(row.failureJson ?? 'null'),
+        ),
     }),
     durationMs: t.exposeInt('durationMs', {
       nullable: true,
       description: 'Milliseconds from INTENT to OUTCOME.',
     }),
     requestId: t.exposeString('requestId', { nullable: true }),
-    sourceAddress: t.exposeString('sourceAddress', {
+    sourceAddress: t.string({
       nullable: true,
-      description: 'IP address of the caller.',
+      description: 'IP address of the caller. Null if you see only some stacks.',
+      resolve: (row, _, context) => (seesAllRecords(context, row.clusterId) ? row.sourceAddress : null),
     }),
     operationId: t.exposeID('operationId', { nullable: true }),
     previousHash: t.exposeString('previousHash'),
@@ -158,11 +170,13 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
  * Returns the newest `first` records (default 20, at most 100) that name the target, newest first. It
  * includes the records of open operations on the target, because the intent of one that creates it had no id
  * yet.
+ * @param stack limits the records to those of this stack.
  */
 export const readTargetAuditRecords = (
   { db, operations }: Context,
   targetId: string,
   first: number | null | undefined,
+  stack?: string,
 ) => {
   const openOperationIds = operations
     .listOpen()
@@ -170,10 +184,12 @@ export const readTargetAuditRecords = (
     .map(({ id }) => id);
   const byTarget = { targets: { some: { targetId } } };
   return db.read.auditRecord.findMany({
-    where:
-      openOperationIds.length === 0
+    where: {
+      ...(openOperationIds.length === 0
         ? byTarget
-        : { OR: [byTarget, { operationId: { in: openOperationIds } }] },
+        : { OR: [byTarget, { operationId: { in: openOperationIds } }] }),
+      ...(stack !== undefined && { owner: { stack } }),
+    },
     orderBy: { seq: 'desc' },
     take: validatePageSize('first', first ?? 20, 100),
   });

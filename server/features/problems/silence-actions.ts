@@ -1,6 +1,8 @@
 // The actions that create and delete silences.
 import * as z from 'zod';
-import type { Requester } from '../../audit/actor.ts';
+import { type Place, wholeCluster } from '../../../shared/grants.ts';
+import type { Principals } from '../../access/principals.ts';
+import type { Actor, Requester } from '../../audit/actor.ts';
 import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/action-result.ts';
 import { optional } from '../../operations/input.ts';
@@ -17,12 +19,15 @@ import type { Silence, Silences } from './silences.ts';
 import type { Problems } from './watch.ts';
 
 export type SilenceDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
+  principals: Pick<Principals, 'authorize'>;
   state: SwarmState;
   problems: Pick<Problems, 'list'>;
   silences: Silences;
 };
 
 const maxSilences = 1_000;
+/** One team must not use up the shared limit. */
+const maxSilencesInStacks = 100;
 const maxSeconds = 30 * 86_400;
 
 const referenceSchema = optional(z.string().trim().min(1).max(500));
@@ -84,6 +89,25 @@ const resolveSubject = (
   return { ...base, kind: 'NODE', subjectId: id, subjectName: found.nodes.get(id)?.hostname ?? id };
 };
 
+/** @throws Failure TOO_MANY */
+const assertRoomForSilence = (
+  { silences, principals }: SilenceDeps,
+  actor: Actor,
+  clusterId: string | null,
+): void => {
+  const tooMany = (message: string): Failure =>
+    new Failure('TOO_MANY', `${message}, which is the limit`, 'delete one: skep silence rm SILENCE');
+  const all = silences.list();
+  if (all.length >= maxSilences) throw tooMany(`there are already ${maxSilences} silences`);
+  const isAllowed = (place: Place): boolean => principals.authorize(actor, 'problem:silence', place);
+  if (isAllowed(wholeCluster(clusterId))) return;
+  const inStacks = all.filter(
+    ({ clusterId: cluster, stack }) => stack !== null && isAllowed({ cluster, stack }),
+  );
+  if (inStacks.length >= maxSilencesInStacks)
+    throw tooMany(`your stacks already have ${maxSilencesInStacks} silences`);
+};
+
 export const createSilenceMutation = defineMutation('createSilence', 'problem:silence', inputSchema);
 
 export const createSilenceAction = (deps: SilenceDeps) =>
@@ -97,20 +121,16 @@ export const createSilenceAction = (deps: SilenceDeps) =>
       const until = new Date(deps.clock.now().getTime() + input.seconds * 1_000).toISOString();
       return {
         clusterId: subject.clusterId,
+        stacks: [subject.stack],
         plan: { ...subject, id, until },
         targets: [{ kind: 'SILENCE', id, name: subject.subjectName }],
         locks: ['silences'],
       };
     },
-    validate: async (_, { reason, dryRun }) => {
+    validate: async (_, { reason, dryRun, actor, clusterId }) => {
       if (reason === null && !dryRun)
         throw new Failure('BAD_USER_INPUT', 'a silence requires a reason', 'say why notifications are muted');
-      if (deps.silences.list().length >= maxSilences)
-        throw new Failure(
-          'TOO_MANY',
-          `there are already ${maxSilences} silences, which is the limit`,
-          'delete one: skep silence rm SILENCE',
-        );
+      assertRoomForSilence(deps, actor, clusterId);
     },
     execute: (run, plan) =>
       runSingleTarget<{ id: string }>(run, async () => {
@@ -147,6 +167,7 @@ export const deleteSilenceAction = (deps: SilenceDeps) =>
       if (!found) throw new Failure('NOT_FOUND', `no silence ${id}`, 'list them: skep silence ls');
       return {
         clusterId: found.clusterId,
+        stacks: [found.stack],
         plan: { id },
         targets: [{ kind: 'SILENCE', id, name: found.subjectName }],
         locks: ['silences'],

@@ -36,6 +36,7 @@ const stackActions: ReadonlySet<string> = new Set([
 const selfAuthorizingPermissions: ReadonlySet<string> = new Set([
   'operation:cancel',
   'operation:undo',
+  'problem:silence',
   'session:create',
 ]);
 const objectActions: ReadonlySet<string> = new Set([
@@ -49,6 +50,8 @@ const objectActions: ReadonlySet<string> = new Set([
   'removeConfig',
   'removeNetwork',
 ]);
+/** An upgrade must not open these to the keys for stacks of 0.2.0 and earlier. */
+const teamObjectActions: ReadonlySet<string> = new Set(['acceptDataMove']);
 
 const forbiddenForStackKey = (
   action: string,
@@ -93,7 +96,10 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
         action.permission,
       );
     const isStackAction = stackActions.has(action.name);
-    if (named.length === 0 || !(isStackAction || objectActions.has(action.name))) {
+    const isObjectAction =
+      objectActions.has(action.name) ||
+      (teamObjectActions.has(action.name) && !deps.principals.hasLegacyStackLimits(actor));
+    if (named.length === 0 || !(isStackAction || isObjectAction)) {
       // A grant for other clusters may allow this. The operation is authorized once its cluster is known.
       if (
         cluster === null &&

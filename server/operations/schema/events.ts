@@ -74,6 +74,7 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
     description,
     args,
     matches,
+    isVisibleWithStacks,
     resolveNames,
     resolve = (item, context) => toChangeEvent<Scalars>(item, context),
   }: {
@@ -83,6 +84,8 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
     description: string;
     args: (arg: ArgBuilder<Types>) => Args;
     matches: (scalars: Scalars, args: InputShapeFromFields<Args>, event: StoredEvent) => boolean;
+    /** See `createChangeStream`. */
+    isVisibleWithStacks?: (event: StoredEvent, context: Context) => boolean;
     /** Replaces names in the arguments by ids, once, when the subscription starts. */
     resolveNames?: (
       args: InputShapeFromFields<Args>,
@@ -107,6 +110,7 @@ export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
             permission,
             after: start,
             matches: (scalars: Scalars, event) => matches(scalars, resolved, event),
+            isVisibleWithStacks: isVisibleWithStacks && ((event) => isVisibleWithStacks(event, context)),
           });
         return resolveNames ? resolveNames(named, context).then(open) : open(named);
       },

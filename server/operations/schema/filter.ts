@@ -2,6 +2,7 @@
 
 import { isOpen } from '../../../shared/operation-states.ts';
 import { getActionEnum } from '../../audit/schema/actions.ts';
+import { getAuditScope } from '../../audit/schema/visible-records.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import type { Operation } from '../operation.ts';
@@ -23,14 +24,18 @@ type Filter = typeof OperationFilter.$inferInput;
 
 /** Every operation has audit records, so its names are resolved as those of the audit log. */
 export const resolveOperationFilter = async (
-  { resolveAuditFilter, scopeOf, requester, principals }: Context,
+  context: Context,
   filter: Filter | null | undefined,
 ): Promise<Filter | null | undefined> => {
   if (!filter) return filter;
-  if (!principals.isLimitedToStacks(requester.actor)) return resolveAuditFilter(filter, scopeOf(requester));
-  // A caller that is limited to stacks must not learn the names of other actors.
+  const { resolveAuditFilter, scopeOf, requester, principals } = context;
   const { actor } = requester;
-  return filter.actor === actor.name ? { ...filter, actor: actor.id } : filter;
+  if (!principals.isLimitedToStacks(actor)) return resolveAuditFilter(filter, scopeOf(requester));
+  // Its own refused operations belong to no stack, so the records of its stacks may not have its name.
+  if (filter.actor === actor.name || filter.actor === actor.id) return { ...filter, actor: actor.id };
+  return principals.hasLegacyStackLimits(actor)
+    ? filter
+    : resolveAuditFilter(filter, getAuditScope(context, 'operation:read'));
 };
 
 export const operationMatches = (filter: Filter | null | undefined, operation: Operation): boolean =>

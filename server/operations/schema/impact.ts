@@ -1,5 +1,6 @@
 // The `Impact` type: the expected effect of an operation in numbers.
 import { builder, toEnumValues } from '../../graphql/builder.ts';
+import { filterEngineMessage } from '../../graphql/engine-messages.ts';
 import type { Impact } from '../operation.ts';
 import { type LocalData, type ServiceImpact, serviceFates } from '../service-impact.ts';
 
@@ -27,7 +28,10 @@ export const ServiceImpactRef = builder.objectRef<ServiceImpact>('ServiceImpact'
     isCertain: t.exposeBoolean('isCertain', {
       description: 'False if the fate depends on the nodes that Docker chooses.',
     }),
-    summary: t.exposeString('summary', { description: 'The fate and its cause in one sentence.' }),
+    summary: t.string({
+      description: 'The fate and its cause in one sentence.',
+      resolve: ({ summary }, _, context) => filterEngineMessage(context, summary),
+    }),
     runningBefore: t.exposeInt('runningBefore'),
     minRunning: t.exposeInt('minRunning', { description: 'The fewest tasks that run during the change.' }),
     tasksStopping: t.exposeInt('tasksStopping'),
@@ -35,7 +39,11 @@ export const ServiceImpactRef = builder.objectRef<ServiceImpact>('ServiceImpact'
     tasksUnplaced: t.exposeInt('tasksUnplaced', {
       description: 'The moving tasks whose replacements cannot run, at worst.',
     }),
-    reason: t.exposeString('reason', { nullable: true, description: 'Why replacements cannot run.' }),
+    reason: t.string({
+      nullable: true,
+      description: 'Why replacements cannot run.',
+      resolve: ({ reason }, _, context) => reason && filterEngineMessage(context, reason),
+    }),
     likelyNodes: t.exposeStringList('likelyNodes', {
       description: 'Hostnames of up to three nodes that are likely to get its tasks.',
     }),

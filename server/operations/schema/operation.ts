@@ -4,7 +4,9 @@ import { requiresConfirmation } from '../../../shared/confirmation.ts';
 import { redact } from '../../../shared/redact.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
 import { builder, deprecateId, withPermission } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
 import { filterEngineMessage } from '../../graphql/engine-messages.ts';
+import { hideOtherStacks } from '../../graphql/hide-other-stacks.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
 import { ImpactRef } from './impact.ts';
@@ -63,7 +65,7 @@ const GuardResult = builder.objectRef<Guard>('GuardResult').implement({
   description: 'A safety check that failed.',
   fields: (t) => ({
     guard: t.expose('guard', { type: GuardEnum }),
-    message: t.exposeString('message'),
+    message: t.string({ resolve: ({ message }, _, context) => filterEngineMessage(context, message) }),
   }),
 });
 
@@ -100,8 +102,10 @@ export const asOwnResponse = (operation: Operation): Operation => {
 /** Open operations are read from memory, and earlier versions stored more, so these fields are redacted when read. */
 const redactedField =
   <Name extends keyof Operation>(name: Name) =>
-  (operation: Operation): Operation[Name] =>
-    ownResponses.has(operation) ? operation[name] : redact(operation[name]);
+  (operation: Operation, _: unknown, context: Context): Operation[Name] =>
+    ownResponses.has(operation)
+      ? operation[name]
+      : hideOtherStacks(context, operation, redact(operation[name]));
 
 export const OperationRef = builder.objectRef<Operation>('Operation').implement({
   description: 'One run of a mutation: its targets, steps and result.',
@@ -132,13 +136,18 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
     }),
     targets: t.field({ type: [OperationTargetRef], resolve: redactedField('targets') }),
     steps: t.field({ type: [StepRef], resolve: redactedField('steps') }),
-    guards: t.expose('guards', {
+    guards: t.field({
       type: [GuardResult],
       description: 'All safety checks that failed, including overridden ones.',
+      resolve: (operation, _, context) => hideOtherStacks(context, operation, operation.guards),
     }),
     overrides: t.expose('overrides', { type: [GuardEnum] }),
     warnings: t.field({ type: [WarningRef], resolve: redactedField('warnings') }),
-    impact: t.expose('impact', { type: ImpactRef, nullable: true }),
+    impact: t.field({
+      type: ImpactRef,
+      nullable: true,
+      resolve: (operation, _, context) => hideOtherStacks(context, operation, operation.impact),
+    }),
     progress: t.expose('progress', { type: ProgressRef, nullable: true }),
     failure: t.field({
       type: FailureRef,

@@ -1,12 +1,16 @@
 // The subscription for problem changes.
+import { createAccessEndFailure } from '../../../graphql/access-end.ts';
 import { builder } from '../../../graphql/builder.ts';
+import { unwrapEvent } from '../../../graphql/event-stream.ts';
 import {
   addChangeSubscription,
   type ChangeEvent,
   ChangeEventRef,
+  toChangeEvent,
 } from '../../../operations/schema/events.ts';
 import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
+import { seesWholeCluster, toStackEvent } from './visible-problems.ts';
 
 const ProblemEvent = builder.objectRef<ChangeEvent & { of: Problem }>('ProblemEvent').implement({
   interfaces: [ChangeEventRef],
@@ -21,4 +25,11 @@ addChangeSubscription('problemChanged', {
   description: 'Sends each problem when it begins, changes or ends.',
   args: (arg) => ({ cluster: arg.id() }),
   matches: ({ clusterId }, { cluster }) => cluster == null || clusterId === cluster,
+  isVisibleWithStacks: (event, context) => toStackEvent(context, event) !== null,
+  resolve: (item, context) => {
+    const event = unwrapEvent(item);
+    const visible = seesWholeCluster(context, event.clusterId) ? event : toStackEvent(context, event);
+    // The grants can change between the selection of an event and its delivery.
+    return toChangeEvent(visible ?? createAccessEndFailure(context), context);
+  },
 });

@@ -2,6 +2,7 @@
 import { builder, deprecateId, toEnumValues } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
 import { type Problem, type ProblemSubject, problemKinds, type Symptom, severities } from '../problem.ts';
+import { seesWholeCluster } from './visible-problems.ts';
 
 export const SeverityEnum = builder.enumType('ProblemSeverity', {
   description:
@@ -42,6 +43,7 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
     kind: t.expose('kind', { type: KindEnum }),
     severity: t.expose('severity', { type: SeverityEnum }),
     clusterId: t.exposeID('clusterId', { nullable: true }),
+    stack: t.exposeString('stack', { nullable: true, description: 'The stack of its service, or null.' }),
     subject: t.expose('subject', { type: SubjectRef }),
     what: t.exposeString('what', { description: 'What is wrong, such as `api has 0 of 3 tasks`.' }),
     summary: t.string({
@@ -65,8 +67,10 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
     }),
     symptoms: t.field({
       type: [SymptomRef],
-      description: 'What currently suffers from it, including services whose new tasks are still starting.',
-      resolve: ({ id }, _, { problems }) => problems.listSymptoms(id),
+      description:
+        'What currently suffers from it, including services whose new tasks are still starting. Empty if you see only some stacks.',
+      resolve: ({ id, clusterId }, _, context) =>
+        seesWholeCluster(context, clusterId) ? context.problems.listSymptoms(id) : [],
     }),
     isPlanned: t.boolean({
       description: 'A running maintenance explains it, so it starts no notification.',

@@ -1,30 +1,22 @@
 // The problems query and the `isHealthy` field of a cluster.
-import { wholeCluster } from '../../../../shared/grants.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
-import type { Context } from '../../../graphql/context.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
-import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
-
-const listVisibleProblems = ({ problems, principals, requester }: Context): Problem[] =>
-  problems
-    .list()
-    .filter(({ clusterId }) =>
-      principals.authorize(requester.actor, 'cluster:read', wholeCluster(clusterId)),
-    );
+import { toVisibleProblem } from './visible-problems.ts';
 
 builder.queryField('problems', (t) =>
   t.field({
     type: [ProblemRef],
     ...withPermission(
       'cluster:read',
-      'What is wrong in one cluster, or in all that you can see, worst first. Each problem has a cause and the next step.',
+      'What is wrong in one cluster, or in all that you can see, worst first. Each problem has a cause and the next step. A grant for stacks shows the problems of their services, and outages of the whole cluster.',
     ),
     args: { cluster: t.arg.id() },
     resolve: (_, { cluster }, context) =>
-      listVisibleProblems(context).filter(
-        ({ clusterId }) => cluster == null || clusterId === String(cluster),
-      ),
+      context.problems
+        .list()
+        .filter(({ clusterId }) => cluster == null || clusterId === String(cluster))
+        .flatMap((problem) => toVisibleProblem(context, problem) ?? []),
   }),
 );
 

@@ -1,5 +1,4 @@
 // The GraphQL type, query and mutations for silences.
-import { wholeCluster } from '../../../../shared/grants.ts';
 import { builder, withPermission } from '../../../graphql/builder.ts';
 import {
   operationMutation,
@@ -24,6 +23,10 @@ const SilenceRef = builder.objectRef<Silence>('Silence').implement({
     }),
     subjectName: t.exposeString('subjectName'),
     clusterId: t.exposeID('clusterId', { nullable: true }),
+    stack: t.exposeString('stack', {
+      nullable: true,
+      description: 'The stack that it covers, or that of its problem.',
+    }),
     until: t.expose('until', { type: 'DateTime' }),
     reason: t.exposeString('reason'),
     createdBy: t.exposeString('createdBy', { description: 'The name of the user or key.' }),
@@ -35,18 +38,19 @@ builder.queryField('silences', (t) =>
   t.field({
     type: [SilenceRef],
     ...withPermission('cluster:read', 'The silences that have not expired, the next to expire first.'),
-    resolve: (_, __, { silences, principals, requester }) =>
-      silences
-        .list()
-        .filter(({ clusterId }) =>
-          principals.authorize(requester.actor, 'cluster:read', wholeCluster(clusterId)),
-        ),
+    resolve: (_, __, { silences, principals, requester: { actor, scope } }) =>
+      silences.list().filter(({ clusterId: cluster, stack }) =>
+        principals.authorize(actor, 'cluster:read', {
+          cluster,
+          stack: scope?.includesStackGrants ? stack : null,
+        }),
+      ),
   }),
 );
 
 payloadMutation(createSilenceMutation, {
   description:
-    'Silences one problem, or all problems of a node, stack or cluster. Requires `reason`. A problem that outlasts the silence is sent then. It does not affect webhooks. At most 1,000 exist at a time. NOT_FOUND.',
+    'Silences one problem, or all problems of a node, stack or cluster. Requires `reason`. A problem that outlasts the silence is sent then. It does not affect webhooks. At most 1,000 exist at a time, and a grant for stacks allows 100 in them. NOT_FOUND.',
   fields: (t) => ({
     problem: t.id({ description: 'The id of a listed problem. If it becomes more severe, it is sent.' }),
     node: t.id({ description: 'Id or hostname. Includes its host, and the problems listed under its own.' }),

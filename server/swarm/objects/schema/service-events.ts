@@ -6,6 +6,7 @@ import {
   type ChangeEvent,
   ChangeEventRef,
 } from '../../../operations/schema/events.ts';
+import { getStackName } from '../../clusters/object-rules/stack-scope.ts';
 import { matchesServiceFilter, ServiceFilterInput } from '../../services/schema/queries.ts';
 import { ServiceRef, type ServiceView } from '../../services/schema/swarm-service.ts';
 import type { ObjectSnapshot } from '../object.ts';
@@ -50,4 +51,14 @@ addChangeSubscription('serviceChanged', {
   matches: (snapshot, { cluster, filter }) =>
     (cluster == null || snapshot.clusterId === cluster) &&
     matchesServiceFilter(filter, snapshot as unknown as ServiceView),
+  // Fields such as `tasks` and `docker` are as of now, so the service must not have moved to another stack since.
+  isVisibleWithStacks: (
+    { clusterId: cluster, stack = null, subjectId },
+    { principals, requester, state },
+  ) => {
+    const current = state.service(cluster ?? '', subjectId);
+    return [stack, current ? getStackName(current) : stack].every((name) =>
+      principals.authorize(requester.actor, 'cluster:read', { cluster, stack: name }),
+    );
+  },
 });

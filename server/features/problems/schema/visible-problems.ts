@@ -1,0 +1,36 @@
+// Limits problems and their events to what the caller may see.
+import { wholeCluster } from '../../../../shared/grants.ts';
+import type { Context } from '../../../graphql/context.ts';
+import type { StoredEvent } from '../../../platform/events/event.ts';
+import { affectsAllStacks, type Problem } from '../problem.ts';
+import { diffProblems } from '../publish.ts';
+import { toStackView } from '../stack-view.ts';
+
+export const seesWholeCluster = ({ principals, requester }: Context, clusterId: string | null): boolean =>
+  principals.authorize(requester.actor, 'cluster:read', wholeCluster(clusterId));
+
+/** A team also learns that its cluster is down, because an empty list would say that all is well. */
+export const toVisibleProblem = (context: Context, problem: Problem): Problem | null => {
+  const { clusterId, stack = null } = problem;
+  if (seesWholeCluster(context, clusterId)) return problem;
+  const { actor, scope } = context.requester;
+  if (clusterId === null || !scope?.includesStackGrants) return null;
+  const isVisible = affectsAllStacks(problem)
+    ? context.principals.getStackScope(actor, 'cluster:read', clusterId)?.length !== 0
+    : context.principals.authorize(actor, 'cluster:read', { cluster: clusterId, stack });
+  return isVisible ? toStackView(problem) : null;
+};
+
+/**
+ * For a caller that sees only some stacks, a problem also begins and ends when its service enters or leaves them.
+ * @returns null if nothing that the caller sees has changed.
+ */
+export const toStackEvent = (context: Context, event: StoredEvent): StoredEvent | null => {
+  const toView = (problem: unknown) => (problem ? toVisibleProblem(context, problem as Problem) : null);
+  const before = toView(event.before);
+  const after = event.kind === 'REMOVED' ? null : toView(event.after);
+  if (!after) return before && { ...event, kind: 'REMOVED', before, after: before, changes: [] };
+  if (!before) return { ...event, kind: 'ADDED', before, after, changes: [] };
+  const changes = diffProblems(before, after);
+  return changes.length > 0 ? { ...event, before, after, changes } : null;
+};

@@ -1,0 +1,58 @@
+// Messages are written for the actor of an operation. This removes the names that a reader with fewer stacks may not see.
+import { isInStackScope } from '../../shared/grants.ts';
+import type { Actor } from '../audit/actor.ts';
+import { getStackName, isInStacks } from '../swarm/clusters/object-rules/stack-scope.ts';
+import { hiddenServiceName } from '../swarm/clusters/object-rules/visible-names.ts';
+import type { Context } from './context.ts';
+
+const messageKeys: ReadonlySet<string> = new Set([
+  'message',
+  'hint',
+  'detail',
+  'waitReason',
+  'summary',
+  'reason',
+]);
+/** Matches the name of an object or a task, without the full stop that may follow it. */
+const namePattern = /\w+(?:[.-]+\w+)*/g;
+
+const mapMessages = (value: unknown, map: (message: string) => string): unknown => {
+  if (Array.isArray(value)) return value.map((item) => mapMessages(item, map));
+  if (value === null || typeof value !== 'object') return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [
+      key,
+      typeof item === 'string' && messageKeys.has(key) ? map(item) : mapMessages(item, map),
+    ]),
+  );
+};
+
+/**
+ * The result depends on the reader's grants, but not on its identity, because subscribers share results.
+ * @param value a part of an operation or audit record, as plain JSON.
+ */
+export const hideOtherStacks = <Value>(
+  { principals, requester, state }: Pick<Context, 'principals' | 'requester' | 'state'>,
+  { clusterId, actor: author }: { clusterId: string | null; actor: Actor },
+  value: Value,
+): Value => {
+  if (clusterId === null || !principals.isLimitedToStacks(requester.actor)) return value;
+  const stacks = principals.getStackScope(requester.actor, 'cluster:read', clusterId);
+  if (stacks === null) return value;
+  // The messages for a member of the same team name only what that member may see, or has written itself.
+  const authorStacks = principals.getStackScope(author, 'cluster:read', clusterId);
+  if (authorStacks?.length && authorStacks.every((stack) => isInStackScope(stacks, stack))) return value;
+
+  const services = state.services(clusterId);
+  const isVisibleByName = new Map(services.map((service) => [service.name, isInStacks(stacks, service)]));
+  const stackNames = new Set(services.map(getStackName));
+  const hideName = (name: string): string => {
+    const isVisible = isVisibleByName.get(name);
+    if (isVisible !== undefined) return isVisible ? name : hiddenServiceName;
+    const owner = [...name.matchAll(/_/g)]
+      .map(({ index }) => name.slice(0, index))
+      .findLast((prefix) => stackNames.has(prefix));
+    return owner === undefined || isInStackScope(stacks, owner) ? name : '[of another stack]';
+  };
+  return mapMessages(value, (message) => message.replace(namePattern, hideName)) as Value;
+};
