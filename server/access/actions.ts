@@ -116,9 +116,14 @@ export const updateApiKeyAction = (keys: ApiKeys, principals: Principals) =>
     namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],
     resolve: async ({ id, grants }, { actor }) => {
       const key = requireManagedKey(keys, principals, actor, id, 'change');
+      // Otherwise, adding a permission to a pipeline's key could make its next rollback need an approval.
+      const keepsFormerObjects = key.grants.some((grant) => grant.mayUseFormerObjects);
+      const updated = normalizeGrants(grants).map((grant) =>
+        keepsFormerObjects && grant.stacks ? { ...grant, mayUseFormerObjects: true } : grant,
+      );
       return {
         clusterId: getRecordedCluster(principals, actor, key.grants),
-        plan: { id, grants: normalizeGrants(grants), before: [] as string[] },
+        plan: { id, grants: updated, before: [] as string[] },
         targets: [{ kind: 'API_KEY', id, name: key.name }],
         locks: [`key:${id}`],
       };

@@ -1,8 +1,9 @@
 // Decides who may run, see, cancel and undo an operation.
 import { type Place, type StackScope, wholeCluster } from '../../shared/grants.ts';
 import type { Actor } from '../audit/actor.ts';
-import type { Authorize } from './action.ts';
-import type { PermissionHintDeps } from './needs-permission.ts';
+import type { Failure } from '../platform/failure.ts';
+import type { AnyAction, Authorize } from './action.ts';
+import { needsPermission, type PermissionHintDeps } from './needs-permission.ts';
 import type { Operation } from './operation.ts';
 
 /** What operations need to know about keys and users. access/principals.ts documents the methods. */
@@ -38,6 +39,25 @@ export const findForbiddenPlace = (
   return stacks
     .map((stack) => ({ cluster, stack }))
     .find((place) => !principals.authorize(actor, permission, place));
+};
+
+/** Without this refusal, a cluster that the actor can see but not change would be reported as missing. */
+export const findClusterRefusal = (
+  principals: OperationPrincipals,
+  actor: Actor,
+  { name, permission }: AnyAction,
+  input: unknown,
+): Failure | null => {
+  const { cluster } = input as { cluster?: unknown };
+  if (
+    typeof cluster !== 'string' ||
+    (principals.getClusterScope(actor, permission)?.includes(cluster) ?? true)
+  )
+    return null;
+  const place = wholeCluster(cluster);
+  return principals.authorize(actor, 'cluster:read', place)
+    ? needsPermission({ principals }, actor, place, `${name} in this cluster`, permission)
+    : null;
 };
 
 /** With a grant for stacks, an actor has access to its own operations and to those of its stacks. */

@@ -1,10 +1,9 @@
 // The single entry point for changes. It has no domain knowledge and runs only the actions that are passed to
 // it.
 
-import { wholeCluster } from '../../shared/grants.ts';
 import { isFinal } from '../../shared/operation-states.ts';
 import { redact, redactText } from '../../shared/redact.ts';
-import type { Actor, Requester } from '../audit/actor.ts';
+import type { Requester } from '../audit/actor.ts';
 import type { Denials } from '../audit/denials.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { failpoint } from '../platform/failpoints.ts';
@@ -16,10 +15,11 @@ import { noopTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction } from './action.ts';
 import { failIfDatabaseStalls } from './database-stall.ts';
 import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
+import { markUnresolved } from './mark-unresolved.ts';
 import { needsPermission, notFoundOrHidden, refuseAt } from './needs-permission.ts';
 import { createMergeObservedChanges, type FindObservedChanges } from './observed-changes.ts';
 import type { Operation } from './operation.ts';
-import { findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
+import { findClusterRefusal, findForbiddenPlace, type OperationPrincipals } from './operation-access.ts';
 import { createOperationRunner, type OperationRunner } from './operation-runner.ts';
 import { createOperationStore } from './store.ts';
 import { validateOperation } from './validation.ts';
@@ -166,24 +166,6 @@ export const createOperations = ({
     return runner.findActive(found.id) ?? found;
   };
 
-  /** Without this, a cluster that the actor can see but not change would be reported as missing. */
-  const findClusterRefusal = (
-    { name, permission }: AnyAction,
-    input: unknown,
-    actor: Actor,
-  ): Failure | null => {
-    const { cluster } = input as { cluster?: unknown };
-    if (
-      typeof cluster !== 'string' ||
-      (principals.getClusterScope(actor, permission)?.includes(cluster) ?? true)
-    )
-      return null;
-    const place = wholeCluster(cluster);
-    return principals.authorize(actor, 'cluster:read', place)
-      ? needsPermission({ principals }, actor, place, `${name} in this cluster`, permission)
-      : null;
-  };
-
   /**
    * Resolves the action's targets into the operation.
    * @returns false if it was refused; `operation.failure` then has the reason.
@@ -202,7 +184,7 @@ export const createOperations = ({
     };
     const checkLimits = getLimits(requester, action);
     try {
-      const refusal = findClusterRefusal(action, actionInput, actor);
+      const refusal = findClusterRefusal(principals, actor, action, actionInput);
       if (refusal) throw refusal;
       await checkLimits?.(action, actionInput, null);
       const resolved = await action.resolve(actionInput, requester);
@@ -321,28 +303,6 @@ export const createOperations = ({
     return { operation: settled, secret: isFinal(settled.state) ? await submitted.secret : null };
   };
 
-  /**
-   * Ends an operation from a restored backup. Days may have passed and another server may have finished it,
-   * so it can be neither resumed nor reported as succeeded or failed.
-   */
-  const markUnresolved = async (operation: Operation): Promise<void> => {
-    const failure = toFailureInfo(
-      new Failure(
-        'RESTORED',
-        'the server was restored from a backup during this operation; its result is unknown, and nothing was sent again',
-        'check the result, then decide',
-      ),
-    );
-    const previous = structuredClone(operation);
-    const targets = operation.targets.map((target) =>
-      target.state === 'PENDING' || target.state === 'RUNNING'
-        ? { ...target, state: 'UNKNOWN' as const, failure }
-        : target,
-    );
-    Object.assign(operation, { state: 'UNRESOLVED', failure, targets, endedAt: clock.now() });
-    await store.save(operation, { previous, unsaved: null, ended: true });
-  };
-
   return {
     /**
      * Runs the named action.
@@ -390,7 +350,7 @@ export const createOperations = ({
       await failpoint('recovery.begun');
       for (const operation of await store.listOpen()) {
         if (restored) {
-          await markUnresolved(operation);
+          await markUnresolved(store, operation, clock.now());
           continue;
         }
         // The operation runs again from the top and starts these steps again.

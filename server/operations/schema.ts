@@ -3,6 +3,7 @@ import './schema/enums.ts';
 import './schema/impact.ts';
 import './schema/next-step.ts';
 import './schema/operation.ts';
+import './schema/visible-operations.ts';
 import './schema/backlinks.ts';
 import './schema/filter.ts';
 import './schema/queries.ts';

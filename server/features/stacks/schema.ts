@@ -7,3 +7,4 @@ import './schema/queries.ts';
 import './schema/requirements.ts';
 import './schema/stack-plan.ts';
 import './schema/stack.ts';
+import './schema/writable-stack.ts';

@@ -1,7 +1,6 @@
 // Limits the operations in a response to those that the caller may see.
 import type { Prisma } from '../../../prisma/generated/client.ts';
 import { isInStackScope } from '../../../shared/grants.ts';
-import { includesPermission } from '../../access/grants.ts';
 import type { Context } from '../../graphql/context.ts';
 import type { Operation } from '../operation.ts';
 import { canAccessOperation } from '../operation-access.ts';
@@ -36,7 +35,8 @@ export const whereOperationVisible = async ({
   const { actor } = requester;
   const inScope = inClusters(scopeOf(requester));
   if (!principals.isLimitedToStacks(actor)) return inScope;
-  const grants = principals.getGrants(actor).filter((grant) => includesPermission(grant, 'operation:read'));
+  // Every role can read operations.
+  const grants = principals.getGrants(actor);
   const stored = await db.read.operation.groupBy({ by: ['stack'], where: { stack: { not: null } } });
   const names = stored.flatMap(({ stack }) => stack ?? []);
   const byGrant = grants.map(({ clusters, stacks, hasLegacyStackLimits }): Where => {

@@ -1,15 +1,5 @@
 // Sends every query and subscription, with all selectable fields, using a key for one cluster. No response
 // may contain data of another cluster or of no cluster. The documents are generated from the schema.
-import { readFileSync } from 'node:fs';
-import {
-  buildSchema,
-  type GraphQLField,
-  type GraphQLOutputType,
-  getNamedType,
-  isLeafType,
-  isNonNullType,
-  isObjectType,
-} from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { signIn } from '../../support/console-session.ts';
@@ -22,40 +12,12 @@ import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { type Receiver, startReceiver } from '../features/webhooks/receiver.ts';
 import { overHttp } from './call.ts';
-
-const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
-type Root = 'Query' | 'Mutation' | 'Subscription';
-type Field = GraphQLField<unknown, unknown>;
-const fieldsOf = (type: Root): Field[] => {
-  const found = schema.getType(type);
-  return isObjectType(found) ? Object.values(found.getFields()) : [];
-};
-const needsArgs = ({ args }: Field): boolean =>
-  args.some(({ type, defaultValue }) => isNonNullType(type) && defaultValue === undefined);
+import { type ClusterObjects, mutationInputs } from './mutation-inputs.ts';
+import { type Field, listRootFields, needsArgs, selectAll } from './selections.ts';
 
 /** A `cluster` that may be left out only because it defaults to the only visible one. */
 const isDefaultedCluster = ({ name, description }: Field['args'][number]): boolean =>
   name === 'cluster' && /exactly one cluster/.test(description ?? '');
-
-/** All that can be selected without arguments, so deep; null: nothing. */
-const selectionOf = (type: GraphQLOutputType, depth: number): string | null => {
-  const named = getNamedType(type);
-  if (isLeafType(named)) return '';
-  if (!isObjectType(named) || depth === 0) return null;
-  const own = Object.values(named.getFields())
-    .filter((field) => !needsArgs(field))
-    .flatMap((field) => {
-      const inner = selectionOf(field.type, depth - 1);
-      return inner === null ? [] : [`${field.name}${inner}`];
-    });
-  return own.length === 0 ? null : ` { ${own.join(' ')} }`;
-};
-
-/** As deep as a document may be in fields (server/api/document-limits.ts), four levels at most. */
-const wholeOf = (type: GraphQLOutputType): string => {
-  const [deep = '', less = ''] = [4, 3].map((depth) => selectionOf(type, depth) ?? '');
-  return (deep.match(/\w+/g)?.length ?? 0) < 450 ? deep : less;
-};
 
 describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   let system: System;
@@ -244,20 +206,20 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   };
 
   it('every query that needs an argument has one here', () => {
-    const needing = fieldsOf('Query')
+    const needing = listRootFields('Query')
       .filter((field) => needsArgs(field) || field.args.some(isDefaultedCluster))
       .map(({ name }) => name);
     expect(Object.keys(given()).sort()).toEqual(needing.sort());
   });
 
-  it.each(fieldsOf('Query').map(({ name }) => name))(
+  it.each(listRootFields('Query').map(({ name }) => name))(
     '%s reveals nothing that is out of scope',
     async (name) => {
-      const field = fieldsOf('Query').find((one) => one.name === name);
+      const field = listRootFields('Query').find((one) => one.name === name);
       if (!field) throw new Error(name);
       const args = given()[name];
       // Services and their tasks in each stack cost more than a document may.
-      const selection = name === 'stacks' ? selectionOf(field.type, 2) : wholeOf(field.type);
+      const selection = name === 'stacks' ? selectAll(field.type, { maxDepth: 2 }) : selectAll(field.type);
       const document = `{ ${name}${args ? `(${args})` : ''}${selection} }`;
       const answer = await overHttp(system.server, scopedKey, document);
       expect(answer.code).toBeNull();
@@ -282,6 +244,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         'logs',
         'planStack',
         'stackRequirements',
+        'stackApprovals',
         'exportStack',
         'stackVersions',
         'versionDiff',
@@ -320,139 +283,13 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     expect(beyond.ops.edges).toEqual([]);
   });
 
-  /** What each mutation names, of the other cluster or of nothing that there is; null: it names nothing that could be out of scope. */
-  type Named = {
-    cluster: string;
-    host: string;
-    node: string;
-    operation: string;
-    key: string;
-    webhook: string;
-    channel: string;
-    silence: string;
-    delivery: string;
-    session: string;
-    account: string;
-  };
-  const naming: Record<string, ((of: Named) => Record<string, unknown>) | null> = {
-    adoptCluster: ({ cluster }) => ({ cluster }),
-    applyFleet: ({ cluster, host }) => ({
-      document: `{skepFleet: 1, cluster: ${cluster}, nodes: [{host: ${host}, role: manager}]}`,
-    }),
-    forgetFleet: ({ cluster }) => ({ cluster }),
-    cancelOperation: ({ operation }) => ({ id: operation }),
-    // Beyond the maker's own is FORBIDDEN, whether it is there or not: keys.test.ts.
-    createApiKey: null,
-    createAccount: null,
-    updateAccount: ({ account }) => ({ account, disabled: true }),
-    deleteAccount: ({ account }) => ({ account }),
-    setPassword: ({ account }) => ({ account, password: 'another long password' }),
-    createEnrolment: null,
-    createWebhook: ({ cluster }) => ({
-      name: 'new',
-      url: 'https://receiver.example/',
-      alarms: ['NODE_DOWN'],
-      clusters: [cluster],
-    }),
-    updateWebhook: ({ webhook }) => ({ id: webhook, enabled: false }),
-    rotateWebhookSecret: ({ webhook }) => ({ id: webhook }),
-    deleteWebhook: ({ webhook }) => ({ id: webhook }),
-    testWebhook: ({ webhook }) => ({ id: webhook }),
-    createNotificationChannel: ({ cluster }) => ({
-      name: 'new',
-      type: 'SLACK',
-      url: receiver.url.replace('http:', 'https:'),
-      clusters: [cluster],
-    }),
-    updateNotificationChannel: ({ channel }) => ({ id: channel, enabled: false }),
-    testNotificationChannel: ({ channel }) => ({ id: channel }),
-    deleteNotificationChannel: ({ channel }) => ({ id: channel }),
-    approveStack: ({ cluster }) => ({
-      cluster,
-      stack: 'shop',
-      resources: [{ kind: 'VOLUME', name: 'media' }],
-    }),
-    revokeStackApprovals: ({ cluster }) => ({ cluster, stack: 'shop', ids: ['nosuch'] }),
-    createSilence: ({ cluster }) => ({ cluster, seconds: 60, reason: 'why not' }),
-    deleteSilence: ({ silence }) => ({ id: silence }),
-    redeliver: ({ delivery }) => ({ delivery }),
-    // Names nothing but its maker.
-    createSignInLink: null,
-    createConfig: ({ cluster }) => ({ cluster, name: 'new', value: 'v' }),
-    removeConfig: ({ cluster }) => ({ cluster, config: 'new' }),
-    createSecret: ({ cluster }) => ({ cluster, name: 'new', value: 'v' }),
-    removeSecret: ({ cluster }) => ({ cluster, secret: 'new' }),
-    rotateConfig: ({ cluster }) => ({ cluster, config: 'theirs', value: 'v' }),
-    rotateSecret: ({ cluster }) => ({ cluster, secret: 'theirs', value: 'v' }),
-    createNetwork: ({ cluster }) => ({ cluster, name: 'new' }),
-    removeNetwork: ({ cluster }) => ({ cluster, network: 'ingress' }),
-    saveRegistryCredentials: ({ cluster }) => ({ cluster, registry: 'x', username: 'x', password: 'x' }),
-    removeRegistryCredentials: ({ cluster }) => ({ cluster, registry: 'x' }),
-    createService: ({ cluster }) => ({ cluster, name: 'x', image: 'x' }),
-    removeService: ({ cluster }) => ({ cluster, service: 'x' }),
-    acceptDataMove: ({ cluster }) => ({ cluster, service: 'x' }),
-    rollbackService: ({ cluster }) => ({ cluster, service: 'x' }),
-    rebalanceCluster: ({ cluster }) => ({ cluster }),
-    scaleService: ({ cluster }) => ({ cluster, services: [{ service: 'x', replicas: 1 }] }),
-    updateService: ({ cluster }) => ({ cluster, service: 'x', image: 'x' }),
-    deployStack: ({ cluster }) => ({
-      cluster,
-      stack: 'shop',
-      files: [{ name: 'a.yml', content: 'services: {web: {image: x}}' }],
-    }),
-    removeStack: ({ cluster }) => ({ cluster, stack: 'shop' }),
-    rollbackStack: ({ cluster }) => ({ cluster, stack: 'shop' }),
-    undoOperation: ({ operation }) => ({ id: operation }),
-    pruneHosts: ({ host }) => ({ hosts: [host] }),
-    decommissionNodes: ({ node }) => ({ nodes: [node] }),
-    demoteNodes: ({ node }) => ({ nodes: [node] }),
-    dissolveCluster: ({ cluster }) => ({ cluster, confirm: 'of-theirs' }),
-    drainNodes: ({ node }) => ({ nodes: [node] }),
-    forgetCluster: ({ cluster }) => ({ cluster }),
-    forgetHost: ({ host }) => ({ id: host }),
-    initCluster: ({ host }) => ({ host }),
-    joinHosts: ({ cluster, host }) => ({ cluster, hosts: [{ host }] }),
-    leaveSwarm: ({ host }) => ({ hosts: [host] }),
-    pauseMaintenance: ({ operation }) => ({ operation }),
-    proceedMaintenance: ({ operation }) => ({ operation }),
-    preflight: ({ host }) => ({ hosts: [{ host }] }),
-    promoteNodes: ({ node }) => ({ nodes: [node] }),
-    recoverCluster: ({ cluster, host }) => ({ cluster, host, confirm: 'of-theirs' }),
-    releaseHost: ({ host }) => ({ id: host }),
-    removeNodes: ({ node }) => ({ nodes: [node], force: true }),
-    renameCluster: ({ cluster }) => ({ cluster, name: 'new' }),
-    renameHost: ({ host }) => ({ id: host, name: 'new' }),
-    resumeMaintenance: ({ operation }) => ({ operation }),
-    revealJoinToken: ({ cluster }) => ({ cluster, role: 'MANAGER' }),
-    revealUnlockKey: ({ cluster }) => ({ cluster }),
-    revokeApiKey: ({ key }) => ({ id: key }),
-    revokeSession: ({ session }) => ({ id: session }),
-    revokeHost: ({ host }) => ({ id: host }),
-    rollMaintenance: ({ cluster }) => ({ cluster, selector: { all: true } }),
-    rotateCA: ({ cluster }) => ({ cluster }),
-    rotateJoinToken: ({ cluster }) => ({ cluster, role: 'WORKER' }),
-    rotateUnlockKey: ({ cluster }) => ({ cluster }),
-    // Of the whole history: nobody has it for one cluster.
-    sealAudit: null,
-    setNodeAvailability: ({ node }) => ({ nodes: [node], availability: 'DRAIN' }),
-    unlockHosts: ({ host }) => ({ hosts: [host] }),
-    updateAgents: ({ host }) => ({ hosts: [host] }),
-    updateCluster: ({ cluster }) => ({ cluster, autolock: true }),
-    updateNodeLabels: ({ node }) => ({ nodes: [node], set: [{ key: 'k' }] }),
-  };
-
-  it('every mutation has its row here', () => {
-    const known = fieldsOf('Mutation').map(({ name }) => name);
-    expect(known.filter((name) => !(name in naming))).toEqual([]);
-  });
-
-  it.each(Object.keys(naming).filter((name) => naming[name] !== null))(
+  it.each(Object.keys(mutationInputs).filter((name) => mutationInputs[name] !== null))(
     '%s refuses an out-of-scope target like a missing one: the same code and message, and no change',
     async (mutation) => {
-      const known = fieldsOf('Mutation').some(({ name }) => name === mutation);
-      const input = naming[mutation];
+      const known = listRootFields('Mutation').some(({ name }) => name === mutation);
+      const input = mutationInputs[mutation];
       if (!known || !input) return;
-      const real: Named = {
+      const real: ClusterObjects = {
         cluster: theirs,
         host: at(system.members, 1).hostId,
         node: theirNode,
@@ -470,7 +307,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
           kind,
           id.replace(/[a-z0-9]/g, 'vwxyzutsrqp'.charAt(at)),
         ]),
-      ) as Named;
+      ) as ClusterObjects;
       const scoped = createPerform(system.server.url, scopedKey);
       const [out, none] = [await scoped(mutation, input(real)), await scoped(mutation, input(unknown))];
       expect(out).toMatchObject({ state: 'REFUSED', failure: { code: 'NOT_FOUND' }, steps: [] });
@@ -479,8 +316,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
           Object.keys(real).reduce(
             (text, kind) =>
               text
-                .replaceAll(real[kind as keyof Named], `the ${kind}`)
-                .replaceAll(unknown[kind as keyof Named], `the ${kind}`),
+                .replaceAll(real[kind as keyof ClusterObjects], `the ${kind}`)
+                .replaceAll(unknown[kind as keyof ClusterObjects], `the ${kind}`),
             JSON.stringify({ failure, targets }),
           ),
         );
@@ -502,14 +339,14 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       `subscription { logLines(cluster: "${theirs}", service: "${theirService}") { lines { text } } }`,
       {},
     );
-    const streams = fieldsOf('Subscription')
+    const streams = listRootFields('Subscription')
       .filter((field) => !needsArgs(field) && !field.args.some(isDefaultedCluster))
       .map(({ name, type }) => ({
         name,
         stream: subscribeSse(
           system.server.url,
           scopedKey,
-          `subscription($after: String) { ${name}(after: $after)${wholeOf(type)} }`,
+          `subscription($after: String) { ${name}(after: $after)${selectAll(type)} }`,
           { after: cursor },
         ),
       }));

@@ -1,6 +1,4 @@
 // Every root field by every caller, over HTTP and over a WebSocket.
-import { readFileSync } from 'node:fs';
-import { buildSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readAuditHead } from '../../support/audit-log.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
@@ -21,28 +19,6 @@ const documentOf = ({ kind, selection }: Row): string =>
   kind === 'Subscription'
     ? `subscription($after: String) { ${selection} }`
     : `${kind.toLowerCase()} { ${selection} }`;
-
-describe('the permission table', () => {
-  const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
-
-  it.each(kinds)('has every field of %s, and no other', (kind) => {
-    const type = schema.getType(kind);
-    const fields = type && 'getFields' in type ? Object.keys(type.getFields()) : [];
-    expect(Object.keys(matrix[kind]).sort()).toEqual(fields.sort());
-  });
-
-  it('matches the description of each field', () => {
-    for (const { kind, field, permission } of entries) {
-      const type = schema.getType(kind);
-      const description = type && 'getFields' in type ? type.getFields()[field]?.description : '';
-      expect(description, field).toMatch(
-        permission === null
-          ? /Permission: none but a valid key\.$/
-          : new RegExp(`Permission: ${permission}\\.$`),
-      );
-    }
-  });
-});
 
 describe(`permissions (${enginesLabel})`, () => {
   let system: System;

@@ -393,6 +393,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'session:create',
       selection: `revokeSession(input: { id: "nosuch", ${dryRun} }) ${operation}`,
     },
+    updateApiKey: {
+      permission: 'key:admin',
+      selection: `updateApiKey(input: { id: "nosuch", grants: [{ role: VIEWER }], ${dryRun} }) ${operation}`,
+    },
     revokeApiKey: {
       permission: 'key:admin',
       selection: `revokeApiKey(input: { id: "nosuch", ${dryRun} }) ${operation}`,
@@ -508,6 +512,12 @@ const adminPermissions = [
   'webhook:write',
   'registry:write',
 ];
+
+export const rolePermissions = {
+  VIEWER: viewerPermissions,
+  OPERATOR: operatorPermissions,
+  ADMIN: adminPermissions,
+};
 
 export type TestCaller = {
   caller: string;

@@ -34,6 +34,8 @@ const settings = (): Record<string, string> => ({
   SKEP_OIDC_GROUPS: groups,
 });
 
+const operator = { role: 'operator', permissions: [], clusters: null, stacks: null };
+
 describe('settings are refused', () => {
   it.each<[of: string, change: () => Record<string, string | undefined>, says: string]>([
     [
@@ -132,7 +134,8 @@ describe('settings', () => {
         groupsClaim: 'groups',
       },
       name: 'id.example',
-      rules: [{ group: 'ops', role: 'operator', permissions: [], clusters: null }],
+      combinesGroups: false,
+      rules: [{ group: 'ops', grants: [operator] }],
     });
     const more = {
       SKEP_OIDC_ISSUER: 'http://127.0.0.1:8080/realms/one',
@@ -194,7 +197,7 @@ describe('the groups file', () => {
     const shown = /```text\n([^`]+)```/.exec(document)?.[1] ?? '';
     expect(parseGroupRules(shown)).toEqual(rules);
     expect(parseGroupRules(JSON.stringify([{ group: 'ops', role: 'OPERATOR', clusters: ['*'] }]))).toEqual([
-      { group: 'ops', role: 'operator', permissions: [], clusters: null },
+      { group: 'ops', grants: [operator] },
     ]);
   });
 
@@ -204,16 +207,13 @@ describe('the groups file', () => {
     const rights = (...of: string[]) => resolveGroupGrants(rules, of, ids);
     expect(rights('nobody')).toBeNull();
     expect(rights()).toBeNull();
-    expect(rights('everybody', 'shop-team')).toEqual({
-      role: 'admin',
-      permissions: [],
-      clusters: ['id-of-shop', 'shop-staging'],
-    });
-    expect(rights('everybody', 'shop-team', 'ops')).toEqual({
-      role: 'operator',
-      permissions: [],
-      clusters: null,
-    });
+    const shopAdmin = { ...operator, role: 'admin', clusters: ['id-of-shop', 'shop-staging'] };
+    expect(rights('everybody', 'shop-team')).toEqual([shopAdmin]);
+    expect(rights('everybody', 'shop-team', 'ops')).toEqual([operator]);
+    expect(resolveGroupGrants(rules, ['everybody', 'shop-team'], ids, true)).toEqual([
+      shopAdmin,
+      { ...operator, role: 'viewer' },
+    ]);
     // Letter by letter.
     expect(rights('Ops', 'ops ')).toBeNull();
   });

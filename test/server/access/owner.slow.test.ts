@@ -92,7 +92,7 @@ describe('an owner', () => {
       );
     const parseGroup = (clusters: string) =>
       parseGroupRules(`[{group: a, role: OWNER, clusters: ["${clusters}"]}]`);
-    expect(parseGroup('*')).toMatchObject([{ role: 'owner', clusters: null }]);
+    expect(parseGroup('*')).toMatchObject([{ grants: [{ role: 'owner', clusters: null }] }]);
     expect(() => parseGroup('prod')).toThrow('cannot be limited');
   });
 
@@ -179,14 +179,12 @@ describe('the command in the hint of a refusal', () => {
     permissions: [...viewer.permissions, 'config:reveal'],
   });
 
-  it('creates a key that differs only by the missing permission', async () => {
+  it('adds only the missing permission to a key', async () => {
     const { key } = (await owner('createApiKey', { name: '-shop ci', ...grants(), stacks: ['shop'] }))
       .payload;
     const { viewer } = await system.as(key)(viewerQuery);
-    const newKey = await runHint(
-      await send(system.server, { key, body: JSON.stringify({ query: query() }) }),
-    );
-    expect((await system.as(newKey)(viewerQuery)).viewer).toEqual(withPermission(viewer));
+    await runHint(await send(system.server, { key, body: JSON.stringify({ query: query() }) }));
+    expect((await system.as(key)(viewerQuery)).viewer).toEqual(withPermission(viewer));
   });
 
   it('adds only the missing permission to an account', async () => {

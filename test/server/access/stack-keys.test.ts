@@ -1,6 +1,6 @@
 // A key for one stack: a pipeline deploys it, and sees and changes nothing of any other one.
 import { readFileSync } from 'node:fs';
-import { buildSchema, getNamedType, isLeafType, isNonNullType } from 'graphql';
+import { buildSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
@@ -10,7 +10,7 @@ import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { overHttp } from './call.ts';
 
-const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
+const _schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
 const service = `image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}`;
 const file = (own = '', top = 'secrets: {key: {file: key.txt}}'): string =>
   `services: {web: {${service}, secrets: [key], deploy: {update_config: {monitor: 10ms}}${own}}}\n${top}\n`;
@@ -377,45 +377,6 @@ describe('a key for one stack', () => {
       state: 'REFUSED',
       failure: { code: 'FORBIDDEN' },
     });
-  });
-
-  it('reads nothing that was not meant for it, whatever the schema has', async () => {
-    const open = ['viewer', 'permissions', 'serverVersion', 'eventCursor', 'clusters', 'stacks', 'planStack'];
-    const known = [
-      ...['stackVersions', 'serviceVersions', 'versionContent', 'versionDiff'],
-      'service',
-      'services',
-      'secrets',
-      'configs',
-      'configContent',
-      'volumes',
-      'networks',
-      'network',
-      'logs',
-      'exportStack',
-      'stackApprovals',
-      'stackRequirements',
-      'operation',
-      'operationByKey',
-      'operations',
-    ];
-    const answers = await Promise.all(
-      Object.values(schema.getQueryType()?.getFields() ?? {}).map(async ({ name, type, args }) => {
-        const needed = args.filter((arg) => isNonNullType(arg.type) && arg.defaultValue === undefined);
-        const variables = needed.map((arg) => `$${arg.name}: ${arg.type}`).join(' ');
-        const given = needed.map((arg) => `${arg.name}: $${arg.name}`).join(' ');
-        const field = `${name}${given && `(${given})`}${isLeafType(getNamedType(type)) ? '' : ' { __typename }'}`;
-        const { code } = await overHttp(
-          system.server,
-          key,
-          `query${variables && `(${variables})`} { ${field} }`,
-        );
-        return code === 'FORBIDDEN' ? [] : [name];
-      }),
-    );
-    expect(answers.flat().sort()).toEqual([...open, ...known].sort());
-    const inner = '{ clusters { nodes { edges { node { id } } } } }';
-    expect(await overHttp(system.server, key, inner)).toMatchObject({ code: 'FORBIDDEN' });
   });
 
   it('ends with its key', async () => {

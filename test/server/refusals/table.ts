@@ -593,6 +593,12 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       input: ({ endedOperation }) => ({ id: endedOperation }),
     },
     {
+      mutation: 'updateApiKey',
+      code: 'NOT_FOUND',
+      of: 'a key that is not there',
+      input: () => ({ id: unknownId, grants: [{ role: 'VIEWER' }] }),
+    },
+    {
       mutation: 'revokeApiKey',
       code: 'NOT_FOUND',
       of: 'a key that is not there',
