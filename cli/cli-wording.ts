@@ -6,6 +6,7 @@ import { rewriteOlderServerHint } from './older-server.ts';
 export const commandByMutation: Readonly<Record<string, string | null>> = {
   adoptCluster: 'cluster adopt',
   applyFleet: 'fleet apply',
+  approveStack: 'stack approve',
   cancelOperation: 'op cancel',
   createAccount: 'account create',
   createApiKey: 'key create',
@@ -57,6 +58,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   revokeApiKey: 'key revoke',
   revokeHost: 'host revoke',
   revokeSession: null,
+  revokeStackApprovals: 'stack revoke',
   acceptDataMove: 'service accept-move',
   rollbackService: 'service rollback',
   rollbackStack: 'stack rollback',

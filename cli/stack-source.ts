@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { type LoadedStack, loadStack } from '../stack-file/load.ts';
 import { toAbsolutePath } from '../stack-file/path.ts';
-import { readStack } from '../stack-file/stack.ts';
+import { ignoredFile, readStack } from '../stack-file/stack.ts';
 import { formatDiagnostic, StackFileError } from '../stack-file/value.ts';
 import { parseVariablesFile } from '../stack-file/variables-file.ts';
 import { CliError, usageError } from './cli-error.ts';
@@ -111,10 +111,12 @@ type StackInput = {
   paths: readonly string[];
   env: NodeJS.ProcessEnv;
   hostFolder: string | undefined;
+  /** Does not read env files, secrets and configs, which need not exist then. */
+  ignoreAttachments?: boolean;
 };
 
 const parseLocalStack = (
-  { stack, paths, env, hostFolder }: StackInput,
+  { stack, paths, env, hostFolder, ignoreAttachments }: StackInput,
   files: ReturnType<typeof readStackFiles>,
 ): LocalStack => {
   const { folder, resolveFile, localPaths } = createFileAccess(paths, hostFolder);
@@ -130,6 +132,7 @@ const parseLocalStack = (
         return value ?? null;
       },
       readFile: (path) => {
+        if (ignoreAttachments) return ignoredFile;
         const bytes = attachments.get(path) ?? readAttachment(path);
         attachments.set(path, bytes);
         return bytes;

@@ -55,7 +55,7 @@ const fetchReport = async (session: Session, cluster: string): Promise<Report | 
 };
 
 export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => {
-  addSubcommand<{ name?: string; caDigest?: string }>(
+  addSubcommand<{ name?: string; caDigest?: string; approve?: boolean }>(
     runtime,
     cluster,
     'adopt [cluster]',
@@ -65,13 +65,15 @@ export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => 
       examples: [
         'cluster adopt --dry-run',
         'cluster adopt --name shop',
+        'cluster adopt --approve',
         'cluster adopt ou2j1kz7yt0lw7i9x5f3hnq8v --name shop',
       ],
     },
     (command) =>
       command
         .option('--name <name>', 'new name')
-        .option('--ca-digest <digest>', 'expected SHA-256 digest (hex) of the root certificate'),
+        .option('--ca-digest <digest>', 'expected SHA-256 digest (hex) of the root certificate')
+        .option('--approve', 'approve what the running stacks use, except what amounts to root'),
     async (session, [ref], options) => {
       const { id, name } = await resolveCluster(session, ref);
       const adoptionReport = await fetchReport(session, id);
@@ -83,7 +85,8 @@ export const addClusterAdopt = (runtime: CliRuntime, cluster: Command): void => 
       const print = options.dryRun ? session.out : session.err;
       if (adoptionReport && status === 'succeeded' && session.format !== 'json' && !session.quiet)
         print(formatReport(adoptionReport));
-      return status;
+      if (status !== 'succeeded') return status;
+      return (await import('../approvals/adoption-offer.ts')).offerApprovals(session, id, options);
     },
   );
 };

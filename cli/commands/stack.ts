@@ -29,6 +29,7 @@ import { printWarnings } from '../warnings.ts';
 import { addHistory } from './history.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
+import { addStackApprovals } from './stack-approvals.ts';
 import { addStackConfig, addStackExport } from './stack-files.ts';
 import { addFileOption, addImageOptions, type FileOptions, type ImageOptions } from './stack-options.ts';
 
@@ -283,4 +284,5 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
 
   addStackConfig(runtime, stack);
   addStackExport(runtime, stack);
+  addStackApprovals(runtime, stack);
 };

@@ -15,6 +15,7 @@ const listOperations = (file: string): string[] =>
 
 /** Whole files are listed, so that a new document is checked too. */
 const files = [
+  'approvals',
   'logs',
   'networks',
   'operation',
