@@ -76,6 +76,12 @@ export const createForeignPrefixTest = (
   };
 };
 
+/** Lists the stack of each object in the cluster. */
+export const listExistingStacks = (state: StackState, services: readonly Service[]): (string | null)[] => [
+  ...services.map(getStackName),
+  ...[...state.networks, ...state.secrets, ...state.configs].map(getStackLabel),
+];
+
 /**
  * Refuses an object that the files declare under the name or id of an object of another stack. Deploying it would
  * relabel that object, fail halfway, or leave a name that the engine takes for an id. A new object with the prefix of
@@ -89,10 +95,7 @@ export const refuseForeignNames = (
   services: readonly Service[],
 ): void => {
   if (Object.values(scopes).every((stacks) => stacks === null)) return;
-  const existing = [
-    ...services.map(getStackName),
-    ...[...state.networks, ...state.secrets, ...state.configs].map(getStackLabel),
-  ];
+  const existing = listExistingStacks(state, services);
   const createTest = (
     stacks: StackScope,
     objects: readonly SwarmObject[],

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
 import type { Json } from '../../../shared/json.ts';
 import { findSensitiveValues } from '../../../shared/redact.ts';
+import type { ServiceSpec } from '../../../shared/service-spec.ts';
 import {
   classifyService,
   hostNetworkDescription,
@@ -119,6 +120,11 @@ const getDesiredTasks = (
     ? desired
     : Math.min(desired, Math.max(0, total - completed));
 
+export const listNetworkAliases = (spec: ServiceSpec): { network: string; name: string }[] =>
+  [...(spec.TaskTemplate?.Networks ?? []), ...(spec.Networks ?? [])].flatMap(({ Target, Aliases }) =>
+    (Aliases ?? []).map((name) => ({ network: String(Target), name })),
+  );
+
 /** A service from GET /services, with the agent's annotations. */
 export const engineServiceSchema = z
   .object({
@@ -153,6 +159,7 @@ export const engineServiceSchema = z
       openPorts: resolveOpenPorts(fields.ports, (found.Endpoint ?? {}) as Json),
       /** Descriptions of the service's access to the hosts that it runs on. */
       privileged: classifyService(Spec, { hostNetworks }).map(({ description }) => description),
+      aliases: listNetworkAliases(Spec as ServiceSpec),
       runningTasks: RunningTasks,
       desiredTasks: getDesiredTasks(DesiredTasks, completedTasks, fields.replicas),
       /** Null if the service is not a job. */
@@ -188,6 +195,7 @@ const nonSettableFields: ReadonlySet<string> = new Set([
   'driverOptions',
   'healthCheck',
   'privileged',
+  'aliases',
   'runningTasks',
   'desiredTasks',
   'completedTasks',

@@ -3,15 +3,19 @@ import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
+import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { findInvalidSetting } from '../../../swarm/clusters/object-rules/host-access.ts';
+import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { readServiceOptions } from '../../../swarm/services/options.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
 import { createVolumeCheck } from '../foreign-volume.ts';
 import {
+  createForeignPrefixTest,
   filterOwnedObjects,
   filterUsableObjects,
+  listExistingStacks,
   type ObjectScopes,
   refuseForeignNames,
 } from '../stack-scope.ts';
@@ -32,10 +36,12 @@ import {
   warnOfUncomparedValues,
   withVersions,
 } from './file-versions.ts';
+import { findForeignNameProblems, listSharedNetworks, warnOfSharedNames } from './network-names.ts';
 import { planObjects } from './plan-objects.ts';
 import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
 import { createRemoveStep, type StackStep } from './step.ts';
 import { assertAgentsAllowStack, checkStepAccess } from './step-access.ts';
+import { findSwarmPortProblems } from './swarm-ports.ts';
 
 export type StackPlan = {
   /** The stack, with the names that its secrets and configs have in the cluster. */
@@ -111,6 +117,11 @@ export const planStack = async (
     options.stackScope && !options.restoredContent
       ? createVolumeCheck(parsedStack.name, options.stackScope, allServices)
       : null;
+  const sharedNetworks = listSharedNetworks(stack.name, current, allServices);
+  const hasForeignPrefix =
+    options.stackScope && !options.restoredContent
+      ? createForeignPrefixTest(options.stackScope, listExistingStacks(clusterObjects, allServices))
+      : null;
   const removed = new Set(steps.filter(({ does }) => does === 'REMOVE').map(({ id }) => id));
   const remaining = allServices.filter(({ id }) => !removed.has(id));
   // Each service's ports are checked against all other services as they will be after this deployment.
@@ -157,6 +168,11 @@ export const planStack = async (
       planned.problems.push(
         `a key for stacks cannot use the volume ${foreign}; give it a name that starts with ${parsedStack.name}_ and that no other stack can have`,
       );
+    if (hasForeignPrefix)
+      planned.problems.push(
+        ...findForeignNameProblems(service, before, sharedNetworks, hasForeignPrefix),
+        ...findSwarmPortProblems(requireCluster(deps.clusters, clusterId), service.spec, before),
+      );
     if (planned.id)
       planned.restarts = Math.max(
         planned.restarts,
@@ -178,6 +194,7 @@ export const planStack = async (
     ...stack.warnings,
     ...warnOfUncomparedValues(stack, current, options.mayWrite),
     ...(await collectDeployWarnings(stack, current)),
+    ...warnOfSharedNames(stack, sharedNetworks, (service) => isInStacks(options.stackScope, service)),
   ];
   return { stack: { ...stack, warnings: fileWarnings }, steps, refusal, current, warnings };
 };
