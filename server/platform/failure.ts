@@ -174,6 +174,9 @@ export type FailureInfo = {
 
 /** What the caller lacks, and what the agents of these hosts need. An operation merges this from its steps. */
 export type MissingAccess = {
+  /** The command whose approval would replace the permissions for host access. */
+  approveCommand?: string;
+
   permissions: readonly string[];
   hostIds: readonly string[];
   needs: readonly string[];

@@ -145,6 +145,7 @@ export const wireApi = ({
       scopeOf,
       hosts,
       channels: agents.channels,
+      approvals: swarm.approvals,
       clusters,
       services,
       state,

@@ -86,9 +86,11 @@ const paste = async (line: string): Promise<void> => {
 
 const listHints = (text: string): string[] => text.split('\n').filter((line) => line.startsWith('Hint: '));
 
-/** Runs the two commands of a refusal as they are printed. @returns the key to use instead. */
+/** Runs the commands of a refusal that add permissions, as they are printed. @returns the key to use instead. */
 const followHints = async (text: string): Promise<string> => {
-  const commands = listHints(text).map((hint) => hint.replace(/^.*: skep /, ''));
+  const commands = listHints(text)
+    .filter((hint) => !hint.includes('skep stack approve'))
+    .map((hint) => hint.replace(/^.*: skep /, ''));
   expect(commands, text).toEqual([
     expect.stringMatching(/^key create /),
     expect.stringMatching(/^host add /),
@@ -139,6 +141,7 @@ it('names what all steps of a fleet document lack', async () => {
   );
   for (const text of ['SYS_TIME', 'NET_ADMIN', 'docker.sock']) expect(err).toContain(text);
   expect(listHints(err)).toEqual([
+    expect.stringContaining('skep stack approve shop -c '),
     expect.stringMatching(/ --permission secret:write --permission service:engine$/),
     expect.stringMatching(/ --allow services:engine$/),
   ]);

@@ -1,9 +1,11 @@
 // Compares declared stacks with those of the swarm, by planning a deployment of their files.
+
 import { wholeCluster } from '../../../shared/grants.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { Failure } from '../../platform/failure.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
+import { formatApproveVersionCommand } from '../stacks/approvals/approve-command.ts';
 import { getWritableKinds, type StacksDeps } from '../stacks/plan/checks.ts';
 import { planStack } from '../stacks/plan/plan-stack.ts';
 import type { StackStep } from '../stacks/plan/step.ts';
@@ -80,6 +82,7 @@ export const compareStacks = async (
         resolveImage: 'NEVER',
       });
       const { steps } = await planStack(deps, clusterId, stack, {
+        approveCommand: formatApproveVersionCommand(stack.name, null),
         prune,
         // Permissions are validated later, by the deployment.
         hasPermission: () => true,

@@ -1,5 +1,6 @@
 // Starts a program in a task. It finds the task's host, authorizes the caller and writes an audit record
 // before anything runs.
+
 import type { ServerChannel } from '../../../protocol/streams.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Denials } from '../../audit/denials.ts';
@@ -7,13 +8,16 @@ import { getProgramName } from '../../audit/redact-record.ts';
 import { type Channels, getChannelFailure } from '../../hosts/agents/channels.ts';
 import { needsPermission } from '../../operations/needs-permission.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
+import { getApprovedAccess } from '../../swarm/approvals/approved-findings.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import { createTaskFinder, type TaskFinderDeps } from '../logs/find-tasks.ts';
 import type { RecordAccess } from '../logs/record-access.ts';
 import {
+  checkShellAccess,
   explainShellRefusal,
   getShellPlace,
+  readTaskService,
   type ShellAccessDeps,
   type ShellTarget,
 } from './shell-access.ts';
@@ -93,14 +97,36 @@ export const createOpenShell = (
     });
     const refusal = host.report?.allow.includes('RunInTask') ? null : await explainRefusal();
     if (refusal) throw refusal;
+    const mayNeedApproval =
+      !hasPermission('service:engine') &&
+      task.stack !== null &&
+      deps.approvals.listUsable(actor, clusterId, task.stack).length > 0;
+    const read = mayNeedApproval ? await readTaskService(deps, target) : null;
+    const { denial, findings } = checkShellAccess(deps, actor, target, read);
+    const approvedAccess = denial ? {} : getApprovedAccess(findings);
     const channel = channels.open(host, {
       kind: 'RunInTask',
       ...request,
       task: task.id,
       mayPrivileged: hasPermission('service:privileged'),
       mayControlEngine: hasPermission('service:engine'),
+      ...approvedAccess,
     });
+    let revoked: Failure | null = null;
+    if (approvedAccess.mayPrivileged && !channel.ended.aborted) {
+      const unsubscribe = deps.approvals.onChange(() => {
+        if (checkShellAccess(deps, actor, target, read).denial?.code !== 'FORBIDDEN') return;
+        revoked = new Failure(
+          'FORBIDDEN',
+          `an approval that ${task.service} needs was revoked`,
+          `see: skep stack approvals ${task.stack}`,
+        );
+        channel.end();
+      });
+      channel.ended.addEventListener('abort', unsubscribe, { once: true });
+    }
     const getFailure = async (): Promise<Failure | null> => {
+      if (revoked) return revoked;
       const failure = getChannelFailure(channel);
       if (!failure || !isHostAccessRefusal(failure)) return failure;
       const { message, hint } = (await explainRefusal()) ?? failure;

@@ -1,9 +1,7 @@
 // Volumes have no stack that could be looked up. For a caller who is limited to stacks, ownership is inferred
 // from a volume's name and the services that use it.
 import { hasArbitraryTemplate, hasTemplate } from '../../../shared/spec-policy/templates.ts';
-import type { DesiredObject } from '../../../stack-file/stack.ts';
 import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
-import { readServiceOptions } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { createForeignPrefixTest } from './stack-scope.ts';
 
@@ -35,20 +33,4 @@ export const createOutsideVolumeTest = (
       ? [...otherVolumes, ...otherPrefixes].some((other) => other.startsWith(start))
       : otherVolumes.includes(name);
   };
-};
-
-/** Returns a function that finds a named volume of a service that is neither new in this stack nor used by it already. */
-export const createVolumeCheck = (
-  stack: string,
-  stackScope: readonly string[],
-  allServices: readonly Service[],
-): ((service: DesiredObject) => string | undefined) => {
-  const stackVolumes = new Set(
-    listVolumeNames(allServices.filter((service) => isInStacks([stack], service))),
-  );
-  const isForeign = createOutsideVolumeTest(stack, stackScope, allServices);
-  return ({ name, spec }) =>
-    listVolumeNames([readServiceOptions(spec, 'mounts')]).find(
-      (source) => !stackVolumes.has(source) && isForeign(source, name),
-    );
 };

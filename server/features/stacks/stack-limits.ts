@@ -2,6 +2,7 @@
 // the action reads it, and every target afterwards. Unknown actions and kinds of objects are refused.
 
 import { isInStackScope } from '../../../shared/grants.ts';
+import { getAtPath } from '../../../shared/json.ts';
 import { includesPermission } from '../../access/grants.ts';
 import type { Principals } from '../../access/principals.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -14,6 +15,7 @@ import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster } from '../../swarm/clusters/find.ts';
 import { toServiceSubject } from '../../swarm/versions/service-state.ts';
 import type { VersionStore } from '../../swarm/versions/store.ts';
+import { canBeForeignName } from './plan/network-names.ts';
 import { findUnsafeField } from './safe-update-fields.ts';
 import { createStackObjectReader, type StackObjectDeps, type StackObjectReader } from './stack-objects.ts';
 import { createForeignPrefixTest } from './stack-scope.ts';
@@ -73,6 +75,21 @@ const checkNewName = async (
     throw forbiddenForStackKey(
       `use the ${kind.toLowerCase()} name ${name}`,
       'choose a name with the prefix of your stack',
+    );
+};
+
+/** A hostname is a DNS name on every network of the service. */
+const checkHostname = async (
+  objects: StackObjectReader,
+  stacks: readonly string[],
+  hostname: unknown,
+): Promise<void> => {
+  if (typeof hostname !== 'string') return;
+  const existing = (await objects.listAll()).map(({ stack }) => stack);
+  if (canBeForeignName(hostname, createForeignPrefixTest(stacks, existing)))
+    throw forbiddenForStackKey(
+      `use the hostname ${hostname}, which could be a name of another stack`,
+      'choose another one',
     );
 };
 
@@ -143,6 +160,12 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
       )
         throw forbiddenForStackKey(`roll ${found.name} back to before it was in its stack`);
     }
+    if (action.name === 'updateService')
+      await checkHostname(
+        objects,
+        stacks,
+        fields.hostname ?? getAtPath(fields.spec, 'TaskTemplate.ContainerSpec.Hostname'),
+      );
     const unsafeField = action.name === 'updateService' ? findUnsafeField(fields) : undefined;
     if (unsafeField) throw forbiddenForStackKey(`change ${unsafeField} of a service`);
   };

@@ -1,10 +1,8 @@
-// Which networks, secrets and configs a deployment may use when its caller is limited to stacks.
+// Which networks, secrets and configs a deployment may change when its caller is limited to stacks.
 import { isInStackScope, type StackScope } from '../../../shared/grants.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import type { VersionContent } from '../../swarm/versions/version.ts';
 import type { StackStep } from './plan/step.ts';
-import { getReferencedIds } from './references.ts';
 import { getStackLabel, type StackState } from './stack-state.ts';
 
 type SwarmObject = { id: string; name: string; labels: Readonly<Record<string, string>> };
@@ -14,13 +12,6 @@ export type ObjectScopes = Readonly<Record<'NETWORK' | 'SECRET' | 'CONFIG', Stac
 const isOwned = (stacks: StackScope, object: SwarmObject): boolean =>
   isInStackScope(stacks, getStackLabel(object));
 
-const filterObjects = (state: StackState, keep: (object: SwarmObject) => boolean): StackState => ({
-  services: state.services,
-  networks: state.networks.filter(keep),
-  secrets: state.secrets.filter(keep),
-  configs: state.configs.filter(keep),
-});
-
 /** Returns the objects that the caller may change. */
 export const filterOwnedObjects = (state: StackState, scopes: ObjectScopes): StackState => ({
   services: state.services,
@@ -28,24 +19,6 @@ export const filterOwnedObjects = (state: StackState, scopes: ObjectScopes): Sta
   secrets: state.secrets.filter((object) => isOwned(scopes.SECRET, object)),
   configs: state.configs.filter((object) => isOwned(scopes.CONFIG, object)),
 });
-
-/**
- * The objects that the caller may attach: its own, and those that the services of this stack already use.
- * @param restored the version to which a rollback returns, whose objects may be used again.
- */
-export const filterUsableObjects = (
-  state: StackState,
-  stacks: readonly string[] | null,
-  restored?: VersionContent,
-): StackState => {
-  if (stacks === null) return state;
-  const restoredObjects = restored ? [...restored.networks, ...restored.secrets, ...restored.configs] : [];
-  const used = new Set([
-    ...state.services.flatMap(({ spec }) => getReferencedIds(spec)),
-    ...restoredObjects.map(({ id }) => id),
-  ]);
-  return filterObjects(state, (object) => isOwned(stacks, object) || used.has(object.id));
-};
 
 /**
  * Returns a function that finds the stack of a name by its prefix. The longest prefix decides: `shop_eu_data` belongs
@@ -121,7 +94,7 @@ export const refuseForeignNames = (
     if (step.problems.length > 0 || !isForeign[step.kind](step)) continue;
     step.changes = [];
     step.problems.push(
-      `a key for stacks cannot use the ${step.kind.toLowerCase()} name ${step.name}; choose another name${step.kind === 'SERVICE' ? '' : ', or set external: true if the stack already uses it'}`,
+      `a key for stacks cannot use the ${step.kind.toLowerCase()} name ${step.name}; choose another name${step.kind === 'SERVICE' ? '' : ', or set external: true to use an existing one'}`,
     );
   }
 };

@@ -46,10 +46,12 @@ const isSameObject = (
 ): boolean => {
   // A volume has no id, and outlives its stack.
   if (kind === 'VOLUME') return ownerStack === null || ownerStack === approved.ownerStack;
-  return objectId === approved.objectId || (ownerStack !== null && ownerStack === approved.ownerStack);
+  return (
+    objectId === (approved.objectId ?? null) || (ownerStack !== null && ownerStack === approved.ownerStack)
+  );
 };
 
-export const coversResource = (approval: Approval, resource: Resource): boolean =>
+export const coversResource = (approval: Resource, resource: Resource): boolean =>
   approval.kind === resource.kind &&
   getCanonicalName(approval) === getCanonicalName(resource) &&
   (resource.readOnly || !approval.readOnly) &&

@@ -117,7 +117,7 @@ export const changeService = async (
   if (!hasStarted) await request.beforeWrite?.(before);
   const allowances =
     body.kind === 'RollBackService' && !hasStarted
-      ? authorizeRollback(deps, run.operation.actor, clusterId, before)
+      ? authorizeRollback(deps, run.operation.actor, clusterId, before).allowances
       : (request.allowances ?? []);
   // The agent restores a spec without a Placement by an update. If Docker then rolls back, that update has failed.
   const { previous, isFromOlderAgent } = before.stored;

@@ -4,7 +4,6 @@
 import * as z from 'zod';
 import type { UsingService } from '../../../protocol/results/secrets.ts';
 import { findSuccessorInUse } from '../../../shared/rotation.ts';
-import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { namespaceLabel } from '../../../stack-file/conversion.ts';
 import { defineAction, type ValidationWithEffect } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -13,6 +12,7 @@ import { refuseAt } from '../../operations/needs-permission.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
 import { findCommonStack } from '../../platform/indexed-stack.ts';
+import { getApprovedAccess } from '../approvals/approved-findings.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { canQueryManager } from '../clusters/managers/query-manager.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
@@ -30,6 +30,7 @@ import {
   secretOrConfigNameSchema,
 } from '../secrets/secret-or-config.ts';
 import { withValueFields } from '../secrets/value.ts';
+import { applyServiceApprovals, classifyStoredSpec } from './approved-access.ts';
 import { getServiceLock, requireService, type ServicesDeps } from './deps.ts';
 import { executeRotation, type RotationPlan } from './execute-rotation.ts';
 import { deadlineSchema, serviceRefSchema } from './input.ts';
@@ -147,9 +148,10 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
     );
     const updates = await Promise.all(
       privilegedServices.map(async (service): Promise<AccessRequest> => {
-        const { spec, hostNetworks } = (await requireService(deps, clusterId, service.id, [service])).stored;
-        const findings = classifyService(spec, { hostNetworks: new Set(hostNetworks), includeExempt: true });
-        return { subject: formatNames([service]), needs: ['UpdateService'], findings };
+        const read = await requireService(deps, clusterId, service.id, [service]);
+        const findings = classifyStoredSpec(read.stored, true);
+        const access = applyServiceApprovals(deps, operation.actor, { clusterId, read }, findings);
+        return { subject: formatNames([service]), needs: ['UpdateService'], ...access };
       }),
     );
     const needs = [createCommands[kind], ...(plan.services.length > 0 ? ['UpdateService'] : [])];
@@ -160,6 +162,7 @@ export const rotateSecretOrConfigAction = (deps: ServicesDeps & LocalDataDeps, k
       { subject: old.name, needs },
       ...updates,
     );
+    Object.assign(plan, getApprovedAccess(updates.flatMap(({ findings = [] }) => findings)));
     plan.privileged = privilegedServices.map(({ id }) => id);
     const message = `${formatNames(notUpdated)} is not updated and still uses ${old.name}`;
     const stacks = [...new Set(services.flatMap((service) => getStackName(service) ?? []))];

@@ -13,12 +13,14 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { defineMutation } from '../../operations/mutation.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
+import { getApprovedAccess } from '../approvals/approved-findings.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { authorizeChange } from '../clusters/object-rules/access-refusal.ts';
 import { markExempt } from '../clusters/object-rules/host-access.ts';
 import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
 import { emptyNetworksOnFailure, readNetworks } from '../networks/network.ts';
 import { imageInputFields } from '../registries/credentials.ts';
+import { applyServiceApprovals, classifyStoredSpec } from './approved-access.ts';
 import { requireService, resolveService, type ServicesDeps } from './deps.ts';
 import { deadlineSchema, detachSchema, envInputSchema, readEnvInput, serviceRefSchema } from './input.ts';
 import { listMovedTasks, needsForcedUpdate } from './moved-tasks.ts';
@@ -184,16 +186,23 @@ export const updateServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
         ...(needsHostAccess || replacesTasks || restarts
           ? await findHostAccess(deps, clusterId, spec, read.stored)
           : []),
-        ...(replacesTasks ? service.privileged : []).map((description) => ({
+        ...(replacesTasks ? classifyStoredSpec(read.stored, false) : []).map((finding) => ({
+          ...finding,
           level: 'privileged' as const,
-          description,
         })),
       ];
+      const access = applyServiceApprovals(
+        deps,
+        actor,
+        { clusterId, read, spec },
+        needsHostAccess ? findings : markExempt(findings),
+      );
       plan.allowances = authorizeChange(deps, actor, getServicePlace(clusterId, service), {
         subject: service.name,
         needs: ['UpdateService', ...(edit ? [capabilities.specEdits] : [])],
-        findings: needsHostAccess ? findings : markExempt(findings),
+        ...access,
       });
+      Object.assign(plan, getApprovedAccess(access.findings));
       const validationFailure = await findServiceValidationFailure(deps, {
         clusterId,
         name: service.name,

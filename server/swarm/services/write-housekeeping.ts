@@ -15,7 +15,10 @@ import { saveBeforeWrite } from './record-version.ts';
 
 export const housekeepingNeeds = ['UpdateService', capabilities.specEdits];
 
-export const toAccessRequest = ({ service, stored }: ServiceRead): Required<AccessRequest> => ({
+export const toAccessRequest = ({
+  service,
+  stored,
+}: ServiceRead): Required<Omit<AccessRequest, 'approveCommand'>> => ({
   subject: `changing ${service.name}`,
   needs: housekeepingNeeds,
   permissions: ['service:write'],

@@ -217,7 +217,7 @@ describe('a key for one stack', () => {
       );
     };
     const refusal = await getRefusal('bank_key');
-    expect(refusal).toMatch(/missing, or not allowed for this key; .*deploy this stack once/);
+    expect(refusal).toMatch(/missing, or not allowed for this key; .*skep stack approve shop -c stack.yml$/);
     expect(await getRefusal('bank_other')).toBe(refusal);
   });
 

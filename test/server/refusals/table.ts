@@ -756,7 +756,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'ROTATION_REVERTED',
     'LOCAL_DATA',
   ],
-  // In test/server/features/stacks/approvals.test.ts.
+  // In test/server/features/stacks/approvals.slow.test.ts.
   approveStack: ['INVALID_ARGUMENT', 'NOT_FOUND'],
   revokeStackApprovals: ['NOT_FOUND'],
   removeStack: ['NOT_FOUND', 'SECRETS_NOT_STORED'],

@@ -7,12 +7,12 @@ import type { Resource } from '../../../swarm/approvals/approval.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { readServiceOptions } from '../../../swarm/services/options.ts';
 import { listHostNetworks } from '../../../swarm/services/privileged.ts';
+import type { Service } from '../../../swarm/services/swarm-service.ts';
 import { indexByName } from '../by-name.ts';
 import { createOutsideVolumeTest, listVolumeNames } from '../foreign-volume.ts';
-import type { ClusterState } from '../plan/plan-stack.ts';
 import { listReferences } from '../references.ts';
 import { createPrefixOwnerFinder } from '../stack-scope.ts';
-import { createNetworkNameResolver, getStackLabel } from '../stack-state.ts';
+import { createNetworkNameResolver, getStackLabel, type StackState } from '../stack-state.ts';
 
 /** The services of stack files, of a version or of a running stack, and the objects that are created with them. */
 export type StackContent = {
@@ -26,6 +26,8 @@ export type ResourceUse = { service: string } & (
   | { resource: null; description: string }
 );
 
+type ClusterObjects = { objects: StackState; allServices: readonly Service[] };
+
 export const isObjectKind = (kind: string): kind is 'NETWORK' | 'SECRET' | 'CONFIG' =>
   kind === 'NETWORK' || kind === 'SECRET' || kind === 'CONFIG';
 
@@ -33,7 +35,7 @@ export const isObjectKind = (kind: string): kind is 'NETWORK' | 'SECRET' | 'CONF
 export const createResourceResolver = ({
   objects,
   allServices,
-}: ClusterState): ((resource: Resource) => Required<Resource>) => {
+}: ClusterObjects): ((resource: Resource) => Required<Resource>) => {
   const existing = {
     NETWORK: indexByName(objects.networks),
     SECRET: indexByName(objects.secrets),
@@ -53,7 +55,7 @@ export const createResourceResolver = ({
   };
 };
 
-export const listResourceUses = (stack: StackContent, state: ClusterState): ResourceUse[] => {
+export const listResourceUses = (stack: StackContent, state: ClusterObjects): ResourceUse[] => {
   const resolve = createResourceResolver(state);
   const getNetworkName = createNetworkNameResolver(state.objects);
   const isOutsideVolume = createOutsideVolumeTest(stack.name, [stack.name], state.allServices);

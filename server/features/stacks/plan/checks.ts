@@ -8,6 +8,7 @@ import type { Finding } from '../../../../shared/spec-policy/finding.ts';
 import { InvalidSpecError, normalizeSpec } from '../../../../shared/spec-policy/normalize.ts';
 import { withPlacement } from '../../../../shared/spec-policy/placement.ts';
 import type { DesiredObject, Stack } from '../../../../stack-file/stack.ts';
+import type { Principals } from '../../../access/principals.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -31,7 +32,8 @@ import type { TaskExplainer } from '../../../swarm/services/task-explainer.ts';
 import type { StackState } from '../stack-state.ts';
 import { type StackStep, withLocation } from './step.ts';
 
-export type StacksDeps = { state: SwarmState } & ServicesDeps & ManagerDeps & { explainTask: TaskExplainer };
+export type StacksDeps = { state: SwarmState } & ServicesDeps &
+  ManagerDeps & { explainTask: TaskExplainer; principals: Pick<Principals, 'mayUseFormerObjects'> };
 
 /**
  * Converts a spec to the input of createService, limited to the fields that the checks need. Networks,
@@ -85,7 +87,11 @@ export const getWritableKinds = (hasPermission: (permission: string) => boolean)
 });
 
 /** Returns what the caller may do in a stack now, in the form that the planner takes. */
-export const getCallerRights = (deps: StacksDeps, { actor }: { actor: Actor }, place: ClusterPlace) => {
+export const getCallerRights = (
+  deps: StacksDeps,
+  { actor }: { actor: Actor },
+  place: ClusterPlace & { stack: string },
+) => {
   const hasPermission = (permission: string): boolean => deps.authorize(actor, permission, place);
   const getScope = (permission: string): StackScope =>
     deps.principals.getStackScope(actor, permission, place.cluster);
@@ -97,6 +103,8 @@ export const getCallerRights = (deps: StacksDeps, { actor }: { actor: Actor }, p
     hasPermission,
     mayWrite: getWritableKinds(hasPermission),
     stackScope,
+    approvals: deps.approvals.listUsable(actor, place.cluster, place.stack),
+    mayUseFormerObjects: deps.principals.mayUseFormerObjects(actor),
     objectScopes: {
       NETWORK: getObjectScope(writePermissions.NETWORK),
       SECRET: getObjectScope(writePermissions.SECRET),

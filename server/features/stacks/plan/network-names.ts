@@ -44,6 +44,10 @@ export const listSharedNetworks = (
     .map(({ id, name }) => ({ id, name, others: (byNetwork.get(id) ?? []).map(({ service }) => service) }));
 };
 
+/** Docker resolves `tasks.NAME` to the tasks of a service. */
+export const canBeForeignName = (text: string, hasForeignPrefix: (name: string) => boolean): boolean =>
+  hasArbitraryTemplate(text) || hasForeignPrefix(text.replace(/^tasks\./i, ''));
+
 /**
  * Returns why a caller who is limited to stacks may not give the service its names. A name that it has now may stay.
  * @param before the running service, or null.
@@ -55,10 +59,8 @@ export const findForeignNameProblems = (
   hasForeignPrefix: (name: string) => boolean,
 ): string[] => {
   const desired = toNamedService(name, spec);
-  // Docker resolves `tasks.NAME` to the tasks of a service.
   const isForeign = (text: string): boolean =>
-    text !== name.toLowerCase() &&
-    (hasArbitraryTemplate(text) || hasForeignPrefix(text.replace(/^tasks\./, '')));
+    text !== name.toLowerCase() && canBeForeignName(text, hasForeignPrefix);
   return networks.flatMap((network) =>
     listNames(desired, network)
       .filter((text) => isForeign(text) && !(before && listNames(before, network).includes(text)))

@@ -8,6 +8,8 @@ import { requireCluster } from '../../../swarm/clusters/find.ts';
 import type { LocalDataDeps } from '../../../swarm/services/plan/local-data-warnings.ts';
 import { toStackContent } from '../../../swarm/versions/content.ts';
 import { emptyContent, type Version, type VersionContent } from '../../../swarm/versions/version.ts';
+import { formatApproveFilesCommand } from '../approvals/approve-command.ts';
+import { readFormerContents } from '../approvals/former-contents.ts';
 import { indexByName } from '../by-name.ts';
 import { withConcurrencyLimits } from '../concurrency.ts';
 import {
@@ -81,9 +83,10 @@ const findNextTarget = async (
 export const planDeployment = async (
   unlimitedDeps: StacksDeps & LocalDataDeps,
   clusterId: string,
-  { stack, missingImages }: LoadedSource,
-  options: PlanStackOptions & { baseVersion: number | null },
+  source: LoadedSource,
+  options: Omit<PlanStackOptions, 'approveCommand' | 'formerContents'> & { baseVersion: number | null },
 ): Promise<DeploymentPlan> => {
+  const { stack, missingImages } = source;
   const deps = withConcurrencyLimits(unlimitedDeps);
   const [state, history] = await Promise.all([
     readClusterState(deps, clusterId, stack.name),
@@ -94,7 +97,12 @@ export const planDeployment = async (
     deps,
     clusterId,
     stack,
-    { ...options, readLastGoodServices: () => readLastGoodServices(history) },
+    {
+      ...options,
+      approveCommand: formatApproveFilesCommand(source),
+      formerContents: options.mayUseFormerObjects ? await readFormerContents(history) : [],
+      readLastGoodServices: () => readLastGoodServices(history),
+    },
     state,
   );
   const { current } = plan;

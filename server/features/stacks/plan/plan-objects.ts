@@ -68,7 +68,11 @@ const planSecretsOrConfigs = (
   });
 };
 
-const planMissingExternals = ({ external }: Stack, current: StackState, isStackKey: boolean): StackStep[] => {
+const planMissingExternals = (
+  { external }: Stack,
+  current: StackState,
+  approveCommand: string | null,
+): StackStep[] => {
   const existing = {
     NETWORK: indexByName(current.networks),
     SECRET: indexByName(current.secrets),
@@ -82,15 +86,20 @@ const planMissingExternals = ({ external }: Stack, current: StackState, isStackK
       const missingText = kind === 'NETWORK' ? 'no overlay network of this name' : 'none';
       const createArgs = kind === 'NETWORK' ? name : `${name} FILE`;
       // A key for stacks must not learn whether an object outside its stacks exists.
-      const problem = isStackKey
-        ? `the external ${noun} ${name} is missing, or not allowed for this key; with a key that is not limited to stacks, create it if necessary and deploy this stack once`
+      const problem = approveCommand
+        ? `the external ${noun} ${name} is missing, or not allowed for this key; ask an operator of the cluster to create it if necessary, and to approve it: ${approveCommand}`
         : `the ${noun} ${name} is external, and the cluster has ${missingText}; create it first: skep ${noun} create ${createArgs}`;
       return { ...createStep(kind, name, place), does: 'KEEP', problems: [problem] };
     });
 };
 
-export const planObjects = (stack: Stack, current: StackState, isStackKey: boolean): StackStep[] => [
-  ...planMissingExternals(stack, current, isStackKey),
+/** @param approveCommand null unless the caller is limited to stacks. */
+export const planObjects = (
+  stack: Stack,
+  current: StackState,
+  approveCommand: string | null,
+): StackStep[] => [
+  ...planMissingExternals(stack, current, approveCommand),
   ...planNetworks(stack, current),
   ...planSecretsOrConfigs('SECRET', stack, current),
   ...planSecretsOrConfigs('CONFIG', stack, current),

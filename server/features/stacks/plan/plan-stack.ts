@@ -3,6 +3,8 @@ import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
+import type { Approval } from '../../../swarm/approvals/approval.ts';
+import { getApprovedAccess, markApproved } from '../../../swarm/approvals/approved-findings.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { findInvalidSetting } from '../../../swarm/clusters/object-rules/host-access.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
@@ -10,11 +12,9 @@ import { readServiceOptions } from '../../../swarm/services/options.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
 import { indexByName } from '../by-name.ts';
-import { createVolumeCheck } from '../foreign-volume.ts';
 import {
   createForeignPrefixTest,
   filterOwnedObjects,
-  filterUsableObjects,
   listExistingStacks,
   type ObjectScopes,
   refuseForeignNames,
@@ -37,6 +37,7 @@ import {
   withVersions,
 } from './file-versions.ts';
 import { findForeignNameProblems, listSharedNetworks, warnOfSharedNames } from './network-names.ts';
+import { getOutsideAccess } from './outside-access.ts';
 import { planObjects } from './plan-objects.ts';
 import { findOrphanedServices, planServices, type ServicePlanOptions } from './plan-services.ts';
 import { createRemoveStep, type StackStep } from './step.ts';
@@ -62,8 +63,13 @@ export type PlanStackOptions = ServicePlanOptions &
     stackScope: readonly string[] | null;
     /** The stacks whose networks, secrets and configs the caller may change. The default is no limit. */
     objectScopes?: ObjectScopes;
-    /** The version to which a rollback returns, if a key for stacks may use what it used. */
-    restoredContent?: VersionContent;
+    /** The approvals of the stack that count for the caller. */
+    approvals?: readonly Approval[];
+    /** The command that a refusal names for approving what the stack lacks. */
+    approveCommand: string;
+    mayUseFormerObjects?: boolean;
+    /** Earlier states of the stack whose outside objects the caller may use again. */
+    formerContents?: readonly VersionContent[];
   };
 
 export type ClusterState = { objects: StackState; allServices: Service[] };
@@ -94,7 +100,12 @@ export const planStack = async (
 ): Promise<StackPlan> => {
   const { objects: clusterObjects, allServices } =
     state ?? (await readClusterState(deps, clusterId, parsedStack.name));
-  const current = filterUsableObjects(clusterObjects, options.stackScope, options.restoredContent);
+  const { stackScope, approvals = [], formerContents = [], approveCommand } = options;
+  const { usable: current, findForeignVolume } = getOutsideAccess(
+    parsedStack.name,
+    { objects: clusterObjects, allServices },
+    { stackScope, approvals, formerContents },
+  );
   const { objectScopes = { NETWORK: null, SECRET: null, CONFIG: null } } = options;
   const normalized = await normalizeStack(parsedStack);
   // Comparing a value with another stack's secret would let the caller guess it.
@@ -109,18 +120,15 @@ export const planStack = async (
   });
   const classify = createClassifier(stack, current);
   const steps = [
-    ...planObjects(stack, current, options.stackScope !== null),
+    ...planObjects(stack, current, stackScope && approveCommand),
     ...(await planServices(deps, clusterId, stack, current, options)),
   ];
-  refuseForeignNames(steps, clusterObjects, { ...objectScopes, SERVICE: options.stackScope }, allServices);
-  const findForeignVolume =
-    options.stackScope && !options.restoredContent
-      ? createVolumeCheck(parsedStack.name, options.stackScope, allServices)
-      : null;
+  refuseForeignNames(steps, clusterObjects, { ...objectScopes, SERVICE: stackScope }, allServices);
   const sharedNetworks = listSharedNetworks(stack.name, current, allServices);
+  const restoresOwnState = options.isRollback && formerContents.length > 0;
   const hasForeignPrefix =
-    options.stackScope && !options.restoredContent
-      ? createForeignPrefixTest(options.stackScope, listExistingStacks(clusterObjects, allServices))
+    stackScope && !restoresOwnState
+      ? createForeignPrefixTest(stackScope, listExistingStacks(clusterObjects, allServices))
       : null;
   const removed = new Set(steps.filter(({ does }) => does === 'REMOVE').map(({ id }) => id));
   const remaining = allServices.filter(({ id }) => !removed.has(id));
@@ -141,9 +149,11 @@ export const planStack = async (
     const planned = serviceSteps.get(service.name);
     if (!planned?.write) return;
     const before = knownById.get(planned.id ?? '') ?? null;
-    planned.findings = classify(service);
+    planned.findings = markApproved(classify(service), approvals);
+    planned.approveCommand = approveCommand;
     const { allowances, denial } = checkStepAccess(deps, clusterId, options.hasPermission, planned);
     planned.write.needs = allowances;
+    planned.write.approvedAccess = getApprovedAccess(planned.findings);
     // An unchanged service that the caller may not write must not fail the deployment.
     if (denial && (planned.reason === 'RENEW_CREDENTIALS' || planned.reason === 'RESUME_UPDATE')) {
       Object.assign(planned, { does: 'KEEP', reason: null, write: null, restarts: 0, stops: 0 });
@@ -153,7 +163,7 @@ export const planStack = async (
     if (planned.does === 'KEEP') return;
     const failure =
       findInvalidSetting(planned.findings) ??
-      (await checkServiceAcceptable(projectedDeps, clusterId, service, before, options.stackScope)) ??
+      (await checkServiceAcceptable(projectedDeps, clusterId, service, before, stackScope)) ??
       (planned.id && planned.restarts > planned.stops
         ? await checkUpdateCanProgress(deps, clusterId, service, planned.id)
         : null);
@@ -163,10 +173,10 @@ export const planStack = async (
       planned.problems.push(message);
       refusal ??= { step: planned, failure: new Failure(failure.code, message, failure.hint) };
     }
-    const foreign = findForeignVolume?.(service);
+    const foreign = findForeignVolume(service);
     if (foreign)
       planned.problems.push(
-        `a key for stacks cannot use the volume ${foreign}; give it a name that starts with ${parsedStack.name}_ and that no other stack can have`,
+        `a key for stacks cannot use the volume ${foreign}; give it a name that starts with ${parsedStack.name}_ and that no other stack can have, or ask for an approval: ${approveCommand}`,
       );
     if (hasForeignPrefix)
       planned.problems.push(
@@ -178,7 +188,7 @@ export const planStack = async (
         planned.restarts,
         countDisplacedTasks(deps, clusterId, service, planned.id),
       );
-    const pendingReason = explainPendingTasks(deps, clusterId, service, planned.id, options.stackScope);
+    const pendingReason = explainPendingTasks(deps, clusterId, service, planned.id, stackScope);
     if (pendingReason) planned.waits = pendingReason;
   });
   // After the update, a service's current spec becomes its previous spec.
@@ -194,7 +204,7 @@ export const planStack = async (
     ...stack.warnings,
     ...warnOfUncomparedValues(stack, current, options.mayWrite),
     ...(await collectDeployWarnings(stack, current)),
-    ...warnOfSharedNames(stack, sharedNetworks, (service) => isInStacks(options.stackScope, service)),
+    ...warnOfSharedNames(stack, sharedNetworks, (service) => isInStacks(stackScope, service)),
   ];
   return { stack: { ...stack, warnings: fileWarnings }, steps, refusal, current, warnings };
 };

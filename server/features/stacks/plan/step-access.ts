@@ -35,7 +35,7 @@ export const checkStepAccess = (
   deps: StacksDeps,
   clusterId: string,
   hasPermission: (permission: string) => boolean,
-  { kind, name, does, findings = [] }: StackStep,
+  { kind, name, does, findings = [], approveCommand }: StackStep,
 ): AccessResult => {
   const command = commandsByKind[kind][does];
   return checkManagerAccess(deps, clusterId, hasPermission, {
@@ -43,6 +43,7 @@ export const checkStepAccess = (
     needs: command ? [command] : [],
     permissions: [writePermissions[kind]],
     findings,
+    approveCommand,
   });
 };
 

@@ -1,8 +1,10 @@
 // A step of a stack's plan. It holds everything that the executor sends for one object.
+
 import type { Json } from '../../../../shared/json.ts';
 import type { Finding } from '../../../../shared/spec-policy/finding.ts';
 import type { SourceLocation } from '../../../../stack-file/value.ts';
 import type { Change } from '../../../platform/events/event.ts';
+import type { ApprovedAccess } from '../../../swarm/approvals/approved-findings.ts';
 
 export type StackStepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
 
@@ -60,6 +62,8 @@ export type StepWrite = {
   previousAuthImage?: string;
   /** What the agent must allow in addition to the command. */
   needs?: readonly string[];
+  /** The host access that approvals add to the caller's permissions. */
+  approvedAccess?: ApprovedAccess;
 };
 
 export type StackStep = StepSummary & {
@@ -68,6 +72,8 @@ export type StackStep = StepSummary & {
   write: StepWrite | null;
   /** The host access of a service that is written. */
   findings?: readonly Finding[];
+  /** The command that approves the findings. */
+  approveCommand?: string;
 };
 
 export const createStep = (kind: StackStepKind, name: string, place: SourceLocation | null): StackStep => ({

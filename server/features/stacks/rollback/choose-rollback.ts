@@ -126,7 +126,7 @@ export const planTarget = (
   return planRollback(deps, history, state, target, {
     ...rights,
     credentials,
-    trustsReferences: plan.isDefaultTarget ?? true,
+    trustsReferences: rights.mayUseFormerObjects && (plan.isDefaultTarget ?? true),
     removable: added.filter((step) => findMissingPermissions([step], rights.hasPermission).length === 0),
     readLastGoodServices: () => readLastGoodServices(history, target.content),
   });

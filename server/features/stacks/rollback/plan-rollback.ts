@@ -6,6 +6,7 @@ import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { getSpecImage } from '../../../swarm/versions/content.ts';
 import type { VersionContent } from '../../../swarm/versions/version.ts';
+import { formatApproveVersionCommand } from '../approvals/approve-command.ts';
 import { indexByName } from '../by-name.ts';
 import type { StackHistory } from '../history.ts';
 import type { StacksDeps } from '../plan/checks.ts';
@@ -28,8 +29,11 @@ import { selectServices } from './select-services.ts';
 /** The state to restore. `number` is null if it is not a stored version. */
 export type RollbackTarget = { number: number | null; content: VersionContent };
 
-export type RollbackPlanOptions = Omit<PlanStackOptions, 'prune' | 'isRollback' | 'restoredContent'> & {
-  /** Whether a key for stacks may use the objects of other stacks that the target used. */
+export type RollbackPlanOptions = Omit<
+  PlanStackOptions,
+  'prune' | 'isRollback' | 'approveCommand' | 'formerContents'
+> & {
+  /** Whether a caller who is limited to stacks may use the target's outside objects without an approval. */
   trustsReferences: boolean;
   /** The networks, secrets and configs to remove, unless a service still uses them. */
   removable: readonly StackStep[];
@@ -144,7 +148,8 @@ export const planRollback = async (
       prune: true,
       isRollback: true,
       leftAlone,
-      ...(trustsReferences && { restoredContent: target.content }),
+      approveCommand: formatApproveVersionCommand(name, target.number),
+      formerContents: trustsReferences ? [target.content] : [],
     },
     state,
   );

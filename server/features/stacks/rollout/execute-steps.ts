@@ -91,7 +91,7 @@ const findPlannedId = ({ targets, current }: ExecutionContext, kind: ReferenceKi
 const sendService = async (
   context: ExecutionContext,
   target: Target,
-  { spec: planned, needs, data: _, ...credentials }: StepWrite,
+  { spec: planned, needs, approvedAccess, data: _, ...credentials }: StepWrite,
   before: ServiceRead | null,
   stepSuffix = '',
 ): Promise<ResultOf<'CreateService' | 'ReplaceService'>> => {
@@ -99,7 +99,7 @@ const sendService = async (
     const { spec, env } = splitEnv(
       withReferenceIds(planned, (kind, name) => findPlannedId(context, kind, name)),
     );
-    const fields = { env, ...credentials, ...pickHostAccessGrants(context.plan) };
+    const fields = { env, ...credentials, ...pickHostAccessGrants(context.plan), ...approvedAccess };
     if (target.id === null)
       return sendDeployCommand(
         context,

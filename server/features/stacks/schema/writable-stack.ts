@@ -13,7 +13,7 @@ export const findWritableStack = (
   cluster: string,
   stack: string,
   activity: string,
-): ClusterPlace | null => {
+): (ClusterPlace & { stack: string }) | null => {
   const {
     principals,
     requester: { actor },

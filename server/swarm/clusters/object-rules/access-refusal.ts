@@ -24,7 +24,7 @@ export type AccessDeps = RefusalDeps & ManagerSelectionDeps & { authorize: Autho
 const maxLines = 20;
 
 export const mergeMissingAccess = (denials: readonly AccessDenial[]): MissingAccess => {
-  const merge = (field: keyof MissingAccess): string[] => [
+  const merge = (field: 'permissions' | 'hostIds' | 'needs'): string[] => [
     ...new Set(denials.flatMap(({ missingAccess }) => missingAccess[field])),
   ];
   const permissions = merge('permissions').filter(
@@ -43,7 +43,13 @@ export const toAccessRefusal = (
   const { permissions, hostIds, needs } = mergeMissingAccess(denials);
   const lines = denials.slice(0, maxLines).map(({ message }) => message);
   if (denials.length > maxLines) lines.push(`and ${denials.length - maxLines} more`);
+  const approveCommands = [
+    ...new Set(denials.flatMap(({ missingAccess }) => missingAccess.approveCommand ?? [])),
+  ];
   const hints = [
+    ...approveCommands.map(
+      (command) => `an approval replaces the permission for host access; ask for one: ${command}`,
+    ),
     permissions.length > 0 ? principals.getPermissionHint(actor, permissions, place) : '',
     buildAllowHint(
       hosts.list().filter(({ id }) => hostIds.includes(id)),
@@ -54,7 +60,14 @@ export const toAccessRefusal = (
     denials.some(({ code }) => code === 'FORBIDDEN') ? 'FORBIDDEN' : 'NOT_ALLOWED',
     lines.join('\n'),
     hints.filter(Boolean).join('\n') || null,
-    { missingAccess: { permissions, hostIds, needs } },
+    {
+      missingAccess: {
+        permissions,
+        hostIds,
+        needs,
+        ...(approveCommands[0] && { approveCommand: approveCommands[0] }),
+      },
+    },
   );
 };
 

@@ -15,6 +15,8 @@ export type AccessRequest = {
   /** The permissions that the caller needs, other than those for the findings. */
   permissions?: readonly string[];
   findings?: readonly Finding[];
+  /** The command that approves the findings, if an approval would count for this request. */
+  approveCommand?: string | undefined;
 };
 
 export type AccessDenial = { code: FailureCode; message: string; missingAccess: MissingAccess };
@@ -49,14 +51,14 @@ export const findInvalidSetting = (findings: readonly Finding[]): Failure | null
 const findAccessDenial = (
   hosts: readonly Host[],
   hasPermission: (permission: string) => boolean,
-  { subject, permissions: required = [], findings = [], ...request }: AccessRequest,
+  { subject, permissions: required = [], findings = [], approveCommand, ...request }: AccessRequest,
 ): AccessDenial | null => {
+  const unapproved = findings.filter(({ isApproved }) => !isApproved);
+  const accessPermission = unapproved.some(controlsEngine) ? 'service:engine' : 'service:privileged';
   const permissions = [
     ...required,
     // Control of the engine includes all other host access.
-    ...(findings.length === 0 || hasPermission('service:engine')
-      ? []
-      : [findings.some(controlsEngine) ? 'service:engine' : 'service:privileged']),
+    ...(unapproved.length === 0 || hasPermission('service:engine') ? [] : [accessPermission]),
   ].filter((permission) => !hasPermission(permission));
   const needs = [...request.needs, ...requiredAllowances(findings)];
   const refusing = hosts.some(({ report }) => listUnmetNeeds(report, needs).length === 0) ? [] : hosts;
@@ -65,12 +67,21 @@ const findAccessDenial = (
     ...(refusing.length > 0 ? [describeUnmetNeeds(refusing, needs)] : []),
   ];
   if (obstacles.length === 0) return null;
-  const cause = findings.length > 0 ? `${subject} with ${summarizeFindings(findings)}` : subject;
-  const separator = findings.length === 0 && permissions.length > 0 ? ' ' : ': ';
+  // Hosts decide about approved findings too.
+  const causes = refusing.length > 0 ? findings : unapproved;
+  const isApprovable =
+    permissions.includes(accessPermission) && unapproved.every(({ resources }) => resources);
+  const cause = causes.length > 0 ? `${subject} with ${summarizeFindings(causes)}` : subject;
+  const separator = causes.length === 0 && permissions.length > 0 ? ' ' : ': ';
   return {
     code: permissions.length > 0 ? 'FORBIDDEN' : 'NOT_ALLOWED',
     message: `${cause}${separator}${obstacles.join(', and ')}`,
-    missingAccess: { permissions, hostIds: refusing.map(({ id }) => id), needs },
+    missingAccess: {
+      permissions,
+      hostIds: refusing.map(({ id }) => id),
+      needs,
+      ...(isApprovable && approveCommand && { approveCommand }),
+    },
   };
 };
 

@@ -8,6 +8,7 @@ import type { Run } from '../../../operations/action.ts';
 import type { Target } from '../../../operations/operation.ts';
 import { computeDeadline } from '../../../operations/wait.ts';
 import { diffValues } from '../../../platform/changes.ts';
+import { type ApprovedAccess, getApprovedAccess } from '../../approvals/approved-findings.ts';
 import { changeThroughManager } from '../../clusters/managers/change-through-manager.ts';
 import { authorizeChange } from '../../clusters/object-rules/access-refusal.ts';
 import { getServicePlace } from '../../clusters/object-rules/stack-scope.ts';
@@ -15,6 +16,7 @@ import { readNetworks } from '../../networks/network.ts';
 import { getCredentialNeeds, getServiceImage, resolveRegistryAuth } from '../../registries/credentials.ts';
 import { readSecretsOrConfigs } from '../../secrets/secret-or-config.ts';
 import { toServicesContent } from '../../versions/content.ts';
+import { applyServiceApprovals } from '../approved-access.ts';
 import type { ServicesDeps } from '../deps.ts';
 import { findServiceValidationFailure } from '../plan/validate-service.ts';
 import {
@@ -57,14 +59,14 @@ const listMissingObjects = async (deps: ServicesDeps, restore: Restore): Promise
 
 /**
  * Applies the checks of an update or a creation, with the caller's current permissions.
- * @returns what the agent must allow in addition to the command.
+ * @returns what the agent must allow in addition to the command, and what approvals add to the caller's permissions.
  * @throws Failure NO_PREVIOUS_SPEC, FORBIDDEN, NOT_ALLOWED, NAME_TAKEN, INVALID_ARGUMENT
  */
 export const validateRestore = async (
   deps: ServicesDeps,
   restore: Restore,
   actor: Actor,
-): Promise<string[]> => {
+): Promise<ApprovedAccess & { allowances: string[] }> => {
   const { clusterId, name, target, current } = restore;
   const missing = await listMissingObjects(deps, restore);
   if (missing.length > 0)
@@ -74,17 +76,21 @@ export const validateRestore = async (
     );
   const stored = { spec: current?.stored.spec ?? {}, hostNetworks: target.hostNetworks };
   const place = getServicePlace(clusterId, current?.service ?? parseSettableFields(target.spec));
+  const findings = await findHostAccess(deps, clusterId, target.spec, stored);
+  const access = current
+    ? applyServiceApprovals(deps, actor, { clusterId, read: current, spec: target.spec }, findings)
+    : { findings };
   const allowances = authorizeChange(deps, actor, place, {
     subject: name,
     needs: [current ? 'ReplaceService' : 'CreateService'],
-    findings: await findHostAccess(deps, clusterId, target.spec, stored),
+    ...access,
   });
   const stacks = deps.principals.getStackScope(actor, 'cluster:read', clusterId);
   const options = { ...specToOptions(target.spec), networks: null, secrets: null, configs: null };
   const before = current?.service ?? null;
   const failure = await findServiceValidationFailure(deps, { clusterId, name, options, before, stacks });
   if (failure) throw failure;
-  return allowances;
+  return { allowances, ...getApprovedAccess(access.findings) };
 };
 
 type RestoreOptions = HostAccessGrants & {

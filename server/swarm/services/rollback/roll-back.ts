@@ -148,9 +148,9 @@ export const rollbackServiceAction = (deps: ServicesDeps & LocalDataDeps) =>
             name,
             `cannot roll back, because its previous spec needs objects that no longer exist: ${missing.join(', ')}`,
           );
-        authorizeRollback(deps, actor, clusterId, current);
+        Object.assign(plan, authorizeRollback(deps, actor, clusterId, current));
       } else {
-        plan.allowances = await validateRestore(deps, { ...subject, target, current }, actor);
+        Object.assign(plan, await validateRestore(deps, { ...subject, target, current }, actor));
       }
       const changeWarnings = current ? await warnOfChanges(deps, plan, current, target) : [];
       // Docker's own rollback replaces tasks in the order of the rollback policy.

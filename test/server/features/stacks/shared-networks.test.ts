@@ -40,6 +40,18 @@ it.each([
   },
 );
 
+it.each([
+  { hostname: 'zebra_api' },
+  { spec: { TaskTemplate: { ContainerSpec: { Hostname: 'zebra_api' } } } },
+])('refuses the prefix of another stack in the update %j', async (change) => {
+  const { failure } = await lab.perform(
+    'updateService',
+    { cluster: lab.cluster, service: 'shop_web', ...change },
+    key,
+  );
+  expect(failure?.message).toContain('cannot use the hostname zebra_api');
+});
+
 it('accepts other names, and any name on a network that only the stack uses', async () => {
   const services = {
     web: onEdge({ hostname: '{{.Node.Hostname}}' }, ['shop_www', 'zebra']),
