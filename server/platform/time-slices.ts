@@ -9,6 +9,10 @@ export const yieldToEventLoop = async (): Promise<void> => {
   await setImmediate();
 };
 
+/** Prisma's queries have `then`, but are not instances of Promise. */
+const isPromiseLike = <Value>(value: Value | Promise<Value>): value is Promise<Value> =>
+  typeof (value as Partial<Promise<Value>> | null | undefined)?.then === 'function';
+
 /**
  * Like `map`, but sequential. Awaiting alone is not enough, because promises settle without yielding to the
  * event loop.
@@ -24,7 +28,9 @@ export const mapInSlices = async <Item, Result>(
       await setImmediate();
       sliceEndMs = performance.now() + sliceMs;
     }
-    results.push(await transform(item));
+    // An `await` of a plain value allocates promises, which costs more than many transforms.
+    const result = transform(item);
+    results.push(isPromiseLike(result) ? await result : result);
   }
   return results;
 };

@@ -44,7 +44,7 @@ export const toCachedImpactService = (service: Service, tasks: readonly Task[]):
 };
 
 export const toImpactTasks = (tasks: readonly Task[]): ImpactTask[] =>
-  tasks.filter(hasNotEnded).map((task) => ({ ...toPlacedTask(task), slot: task.slot }));
+  tasks.filter(hasNotEnded).map(toPlacedTask);
 
 /** The result has no host resources. */
 export const getCachedImpactState = async (state: SwarmState, cluster: Cluster): Promise<ImpactState> => {

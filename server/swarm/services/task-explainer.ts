@@ -11,8 +11,9 @@ import {
   explainUnschedulable,
   type Placement,
 } from '../nodes/explain-placement.ts';
+import type { ImpactTask } from '../nodes/impact/state.ts';
 import { type FindLabelLoss, formatLabelLoss } from '../nodes/label-history.ts';
-import { computeCapacities, isEligibleNode, type NodeCapacity, type PlacedTask } from '../nodes/placement.ts';
+import { computeCapacities, isEligibleNode, type NodeCapacity } from '../nodes/placement.ts';
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
 import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/task-requirements.ts';
@@ -53,16 +54,17 @@ export type TaskExplainer = {
 
 /** Swarmkit counts a task as a replica until its desired state is past COMPLETE. */
 const endingStates: ReadonlySet<string> = new Set(['SHUTDOWN', 'REMOVE']);
-const placedTasks = new WeakMap<Task, PlacedTask>();
-export const toPlacedTask = (task: Task): PlacedTask => {
+const placedTasks = new WeakMap<Task, ImpactTask>();
+export const toPlacedTask = (task: Task): ImpactTask => {
   const cached = placedTasks.get(task);
   if (cached) return cached;
   const { nanoCpus, memoryBytes, generic } = getTaskRequirements(task.spec, []);
-  const { serviceId, nodeId, state, desiredState } = task;
+  const { serviceId, nodeId, slot, state, desiredState } = task;
   const isEnding = endingStates.has(desiredState);
   const placedTask = {
     serviceId,
     nodeId,
+    slot,
     state,
     isEnding,
     nanoCpus,

@@ -94,6 +94,8 @@ export const buildClusterModel = async (state: ImpactState) => {
   const eligibleByService = new Map<ImpactService, readonly number[]>();
   const obstacles = new Map<ServiceModel, Obstacles | null>();
   const reports = nodes.map(({ id }) => state.resources.get(id));
+  const reported = [...nodes.keys()].filter((position) => reports[position]);
+  const unreported = reports.indexOf(undefined);
   const getNode = (position: number): NodeObservation => nodes[position] as NodeObservation;
 
   return {
@@ -132,9 +134,9 @@ export const buildClusterModel = async (state: ImpactState) => {
         const findObstacle = createObstacleFinder(service.spec, places, state.resources);
         if (!findObstacle) return null;
         const find = (position: number) => findObstacle(getNode(position), reports[position]);
-        const risks = new Uint8Array(nodes.length);
-        for (let position = 0; position < risks.length; position += 1)
-          risks[position] = getRisk(find(position));
+        // All nodes without a report have the same obstacle.
+        const risks = new Uint8Array(nodes.length).fill(unreported < 0 ? 0 : getRisk(find(unreported)));
+        for (const position of reported) risks[position] = getRisk(find(position));
         return { find, risks };
       }),
   };

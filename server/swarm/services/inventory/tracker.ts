@@ -25,7 +25,7 @@ const refreshTimeoutMs = 3_000;
 export const createDataTracker = async (
   options: ResourceDeps & Pick<Platform, 'db' | 'clock' | 'log'> & { clusters: Clusters; state: SwarmState },
 ) => {
-  const { clusters, state, db, clock, log } = options;
+  const { hosts, clusters, state, db, clock, log } = options;
   const inventory = await loadInventory(db);
   const stopping = new AbortController();
   const limit = createConcurrencyLimit(1);
@@ -68,8 +68,8 @@ export const createDataTracker = async (
   ): Promise<void> => {
     if (nodes.length === 0) return;
     const scan = async (): Promise<void> => {
-      // A host that has just joined brings its records with it.
-      if (nodes.some(({ id }) => !scanner.knowsNode(id)))
+      // A host that has just joined brings its records with it. Nodes without a host need not wait for that.
+      if (nodes.some(({ id }) => !scanner.knowsNode(id) && hosts.findByMember(id)))
         await exclusively(() => followHosts(deps)).catch(ignoreFailure);
       await startInSlices(nodes, (node) => scanner.scanNode(clusterId, node, shouldMeasure));
     };

@@ -117,6 +117,32 @@ describe('placement', () => {
     ]);
   });
 
+  it('warns if the order of two services decides whether one gets a node without its folder', async () => {
+    const app = { on: 'a', template: mounting({ Type: 'bind', Source: '/conf', ReadOnly: true }) };
+    const has = { paths: { '/conf': 'LOCAL' } };
+    const reported = { a: has, b: has, c: { paths: { '/conf': 'MISSING' } } };
+    const other = { on: 'a' };
+    expect((await analyze({ app, other, busy: { on: 'c' } }, reported)).app).toMatchObject({
+      fate: 'UNPLACEABLE',
+      isCertain: false,
+      reason: 'the bind source /conf is missing on c',
+    });
+    expect((await analyze({ app, other, busy: { on: 'cc' } }, reported)).app?.fate).toBe('INTERRUPTED');
+  });
+
+  it.each(['b', 'c'])(
+    'assumes that of two equal nodes, %s gets the task if it is unchecked',
+    async (silent) => {
+      const built = { images: { 'app:1': { isFromRegistry: false } } };
+      const reported = { a: built, [silent === 'b' ? 'c' : 'b']: built };
+      const app = { on: 'a', template: { ContainerSpec: { Image: 'app:1' } } };
+      expect((await analyze({ app }, reported)).app).toMatchObject({
+        likelyNodes: [silent],
+        unchecked: [`the image app:1 on ${silent}`],
+      });
+    },
+  );
+
   it('replaces nothing without a quorum', async () => {
     const lost = await analyze({ web: { on: 'ac' } }, {}, { kind: 'LOSE', nodeIds: ['c'] });
     expect(lost.web).toMatchObject({ fate: 'UNPLACEABLE', reason: expect.stringContaining('no quorum') });
