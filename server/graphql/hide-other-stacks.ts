@@ -1,5 +1,6 @@
 // Messages are written for the actor of an operation. This removes the names that a reader with fewer stacks may not see.
 import { isInStackScope } from '../../shared/grants.ts';
+import { haveSameGrants } from '../access/grants.ts';
 import type { Actor } from '../audit/actor.ts';
 import { getStackName, isInStacks } from '../swarm/clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../swarm/clusters/object-rules/visible-names.ts';
@@ -19,12 +20,13 @@ const namePattern = /\w+(?:[.-]+\w+)*/g;
 const mapMessages = (value: unknown, map: (message: string) => string): unknown => {
   if (Array.isArray(value)) return value.map((item) => mapMessages(item, map));
   if (value === null || typeof value !== 'object') return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([key, item]) => [
-      key,
-      typeof item === 'string' && messageKeys.has(key) ? map(item) : mapMessages(item, map),
-    ]),
-  );
+  const entries = Object.entries(value).map(([key, item]) => [
+    key,
+    typeof item === 'string' && messageKeys.has(key) ? map(item) : mapMessages(item, map),
+  ]);
+  // The hint of this refusal lists all grants of its actor.
+  const isForbidden = 'hint' in value && 'code' in value && value.code === 'FORBIDDEN';
+  return { ...Object.fromEntries(entries), ...(isForbidden && { hint: null }) };
 };
 
 /**
@@ -38,10 +40,14 @@ export const hideOtherStacks = <Value>(
 ): Value => {
   if (clusterId === null || !principals.isLimitedToStacks(requester.actor)) return value;
   const stacks = principals.getStackScope(requester.actor, 'cluster:read', clusterId);
-  if (stacks === null) return value;
-  // The messages for a member of the same team name only what that member may see, or has written itself.
+  // The messages for an actor with the same grants name only what it may see, or has written itself.
+  if (stacks === null || haveSameGrants(principals.getGrants(author), principals.getGrants(requester.actor)))
+    return value;
+
+  // So do those for other members of the team, such as the name of a shared network that needs an approval.
   const authorStacks = principals.getStackScope(author, 'cluster:read', clusterId);
-  if (authorStacks?.length && authorStacks.every((stack) => isInStackScope(stacks, stack))) return value;
+  const isTeamMember = !!authorStacks?.length && authorStacks.every((stack) => isInStackScope(stacks, stack));
+  if (isTeamMember) return mapMessages(value, (message) => message) as Value;
 
   const services = state.services(clusterId);
   const isVisibleByName = new Map(services.map((service) => [service.name, isInStacks(stacks, service)]));
