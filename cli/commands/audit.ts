@@ -56,6 +56,7 @@ const resolveActorId = async (session: Session, name: string): Promise<string> =
 type AuditOptions = {
   node?: string;
   host?: string;
+  stack?: string;
   actor?: string;
   action?: string;
   operation?: string;
@@ -84,6 +85,7 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
       command
         .option('--node <node>', 'records about this node, also a removed one')
         .option('--host <host>', 'records about this host')
+        .option('--stack <stack>', 'records about this stack')
         .option('--actor <actor>', 'changes made by this key or user (name or id)')
         .option('--action <action>', 'records of this action, such as promoteNodes')
         .option('--operation <operation>', 'records of this operation')
@@ -96,9 +98,10 @@ export const addAudit = (runtime: CliRuntime, program: Command): void => {
         .option('-f, --follow', 'keep showing new records until Ctrl-C'),
     async (session, _, options) => {
       const cluster = await getSelectedClusterId(session);
-      const { node, host, actor, action, operation, outcome, since: from, until: to } = options;
+      const { node, host, stack, actor, action, operation, outcome, since: from, until: to } = options;
       const filter = {
         cluster,
+        stack,
         action,
         operation,
         outcome: outcome?.toUpperCase(),

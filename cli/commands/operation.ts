@@ -63,7 +63,7 @@ const formatOperation = (operation: OperationFieldsFragment): string =>
 export const addOperation = (runtime: CliRuntime, program: Command): void => {
   const op = addGroup(program, 'op', 'Manage operations: running and past changes');
 
-  addSubcommand<{ open?: boolean; action?: string; state?: OperationState; last?: number }>(
+  addSubcommand<{ open?: boolean; stack?: string; action?: string; state?: OperationState; last?: number }>(
     runtime,
     op,
     'ls',
@@ -75,6 +75,7 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
     (command) =>
       command
         .option('--open', 'only running and queued operations')
+        .option('--stack <stack>', 'only operations of this stack')
         .option('--action <mutation>', 'only this action, such as promoteNodes')
         .addOption(
           parsedOption(
@@ -96,9 +97,9 @@ export const addOperation = (runtime: CliRuntime, program: Command): void => {
         .addOption(
           parsedOption('-n, --last <count>', 'number of operations, at most 100; default 20', parseCount),
         ),
-    async (session, _, { open, action, state, last = 20 }) => {
+    async (session, _, { open, stack, action, state, last = 20 }) => {
       const cluster = await getSelectedClusterId(session);
-      const filter = { open, action, state: state && [state], cluster };
+      const filter = { open, stack, action, state: state && [state], cluster };
       const { operations } = await session.request(OperationsDocument, { filter, first: last });
       printList(
         session,

@@ -6,6 +6,7 @@ import {
   HostChangedDocument,
   NodeChangedDocument,
   OperationChangedDocument,
+  ServiceChangedDocument,
 } from '../generated/documents.ts';
 import { formatValue } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
@@ -25,7 +26,7 @@ type WatchEvent = {
   event: object;
 };
 
-const topics = ['NODES', 'HOSTS', 'OPERATIONS', 'CLUSTERS'] as const;
+const topics = ['NODES', 'HOSTS', 'SERVICES', 'OPERATIONS', 'CLUSTERS'] as const;
 type Topic = (typeof topics)[number];
 
 async function* subscribeToTopic(
@@ -48,6 +49,14 @@ async function* subscribeToTopic(
         options,
       ))
         yield { ...event, subject: `host ${event.name}`, causedBy: event.operation, event };
+      return;
+    case 'SERVICES':
+      for await (const { serviceChanged: event } of session.subscribe(
+        ServiceChangedDocument,
+        { cluster },
+        options,
+      ))
+        yield { ...event, subject: `service ${event.service.name}`, causedBy: event.operation, event };
       return;
     case 'CLUSTERS': {
       const filter = cluster === undefined ? undefined : { ids: [cluster] };
@@ -92,7 +101,7 @@ export const addWatch = (runtime: CliRuntime, program: Command): void => {
     program,
     'watch [topic]',
     {
-      summary: 'Show changes of nodes, hosts, operations or clusters live, until Ctrl-C',
+      summary: 'Show changes of nodes, hosts, services, operations or clusters live, until Ctrl-C',
       examples: ['watch', 'watch operations', 'watch nodes --format json --after 01J8…'],
     },
     (command) =>

@@ -29,9 +29,24 @@ const files = [
 const names = [...files.flatMap(listOperations), 'ClusterNames', 'Viewer', 'ServicesTop', 'TasksTop'];
 const texts = new Map(Object.entries(documents).map(([name, document]) => [name, String(document)]));
 
-it.each(names)('a key for stacks may send %s', (name) => {
+const findClosedField = (name: string, hasLegacyLimits: boolean): string | undefined => {
   const document = parse(texts.get(`${name}Document`) ?? '');
   const operation = getOperationAST(document);
   assert(operation);
-  expect(findClusterField(schema, { operation, fragments: document.definitions }, true)).toBeUndefined();
+  return findClusterField(schema, { operation, fragments: document.definitions }, hasLegacyLimits);
+};
+
+it.each(names)('a key for stacks may send %s', (name) => {
+  expect(findClosedField(name, true)).toBeUndefined();
+});
+
+it.each([
+  ...['problems', 'service-events'].flatMap(listOperations),
+  'AuditLog',
+  'AuditRecorded',
+  'Silences',
+  'CreateSilence',
+])('a grant for stacks opens %s, except to a key of 0.2.0', (name) => {
+  expect(findClosedField(name, false)).toBeUndefined();
+  expect(findClosedField(name, true)).toBeDefined();
 });
