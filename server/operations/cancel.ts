@@ -28,9 +28,9 @@ export const cancelOperationAction = (getOperations: () => Operations, principal
     affectsTasks: false,
     writesServerData: true,
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
-    resolve: async ({ id }, { actor }) => {
+    resolve: async ({ id }, requester) => {
       const deps = { operations: getOperations, principals };
-      const { clusterId, stacks, action } = await requireOperation(deps, actor, permission, id);
+      const { clusterId, stacks, action } = await requireOperation(deps, requester, permission, id);
       return { clusterId, stacks, plan: { id }, targets: [{ kind: 'OPERATION', id, name: action }] };
     },
     validate: async ({ id }) => {

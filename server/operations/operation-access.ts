@@ -9,7 +9,7 @@ import type { Operation } from './operation.ts';
 /** What operations need to know about keys and users. access/principals.ts documents the methods. */
 export type OperationPrincipals = PermissionHintDeps['principals'] & {
   authorize: Authorize;
-  getClusterScope(actor: Actor, permission: string): readonly string[] | null;
+  getClusterScope(actor: Actor, permission: string, includesStackGrants?: boolean): readonly string[] | null;
   getStackScope(actor: Actor, permission: string, clusterId: string | null): StackScope;
   isLimitedToStacks(actor: Actor): boolean;
   hasLegacyStackLimits(actor: Actor): boolean;

@@ -1,5 +1,5 @@
 // Finds the operation that a cancellation or an undo refers to.
-import type { Actor } from '../audit/actor.ts';
+import type { Requester } from '../audit/actor.ts';
 import { Failure } from '../platform/failure.ts';
 import { needsPermission } from './needs-permission.ts';
 import type { Operation } from './operation.ts';
@@ -9,11 +9,13 @@ import type { Operations } from './operations.ts';
 /** @throws Failure FORBIDDEN if the actor may only see the operation, or NOT_FOUND. */
 export const requireOperation = async (
   { operations, principals }: { operations: () => Pick<Operations, 'find'>; principals: OperationPrincipals },
-  actor: Actor,
+  { actor, scope }: Requester,
   permission: string,
   id: string,
 ): Promise<Operation> => {
-  const operation = await operations().find(id);
+  const found = await operations().find(id);
+  const clusters = principals.getClusterScope(actor, 'operation:read', scope?.includesStackGrants);
+  const operation = found?.clusterId == null || (clusters?.includes(found.clusterId) ?? true) ? found : null;
   if (operation && canAccessOperation(principals, actor, permission, operation)) return operation;
   if (!operation || !canAccessOperation(principals, actor, 'operation:read', operation))
     throw new Failure('NOT_FOUND', `no operation ${id}`, 'list operations');

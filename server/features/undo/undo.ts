@@ -94,8 +94,8 @@ export const undoOperationAction = (deps: UndoDeps & StepValidationDeps) => {
   return defineAction({
     ...undoOperationMutation,
     namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
-    resolve: async ({ id }, { actor }) => {
-      const operation = await requireOperation(deps, actor, permission, id);
+    resolve: async ({ id }, requester) => {
+      const operation = await requireOperation(deps, requester, permission, id);
       if (!isFinal(operation.state))
         throw new Failure(
           'BUSY',

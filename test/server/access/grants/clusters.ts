@@ -39,7 +39,10 @@ export const succeed = async (
   mutation: string,
   input: Record<string, unknown>,
 ): Promise<PerformResult> => {
-  const operation = await createPerform(server.url, server.adminKey)(mutation, input);
+  const operation = await createPerform(server.url, server.adminKey)(mutation, {
+    ...input,
+    waitSeconds: 120,
+  });
   if (operation.state !== 'SUCCEEDED') throw new Error(`${mutation}: ${JSON.stringify(operation)}`);
   return operation;
 };

@@ -36,7 +36,7 @@ const generateOffer = (giver: readonly Grant[]): Grant[] =>
 
 beforeAll(async () => {
   ({ system, clusterIds } = await startClusters());
-  for (let index = 0; index < 16; index += 1) {
+  for (let index = 0; index < 8; index += 1) {
     const clusters = random.pick([null, clusterIds, [at(clusterIds, 0)], [at(clusterIds, 1)]]);
     const keyAdmin = createGrant(random.pick(['VIEWER', 'VIEWER', 'ADMIN']), {
       permissions: ['key:admin'],

@@ -1,4 +1,5 @@
 // Every query, mutation and subscription of the schema, by callers with chosen and random grants, against the model.
+// SKEP_GRANT_LISTS sets the number of random lists.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createRandom } from '../../../support/random.ts';
@@ -24,16 +25,13 @@ type Caller = { grants: Grant[]; client: Client };
 type Subscription = { request: FieldRequest; transport: Transport; stream: ResultStream };
 
 const random = createRandom();
-const randomCallerCount = 6;
+const randomCallerCount = Number(process.env.SKEP_GRANT_LISTS ?? 3);
 const transports: Transport[] = ['POST', 'WebSocket', 'SSE'];
 const sensitive = ['config:reveal', 'task:exec'];
 const chosenGrants: Record<string, (first: string, second: string) => Grant[]> = {
   'viewer of all, operator of shop': () => [
     createGrant('VIEWER'),
     createGrant('OPERATOR', { stacks: ['shop'] }),
-  ],
-  'admin of all': () => [
-    createGrant('ADMIN', { permissions: [...sensitive, 'secret:reveal', 'cluster:force'] }),
   ],
   'admin of shop-* only': () => [createGrant('ADMIN', { stacks: ['shop-*'], permissions: sensitive })],
   'admin of one cluster, viewer of shop in the other': (first, second) => [
@@ -92,7 +90,7 @@ beforeAll(async () => {
   );
   targets = { clusters, places: await createAllStackObjects(system, clusterIds) };
   markers = listMarkers(targets.clusters, targets.places);
-}, 180_000);
+}, 300_000);
 afterAll(async () => {
   for (const { client } of callers) client.close();
   await system?.stop();

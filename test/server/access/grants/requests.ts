@@ -6,7 +6,7 @@ import { type Field, listRootFields, type RootType, selectAll } from '../selecti
 import type { GraphQLRequest } from './clients.ts';
 import type { StackObjects } from './clusters.ts';
 import type { Place } from './model.ts';
-import { type Rule, readRules, stackMutationRules } from './rules.ts';
+import { clusterMutationRules, type Rule, readRules, stackMutationRules } from './rules.ts';
 
 export type FieldRequest = GraphQLRequest & {
   root: RootType;
@@ -27,7 +27,10 @@ const maxDepths: Record<string, number> = { stacks: 2 };
 const listRules = (root: RootType, name: string): readonly Rule[] => {
   if (root !== 'Mutation') return [readRules[root][name] ?? []].flat();
   const args = mutationInputs[name];
-  return [stackMutationRules[name] ?? (args ? { target: 'cluster' as const, args } : [])].flat();
+  return [
+    stackMutationRules[name] ??
+      (args ? { target: 'cluster' as const, args, ...clusterMutationRules[name] } : []),
+  ].flat();
 };
 
 const listCalls = (
@@ -37,7 +40,7 @@ const listCalls = (
   if (rule.target === 'stack') return places.map((place) => ({ place, args: rule.args(place) }));
   if (rule.target === 'cluster' || rule.target === 'list')
     return clusters.map((objects) => ({
-      place: { cluster: objects.cluster, stack: null },
+      place: { cluster: 'needsAllClusters' in rule ? null : objects.cluster, stack: null },
       args: rule.args(objects),
     }));
   return [{ place: rule.target === 'server' ? { cluster: null, stack: null } : null, args: rule.args ?? {} }];

@@ -20,7 +20,7 @@ export type Rule = {
   | { target: 'server'; args?: Args }
   /** The field returns the objects of one cluster that the caller may see. */
   | { target: 'list'; args: (objects: ClusterObjects) => Args }
-  | { target: 'cluster'; args: (objects: ClusterObjects) => Args }
+  | { target: 'cluster'; args: (objects: ClusterObjects) => Args; needsAllClusters?: true }
   /** `args` returns null where the request makes no sense. */
   | { target: 'stack'; args: (objects: StackObjects) => Args | null }
 );
@@ -141,11 +141,21 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
   },
 };
 
+/** The mutations for whole clusters whose inputs need more than their permission in that cluster. */
+export const clusterMutationRules: Record<string, Pick<Rule, 'alsoNeeds'> & { needsAllClusters?: true }> = {
+  // The inputs refer to the session and the account of someone else.
+  revokeSession: { alsoNeeds: ['key:admin'] },
+  setPassword: { alsoNeeds: ['key:admin'] },
+  // These prepare a swarm that does not exist yet.
+  initCluster: { needsAllClusters: true },
+  preflight: { needsAllClusters: true },
+};
+
 /** The mutations that a grant for stacks allows. Every other one needs a whole cluster. */
 export const stackMutationRules: Rules = {
   deployStack: inStack(toNextDeployment),
   rollbackStack: inStack(byStack),
-  removeStack: inStack(byStack),
+  removeStack: { ...inStack(byStack), alsoNeeds: ['secret:write', 'config:write', 'network:write'] },
   updateService: inStack((objects) => ({ ...byService(objects), user: 'other', resolveImage: false })),
   scaleService: inStack(({ cluster, service }) => ({ cluster, services: [{ service, replicas: 2 }] })),
   rollbackService: inStack(byService),
