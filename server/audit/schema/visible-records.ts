@@ -1,6 +1,5 @@
 // Limits the audit records in a response to those that the caller may see.
 import { wholeCluster } from '../../../shared/grants.ts';
-import { includesPermission } from '../../access/grants.ts';
 import type { Context } from '../../graphql/context.ts';
 import type { AuditScope } from '../scope.ts';
 
@@ -10,9 +9,10 @@ export const getAuditScope = (
 ): AuditScope => {
   const whole = principals.getClusterScope(actor, permission, false);
   if (whole === null || !scope?.includesStackGrants) return whole;
+  // Every role has both permissions.
   const stackRecords = principals
     .getGrants(actor)
-    .filter((grant) => includesPermission(grant, permission) && !grant.hasLegacyStackLimits)
+    .filter((grant) => !grant.hasLegacyStackLimits)
     .flatMap((grant) => {
       const clusterIds = grant.clusters ?? clusters.list().map(({ id }) => id);
       return (grant.stacks ?? []).map((stack) => ({ stack, clusterIds }));

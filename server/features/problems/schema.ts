@@ -1,4 +1,5 @@
 // The GraphQL schema for problems: the list, its subscription and silences.
+import './schema/visible-problems.ts';
 import './schema/problem.ts';
 import './schema/queries.ts';
 import './schema/events.ts';

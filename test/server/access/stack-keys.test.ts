@@ -1,6 +1,4 @@
 // A key for one stack: a pipeline deploys it, and sees and changes nothing of any other one.
-import { readFileSync } from 'node:fs';
-import { buildSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
@@ -10,7 +8,6 @@ import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { overHttp } from './call.ts';
 
-const _schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
 const service = `image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}`;
 const file = (own = '', top = 'secrets: {key: {file: key.txt}}'): string =>
   `services: {web: {${service}, secrets: [key], deploy: {update_config: {monitor: 10ms}}${own}}}\n${top}\n`;

@@ -111,7 +111,7 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     serviceVersions: { ...inStack(byService), mayBeEmpty: true },
     stackApprovals: [open, inStack(byStack, 'name')],
     stackRequirements: [
-      { ...listOfCluster, args: ({ cluster }) => ({ input: { cluster } }), shows: [] },
+      { ...listOfCluster, target: 'list', args: ({ cluster }) => ({ input: { cluster } }), shows: [] },
       inStack((objects) => (objects.stack ? { input: byStack(objects) } : null), 'name'),
     ],
     versionContent: inStack((objects) => ({ ...byVersion(objects), number: 1 }), 'env'),
