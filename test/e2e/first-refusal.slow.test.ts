@@ -86,17 +86,17 @@ const paste = async (line: string): Promise<void> => {
 
 const listHints = (text: string): string[] => text.split('\n').filter((line) => line.startsWith('Hint: '));
 
-/** Runs the commands of a refusal that add permissions, as they are printed. @returns the key to use instead. */
-const followHints = async (text: string): Promise<string> => {
+/** Runs the commands of a refusal that add permissions, as they are printed. */
+const followHints = async (text: string): Promise<void> => {
   const commands = listHints(text)
     .filter((hint) => !hint.includes('skep stack approve'))
     .map((hint) => hint.replace(/^.*: skep /, ''));
   expect(commands, text).toEqual([
-    expect.stringMatching(/^key create /),
+    expect.stringMatching(/^key update /),
     expect.stringMatching(/^host add /),
   ]);
   await paste(await runAsOwner(at(commands, 1)));
-  return runAsOwner(at(commands, 0));
+  await runAsOwner(at(commands, 0));
 };
 
 beforeAll(async () => {
@@ -142,7 +142,7 @@ it('names what all steps of a fleet document lack', async () => {
   for (const text of ['SYS_TIME', 'NET_ADMIN', 'docker.sock']) expect(err).toContain(text);
   expect(listHints(err)).toEqual([
     expect.stringContaining('skep stack approve shop -c '),
-    expect.stringMatching(/ --permission secret:write --permission service:engine$/),
+    expect.stringMatching(/,permission=secret:write,permission=service:engine$/),
     expect.stringMatching(/ --allow services:engine$/),
   ]);
 });
@@ -152,8 +152,9 @@ it('is enough for a shell in a task with host access', async () => {
   await until(async () => / 1\/1 /.test(await runAsOwner('service ls')), 'vpn runs');
   const { err } = await run(key, 'exec vpn.1 sh');
   expect(err).toContain('CAP_NET_ADMIN');
+  await followHints(err);
   // The request reaches the engine.
-  expect((await run(await followHints(err), 'exec vpn.1 sh')).err).toContain('this engine is simulated');
+  expect((await run(key, 'exec vpn.1 sh')).err).toContain('this engine is simulated');
 });
 
 it('is enough for a stack, is shown by the dry run too, and takes nothing from the host', async () => {
@@ -167,7 +168,8 @@ it('is enough for a stack, is shown by the dry run too, and takes nothing from t
   }
   expect(listHints(planned.out)).toEqual(listHints(refused.err));
   const allowedBefore = (await readHost()).allow;
-  expect(await run(await followHints(refused.err), deploy)).toMatchObject({ code: 0 });
+  await followHints(refused.err);
+  expect(await run(key, deploy)).toMatchObject({ code: 0 });
   const services = await createEngineApi(at(machines.hosts, 0)).get('/services');
   expect(services.map(({ Spec }: any) => Spec.Name).sort()).toEqual(['shop_app', 'shop_proxy', 'vpn']);
   expect((await readHost()).allow).toEqual(expect.arrayContaining(allowedBefore));

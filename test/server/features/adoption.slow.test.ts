@@ -79,7 +79,7 @@ it('names the permission that the caller lacks', async () => {
   const key = (await skep('key create admin --role admin')).out.trim();
   const { out } = await skep('cluster adopt --dry-run', { env: { SKEP_KEY: key } });
   expect(out).toMatch(/proxy_nginx .*permission service:engine/);
-  expect(out).toMatch(/skep key create .*service:engine/);
+  expect(out).toMatch(/skep key update .*service:engine/);
   expect(out).not.toContain('host add');
 });
 
