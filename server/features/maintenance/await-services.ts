@@ -51,7 +51,7 @@ export const waitForServices = async (
   const isOverridden = run.operation.overrides.includes('WORKLOAD_INCOMPLETE');
   await run.step('await services', nodeId, async (updateStep) => {
     // A manager that has just started lists the tasks as it stored them, until their nodes report again.
-    if (work.causesOutage) await waitForKnownNodes(deps, run, plan.clusterId);
+    if (work.causesOutage) await waitForKnownNodes(deps, run, plan.clusterId, seconds * 1_000);
     const missing = await awaitWorkload(
       deps,
       run,

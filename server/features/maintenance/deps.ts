@@ -2,8 +2,9 @@
 
 import type { DrainDeps } from '../../swarm/drain/drain-plan.ts';
 import type { MembershipDeps } from '../../swarm/membership/join.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { EngineOutages } from './engine-outages.ts';
 import type { MaintenanceHooks } from './hooks.ts';
 
 export type MaintenanceDeps = DrainDeps &
-  MembershipDeps & { hooks: MaintenanceHooks; engineOutages: EngineOutages };
+  MembershipDeps & { hooks: MaintenanceHooks; engineOutages: EngineOutages; dataTracker: DataTracker };

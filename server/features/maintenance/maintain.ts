@@ -16,6 +16,7 @@ import { awaitGoAhead } from './await-go-ahead.ts';
 import { recordOpenPorts } from './await-ports.ts';
 import { waitForRecovery } from './await-recovery.ts';
 import { getExpectedServices, waitForServices } from './await-services.ts';
+import { assertDataWasKept, recordDataHomes } from './data-homes.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { isRestartDisproved, recordRestartMarkers } from './detect-restart.ts';
 import {
@@ -24,6 +25,7 @@ import {
   waitForLoadBalancer,
   warnOfMissedReturnHook,
 } from './load-balancer.ts';
+import { pinForOutage } from './outage-pins.ts';
 import type { MaintainedNode, MaintenancePhase, MaintenancePlan } from './plan.ts';
 
 /** @returns a description of the state that a cancelled graceful drain has restored, or else null. */
@@ -129,12 +131,16 @@ export const maintainNode = async (
 
   const runPhases = async (): Promise<void> => {
     if (work.causesOutage) work.clusterBaseline ??= await readBaseline(deps, run, clusterId, null);
-    if (work.phase === 'DRAIN') await recordOpenPorts(deps, run, plan, node);
+    if (work.phase === 'DRAIN') {
+      await recordDataHomes(deps, run, plan);
+      await recordOpenPorts(deps, run, plan, node);
+    }
     await run.persist();
     if (work.phase === 'DRAIN') {
       const restored = await (work.skipsDrain
         ? prepareInPlace(deps, run, plan, node)
         : drain(deps, run, plan, node, onDrained));
+      if (work.causesOutage && !restored && !run.cancel.aborted) await pinForOutage(deps, run, plan, node);
       await waitForLoadBalancer(run, plan, node, 'remove');
       if (restored || run.cancel.aborted) return skipAsCancelled(restored ?? (await revert()));
       recordRestartMarkers(deps, plan, node);
@@ -153,6 +159,8 @@ export const maintainNode = async (
 
   const failure = await runPhases().catch(catchFailure);
   warnOfMissedReturnHook(run, plan, node);
-  const unpinFailure = plan.graceful && (await removePins(deps, run, plan, nodeId).catch(catchFailure));
+  const scope = { nodeId, includesOtherNodes: work.causesOutage === true };
+  const unpinFailure = plan.graceful && (await removePins(deps, run, plan, scope).catch(catchFailure));
   if (failure || unpinFailure) throw failure || unpinFailure;
+  if (target.state === 'RUNNING') await assertDataWasKept(deps, run, plan);
 };

@@ -50,7 +50,7 @@ export const validateNode = (
   const consequences = [
     nodes.length === 1
       ? `${node.hostname} is the only node, so it is not drained, and all services are down while it restarts`
-      : `while ${node.hostname} restarts, the cluster has no quorum: tasks on other nodes keep running, but nothing can be deployed or changed, and failed tasks are not replaced`,
+      : `while ${node.hostname} restarts, the cluster has no quorum: nothing can be deployed or changed, and failed tasks are not replaced; tasks on other nodes run on, but Swarm replaces them if their node reconnects late afterwards`,
     ...(deps.guards.hostsServer(node.id)
       ? ['the Skep server runs there too, and continues the maintenance when it has started again']
       : []),

@@ -10,6 +10,7 @@ import type { Availability } from '../../swarm/clusters/observe/observation.ts';
 import type { Baseline } from '../../swarm/drain/baseline.ts';
 import type { GracefulPlan } from '../../swarm/drain/graceful.ts';
 import { nodesInputSchema } from '../../swarm/nodes/plan.ts';
+import type { DataHome } from '../../swarm/services/inventory/homes.ts';
 
 /** What a drained node waits for. */
 export const proceedKinds = ['GO_AHEAD', 'HOOK', 'RESTART', 'NONE'] as const;
@@ -114,6 +115,9 @@ export type NodeMaintenance = {
 /** A node whose maintenance has started. */
 export type MaintainedNode = { nodeId: string; target: Target; work: NodeMaintenance };
 
+/** Local data, and the task that used it when it was recorded. */
+export type TaskDataHome = DataHome & { taskId: string };
+
 export type MaintenancePlan = GracefulPlan & {
   nodeIds: string[];
   maxUnavailable: number;
@@ -130,6 +134,8 @@ export type MaintenancePlan = GracefulPlan & {
   managersFirst?: boolean;
   /** The ids of the servers that ran when the maintenance started. */
   runningAtStart?: string[];
+  /** Where each service had its local data when the maintenance first saw it run, by service id. */
+  dataHomes?: Record<string, TaskDataHome[]>;
   /** Who paused the maintenance and when, or null. No further node is started while it is paused. */
   paused: { at: string; by: string } | null;
   /** The state of each started node, by node id. */

@@ -5,6 +5,8 @@ import type { MovesRequest } from '../../swarm/drain/plan-moves.ts';
 import { validateDrain } from '../../swarm/drain/validate-drain.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain } from './outage.ts';
+import { previewOutagePins } from './outage-pins.ts';
+import { causesOutage } from './rules.ts';
 import { validateRestartPolicies } from './stopped-services.ts';
 
 export const previewMaintenance = async (
@@ -31,6 +33,10 @@ export const previewMaintenance = async (
       message: `${hostname} is not drained, because that would stop the Skep server; its tasks stop when it restarts`,
       target: id,
     }),
+  );
+  const managerIds = batches.flat().flatMap((node) => (causesOutage(nodes, node) ? node.id : []));
+  warnings.push(
+    ...(await previewOutagePins(deps, { clusterId, actor: request.actor, graceful, managerIds })),
   );
   return { effect: { ...effect, warnings: [...warnings, ...effect.warnings, ...policies.warnings] }, guards };
 };

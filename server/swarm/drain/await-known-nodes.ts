@@ -4,14 +4,15 @@ import { waitFor } from '../../operations/wait.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import type { ClusterReader } from '../clusters/observe/read.ts';
 
-/** Swarm marks a node that does not reconnect as Down after half a minute. */
-const timeoutMs = 60_000;
+/** With the default heartbeat, Swarm marks a node that does not reconnect as Down after half a minute. */
+const defaultTimeoutMs = 60_000;
 
 /** Also returns at the timeout, and after a cancellation. */
 export const waitForKnownNodes = async (
   { read }: { read: ClusterReader },
   run: Run,
   clusterId: string,
+  timeoutMs = defaultTimeoutMs,
 ): Promise<void> => {
   const poll = async (): Promise<true | null> => {
     const state = await read.fresh(clusterId).catch(ignoreFailure);

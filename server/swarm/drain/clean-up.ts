@@ -9,6 +9,7 @@ import type { Operations } from '../../operations/operations.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
+import type { ClusterReader } from '../clusters/observe/read.ts';
 import { getServiceLock, resolveService, type ServicesDeps } from '../services/deps.ts';
 import type { ServiceRead } from '../services/read.ts';
 import { getRolloutStatus } from '../services/rollout/rollout-status.ts';
@@ -57,7 +58,7 @@ const listRemovable = async (
 };
 
 /** Only the server starts this action. It has no mutation. */
-export const removeTemporaryChangesAction = (deps: ServicesDeps & CleanUpDeps) =>
+export const removeTemporaryChangesAction = (deps: ServicesDeps & CleanUpDeps & { read: ClusterReader }) =>
   defineAction({
     name: actionName,
     permission: 'service:write',
@@ -68,6 +69,8 @@ export const removeTemporaryChangesAction = (deps: ServicesDeps & CleanUpDeps) =
     execute: (run, { clusterId, serviceId }) =>
       run.forEachTarget(async () => {
         const read = await deps.services.one(clusterId, serviceId);
+        // After a manager outage, the cache may still list a node as Ready that has yet to reconnect.
+        await deps.read.fresh(clusterId);
         for (const change of read ? await listRemovable(deps, clusterId, read) : [])
           await removeTemporary(deps, run, { clusterId, serviceId, change, deadline: run.clock.now() });
       }),

@@ -47,6 +47,21 @@ const isExclusionOf =
   (change: TemporaryChange): boolean =>
     change.kind === 'EXCLUSION' && change.nodeId === nodeId;
 
+/** @throws Failure like `addTemporary`. */
+export const addPin = async (
+  deps: GracefulDeps,
+  run: Run,
+  plan: GracefulPlan,
+  serviceId: string,
+  nodeId: string,
+  deadline: Date,
+): Promise<void> => {
+  const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
+  await addTemporary(deps, run, { clusterId: plan.clusterId, serviceId, change, deadline });
+  if (run.cancel.aborted) return;
+  plan.pins = { ...plan.pins, [nodeId]: [...new Set([...(plan.pins?.[nodeId] ?? []), serviceId])] };
+};
+
 /** Decides what happens to each service of the node, and pins those with local data. */
 export const planAndPin = async (
   deps: GracefulDeps,
@@ -76,17 +91,11 @@ export const planAndPin = async (
   checkGuards(moves, run.operation);
   moves.warnings.forEach(run.warn);
   plan.leftData = [...new Set([...(plan.leftData ?? []), ...moves.leavingData])];
-  const change = { kind: 'PIN', nodeId, operationId: run.operation.id } as const;
   const pinned = plan.pins?.[nodeId] ?? [];
   const unpinned = moves.pinned.filter((serviceId) => !pinned.includes(serviceId));
   if (unpinned.length === 0) return moves;
   await run.step('pin', nodeId, async () => {
-    for (const serviceId of unpinned) {
-      await addTemporary(deps, run, { clusterId, serviceId, change, deadline });
-      if (run.cancel.aborted) return;
-      pinned.push(serviceId);
-      plan.pins = { ...plan.pins, [nodeId]: pinned };
-    }
+    for (const serviceId of unpinned) await addPin(deps, run, plan, serviceId, nodeId, deadline);
   });
   return moves;
 };

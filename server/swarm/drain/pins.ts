@@ -10,6 +10,7 @@ import {
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
+import type { ClusterReader } from '../clusters/observe/read.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { hasNotEnded } from '../nodes/tasks.ts';
 import type { ServicesDeps } from '../services/deps.ts';
@@ -17,6 +18,13 @@ import type { ServiceRead } from '../services/read.ts';
 import { removeAllTemporary, retryRead, warnOfLeftover } from '../services/remove-temporary.ts';
 import type { Service } from '../services/swarm-service.ts';
 import type { GracefulPlan } from './graceful.ts';
+
+type PinDeps = ServicesDeps & { read: ClusterReader };
+/** The node whose maintenance ends. For a manager outage, services on the other nodes were pinned too. */
+type PinScope = { nodeId: string; includesOtherNodes: boolean };
+
+export const wayBackHint =
+  'see the way back: skep problems; then start the maintenance again for the remaining nodes';
 
 /** How long a node that is active again may take to start its pinned services. */
 const startTimeoutMs = 60_000;
@@ -65,30 +73,37 @@ const findMovedServices = async (
 };
 
 const unpinServices = async (
-  deps: ServicesDeps,
+  deps: PinDeps,
   run: Run,
   clusterId: string,
   services: readonly Service[],
-  pin: Pin,
+  { nodeId, includesOtherNodes }: PinScope,
 ): Promise<void> => {
-  const { nodeId } = pin;
-  const isPin = (change: TemporaryChange): boolean =>
-    change.kind === 'PIN' && change.nodeId === nodeId && change.operationId === pin.operationId;
-  const hasPin = (labels: unknown): boolean => listTemporaryChanges(labels).some(isPin);
-  if (!services.some(({ labels, previous }) => hasPin(labels) || hasPin(previous?.labels))) return;
+  const isPin = (change: TemporaryChange): change is Pin =>
+    change.kind === 'PIN' &&
+    change.operationId === run.operation.id &&
+    (includesOtherNodes || change.nodeId === nodeId);
+  const findPin = (labels: unknown): Pin | undefined => listTemporaryChanges(labels).find(isPin);
+  if (!services.some(({ labels, previous }) => findPin(labels) ?? findPin(previous?.labels))) return;
   await run.step('unpin', nodeId, async () => {
-    const waiting = new Map(
-      services.filter(({ labels }) => hasPin(labels)).map((service) => [service.id, service]),
-    );
+    const waiting = new Map<string, { service: Service; pin: Pin }>();
+    for (const service of services) {
+      const pin = findPin(service.labels);
+      if (pin) waiting.set(service.id, { service, pin });
+    }
+    // After a manager outage, the cache may still list a node as Ready that has yet to reconnect.
+    await retryRead(run, () => deps.read.fresh(clusterId));
     const poll = async (): Promise<true | null> => {
-      for (const id of waiting.keys()) {
+      for (const [id, { pin }] of waiting) {
         const read = await deps.services.one(clusterId, id).catch(ignoreFailure);
-        if (read && canUnpin(deps.clusters, clusterId, nodeId, read)) waiting.delete(id);
+        if (read && canUnpin(deps.clusters, clusterId, pin.nodeId, read)) waiting.delete(id);
       }
-      return waiting.size === 0 || !isActive(deps.clusters, clusterId, nodeId) || null;
+      return (
+        [...waiting.values()].every(({ pin }) => !isActive(deps.clusters, clusterId, pin.nodeId)) || null
+      );
     };
     await waitFor(run, poll, { timeoutMs: startTimeoutMs, intervalMs: 500 });
-    for (const service of waiting.values())
+    for (const { service, pin } of waiting.values())
       warnOfLeftover(
         run,
         service,
@@ -101,30 +116,32 @@ const unpinServices = async (
 
 /**
  * Pins that have to stay become warnings.
- * @throws Failure LOCAL_DATA if a service lost its pin and left the node.
+ * @throws Failure LOCAL_DATA if a service lost its pin and left its node.
  */
 export const removePins = async (
-  deps: ServicesDeps,
+  deps: PinDeps,
   run: Run,
   plan: GracefulPlan,
-  nodeId: string,
+  scope: PinScope,
 ): Promise<void> => {
   const { clusterId } = plan;
-  const pin: Pin = { kind: 'PIN', nodeId, operationId: run.operation.id };
   const services = await retryRead(run, () => deps.services.all(clusterId));
-  const pinnedIds = plan.pins?.[nodeId] ?? [];
-  const pinned = services.filter(({ id }) => pinnedIds.includes(id));
-  const moved = await findMovedServices(deps, run, clusterId, pinned, pin);
-  if (pinnedIds.length > 0) {
+  const moved: Service[] = [];
+  for (const [nodeId, pinnedIds] of Object.entries(plan.pins ?? {})) {
+    if (pinnedIds.length === 0 || !(scope.includesOtherNodes || nodeId === scope.nodeId)) continue;
+    const pin: Pin = { kind: 'PIN', nodeId, operationId: run.operation.id };
+    const pinned = services.filter(({ id }) => pinnedIds.includes(id));
+    const found = await findMovedServices(deps, run, clusterId, pinned, pin);
+    moved.push(...found);
     // After a restart, only these are checked again. The others are about to lose their pin on purpose.
-    plan.pins = { ...plan.pins, [nodeId]: moved.map(({ id }) => id) };
+    plan.pins = { ...plan.pins, [nodeId]: found.map(({ id }) => id) };
     await run.persist();
   }
-  await unpinServices(deps, run, clusterId, services, pin);
+  await unpinServices(deps, run, clusterId, services, scope);
   if (moved.length > 0)
     throw new Failure(
       'LOCAL_DATA',
       `a change outside Skep removed the pin of ${moved.map(({ name }) => name).join(', ')}, which started on another node without its data; this node has its earlier availability`,
-      'see the way back: skep problems; then start the maintenance again for the remaining nodes',
+      wayBackHint,
     );
 };

@@ -105,6 +105,8 @@ export const createWorkloadReader = ({
      * @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's error.
      */
     ofCluster,
+    /** Reads the specs of all services, by id. */
+    readSpecs,
     readResources,
     checkWaitingTasks,
     /** Returns the cached services and tasks, for a cluster that may have no working manager. */

@@ -925,6 +925,7 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'HOOK_FAILED',
     'NOT_BACK',
     'NOT_BEGUN',
+    'NOT_PINNED',
     'ALREADY_UNAVAILABLE',
   ],
   proceedMaintenance: ['NOT_WAITING', 'NOT_CANCELLABLE', 'WORKLOAD_INCOMPLETE'],
