@@ -123,9 +123,16 @@ const replaceApiNames = (text: string): string =>
 
 const cliHints = new Map<string, string>(Object.values(hints).map(({ api, cli }) => [api, cli]));
 
+/** `override: [LOCAL_DATA, HOSTS_SKEP]` is `--override local-data,hosts-skep`. */
+const replaceOverrides = (text: string): string =>
+  text.replace(
+    /\boverride: \[([A-Z_, ]+)\]/g,
+    (_, names: string) => `--override ${names.toLowerCase().replaceAll('_', '-').replaceAll(' ', '')}`,
+  );
+
 /** Rewrites a server message to use the commands and flags of `skep`. */
 export const toCliWording = (text: string): string =>
-  cliHints.get(text) ?? replaceApiNames(rewriteOlderServerHint(text));
+  cliHints.get(text) ?? replaceOverrides(replaceApiNames(rewriteOlderServerHint(text)));
 
 /** A hint has one line for each thing to do. */
 export const formatHint = (hint: string): string[] =>

@@ -29,4 +29,8 @@ export const hints = {
     api: 'start the host’s agent and engine, wait until the node is Down, or use force',
     cli: 'start the host’s agent and engine, wait until the node is Down, or use --force',
   },
+  oneNodeAtATime: {
+    api: 'start the maintenance again for the remaining nodes, with maxUnavailable: 1',
+    cli: 'start the maintenance again for the remaining nodes, with --max-unavailable 1',
+  },
 } as const;

@@ -128,6 +128,10 @@ describe('the server’s messages', () => {
       'skep swarm join-token --rotate worker; members are not touched',
     ],
     ['turn it on with updateCluster(autolock: true)', 'turn it on with skep swarm update --autolock'],
+    [
+      'to do it anyway, use override: [LOCAL_DATA, HOSTS_SKEP] with a reason',
+      'to do it anyway, use --override local-data,hosts-skep with a reason',
+    ],
     ['a preflight says more', 'a preflight says more'],
   ])('%s', (said, told) => expect(toCliWording(said)).toBe(told));
 });

@@ -54,7 +54,7 @@ export const createMaintenanceHooks = ({
             `hook ${name} ${reason}; ${call.node.hostname} ${isDrained ? 'stays in drain' : 'was not drained'}`,
             !isDrained
               ? 'check the hook, then start the maintenance again'
-              : `check the hook, then run: skep node update --availability active ${call.node.hostname}; or start the maintenance again`,
+              : `check the hook, then run: skep node update --availability active ${call.node.hostname}; after that, start the maintenance again`,
           );
     if (address === undefined) throw hookFailure('is no longer in the server’s configuration');
     const timeout = AbortSignal.timeout(timeoutSeconds * 1_000);

@@ -31,7 +31,9 @@ export const restoreTraffic = async (
   node: MaintainedNode,
 ): Promise<void> => {
   await waitForPorts(deps, run, plan, node);
-  if (plan.returnHook && !node.work.hasReturnHookSucceeded && !run.cancel.aborted) {
+  if (plan.returnHook && node.work.earlier === 'DRAIN')
+    run.skip('return hook', node.nodeId, `${node.target.name} stays drained`);
+  else if (plan.returnHook && !node.work.hasReturnHookSucceeded && !run.cancel.aborted) {
     const response = await run.step(
       'return hook',
       node.nodeId,
@@ -44,13 +46,16 @@ export const restoreTraffic = async (
   await waitForLoadBalancer(run, plan, node, 'add');
 };
 
-/** A node that failed or was cancelled may not work, so the operator decides whether it gets traffic again. */
+/** A node that failed, was cancelled or stays drained may not work, so the operator decides whether it gets traffic again. */
 export const warnOfMissedReturnHook = (
   run: Run,
   { returnHook }: MaintenancePlan,
   { nodeId, target, work }: MaintainedNode,
 ): void => {
   if (!returnHook || work.hasReturnHookSucceeded || work.phase === 'DRAIN') return;
-  const message = `hook ${returnHook} has not confirmed the return of ${target.name}; once the node works, add it to your load balancer yourself`;
+  const message =
+    work.earlier === 'DRAIN'
+      ? `hook ${returnHook} was not called, because ${target.name} stays drained; if it should get traffic, add it to your load balancer yourself`
+      : `hook ${returnHook} has not confirmed the return of ${target.name}; once the node works, add it to your load balancer yourself`;
   run.warn({ code: 'RETURN_HOOK_MISSED', message, target: nodeId });
 };

@@ -1,10 +1,11 @@
 // Maintains one node: drains it, waits for the go-ahead and its recovery, restores its availability and waits for
 // its services. Each phase is stored before it starts, so that the same phase resumes after a server restart.
 
+import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import { skipTarget } from '../../operations/skip-targets.ts';
 import { computeDeadline } from '../../operations/wait.ts';
-import { catchFailure } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import { readBaseline, recordBaseline } from '../../swarm/drain/baseline.ts';
 import { planAndPin, startDrain } from '../../swarm/drain/graceful.ts';
 import { removePins } from '../../swarm/drain/pins.ts';
@@ -28,6 +29,13 @@ import {
 import { pinForOutage } from './outage-pins.ts';
 import type { MaintainedNode, MaintenancePhase, MaintenancePlan } from './plan.ts';
 
+/** The other nodes in progress may be why tasks fit nowhere, and the override would stop them. */
+const withConcurrencyHint = ({ operation }: Run, failure: Failure): Failure =>
+  failure.code === 'WORKLOAD_INCOMPLETE' &&
+  operation.targets.filter(({ state }) => state === 'RUNNING').length > 1
+    ? new Failure(failure.code, failure.message, hints.oneNodeAtATime.api)
+    : failure;
+
 /** @returns a description of the state that a cancelled graceful drain has restored, or else null. */
 const drain = (
   deps: MaintenanceDeps,
@@ -41,7 +49,11 @@ const drain = (
   return run.step('drain', nodeId, async (updateStep) => {
     const [node] = requireNodes(await retryRead(run, () => deps.change.readForChange(clusterId)), [nodeId]);
     const restored =
-      node && (await startDrain(deps, run, plan, { node, earlier, purpose: 'MAINTENANCE', deadline }));
+      node &&
+      (await startDrain(deps, run, plan, { node, earlier, purpose: 'MAINTENANCE', deadline }).catch(
+        catchFailure,
+      ));
+    if (restored instanceof Failure) throw withConcurrencyHint(run, restored);
     if (restored || run.cancel.aborted) return restored ?? null;
     onDrained();
     if (wasDown) updateStep('it was Down, so its tasks already run elsewhere');

@@ -10,6 +10,7 @@ import { Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { inRequestOrder } from '../../swarm/nodes/plan.ts';
 import { explainSharedServices } from './await-services.ts';
+import { explainBlockedMoves } from './concurrent-moves.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { skipsDrain, validateNode } from './outage.ts';
 import type { MaintainedNode, MaintenancePlan, NodeMaintenance } from './plan.ts';
@@ -162,6 +163,7 @@ const tryReserveNextNode = async (
     return (
       checkNodeCanStart(deps, run, plan, nodes, next) ??
       (await explainSharedServices(deps, run, plan, getNodesInProgress(run), next.id)) ??
+      (await explainBlockedMoves(deps, run, plan, nodes, getNodesInProgress(run), next)) ??
       (await reserveNode(deps, run, plan, next, target))
     );
   } catch (error) {

@@ -11,13 +11,14 @@ import { toQuorumImpact } from '../../swarm/nodes/role-rules.ts';
 import { releaseServiceLocks } from '../../swarm/services/write-temporary.ts';
 import { rebalanceServices } from '../rebalance/execute.ts';
 import { assertCanRebalance } from '../rebalance/plan.ts';
+import { warnOfUnavailableNodes } from './already-unavailable.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { maintainNode } from './maintain.ts';
 import { type NodeReservation, resumeReservation, waitForNextNode } from './next-node.ts';
 import { validateNode } from './outage.ts';
 import { defaultWorkloadDeadlineSeconds, type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
 import { previewMaintenance } from './preview.ts';
-import { getFaultToleranceWarnings, isNodeUnavailable } from './rules.ts';
+import { getFaultToleranceWarnings } from './rules.ts';
 import { resolveMaintenanceNodes } from './select.ts';
 import { listRunningServers, warnOfStoppedServers } from './stopped-services.ts';
 
@@ -123,11 +124,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
         warnings: [
           ...(outage ? [{ code: 'MANAGER_OUTAGE', message: outage.message, target: null }] : []),
           ...getFaultToleranceWarnings(nodes, targets),
-          ...targets.filter(isNodeUnavailable).map(({ id, hostname, availability, status }) => ({
-            code: 'ALREADY_UNAVAILABLE',
-            message: `${hostname} takes no tasks already (${status.state === 'READY' ? availability.toLowerCase() : status.state.toLowerCase()}), so it counts as one of the nodes at the same time`,
-            target: id,
-          })),
+          ...warnOfUnavailableNodes(deps, clusterId, nodes, targets),
         ],
       };
     },

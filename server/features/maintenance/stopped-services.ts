@@ -64,7 +64,7 @@ export const validateRestartPolicies = async (
     const command = canRestart
       ? sh`skep service update --label-add ${`${kindLabel}=server`} ${name}`
       : sh`skep service update --restart-condition any ${name}`;
-    const message = `${name} has the restart condition ${restartPolicy?.condition}, so its task on ${node.hostname} ${isNeverRestarted ? 'would' : 'may'} not start again; if it is a server, run: ${command}`;
+    const message = `${name} has the restart condition ${restartPolicy?.condition}, so its task on ${node.hostname} ${isNeverRestarted ? 'would' : 'may'} not start again; if it ends by itself, such as a migration, wait for its end; if it is a server, run: ${command}`;
     if (isNeverRestarted) guards.push({ guard: 'WORKLOAD_INCOMPLETE', message });
     else warnings.push({ code: 'WORKLOAD_INCOMPLETE', message, target: id });
   }

@@ -146,7 +146,7 @@ export const detectDataProblems = (
       what: `${name} ${summary}`,
       summary,
       since: new Date(Math.min(...moves.map(({ at }) => Date.parse(at)))),
-      cause: `${isPast ? 'before Skep watched it, ' : ''}it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}. What it writes now stays on ${places}`,
+      cause: `${isPast ? 'according to its earlier tasks, ' : ''}it moved to ${places}, away from the ${listNames(leftBehind.map(formatLocalData))}. What it writes now stays on ${places}`,
       next: suggestWayBack(cluster, service, homes, tasks),
       destinationNodeIds: homes.flatMap((home) => findHomeNode(cluster, home)?.id ?? []),
       alternative: nextStep('Accept the move', sh`skep service accept-move ${name}`, {

@@ -5,7 +5,7 @@ import { nextStep } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
-import { mapNodesInMaintenance } from './link-causes.ts';
+import { findOutageManagerId, mapNodesInMaintenance } from './link-causes.ts';
 import { type Finding, getProblemId, type Problem } from './problem.ts';
 
 const minOutages = 3;
@@ -65,6 +65,15 @@ const toFinding = (cluster: Cluster, { id, hostname }: ObservedNode, outages: Ou
   };
 };
 
+/** The warning replaces the node's other problem, so it has to say that the node is down and how to bring it back. */
+const withCurrentOutage = (warning: Finding, down: Finding): Finding => ({
+  ...warning,
+  what: `${down.what}, and keeps dropping out`,
+  cause: `${down.cause}. In all, ${warning.cause}`,
+  next: down.next,
+  alternative: warning.next,
+});
+
 /**
  * @param connectionGraceMs an outage that lasts longer is reported as usual, also for such a node.
  * @param published the problems of the previous process, whose counts continue.
@@ -95,20 +104,27 @@ export const createFlappingDetector = (
     histories = new Map();
     const warnings = new Map<string, Finding>();
     const absentIds = new Set<string>();
-    for (const cluster of clusters.filter(({ dissolvedAt }) => !dissolvedAt))
+    for (const cluster of clusters.filter(({ dissolvedAt }) => !dissolvedAt)) {
+      // After a manager outage, any node may reconnect too late.
+      const hasPlannedOutage = findOutageManagerId(cluster, inMaintenance) !== undefined;
       for (const node of cluster.nodes.values()) {
         // A drained worker is being maintained by hand, whereas managers are often drained for good.
         const isPlanned =
-          inMaintenance.has(node.id) || (node.availability === 'DRAIN' && !node.managerStatus);
+          hasPlannedOutage ||
+          inMaintenance.has(node.id) ||
+          (node.availability === 'DRAIN' && !node.managerStatus);
         const history = recordState(previous.get(node.id), node, isPlanned, now);
         histories.set(node.id, history);
         const { outages, absentSince } = history;
         if (!outages || outages.count < minOutages) continue;
         if (absentSince && now.getTime() - absentSince.getTime() >= connectionGraceMs) continue;
         const warning = toFinding(cluster, node, outages);
-        warnings.set(getProblemId(warning), warning);
+        const id = getProblemId(warning);
+        const down = findings.find((finding) => finding.kind === 'NODE_DOWN' && getProblemId(finding) === id);
+        warnings.set(id, down ? withCurrentOutage(warning, down) : warning);
         if (absentSince) absentIds.add(node.id);
       }
+    }
     if (warnings.size === 0) return findings;
     const others = findings.flatMap((finding): Finding[] => {
       if (warnings.has(getProblemId(finding))) return [];

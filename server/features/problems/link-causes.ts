@@ -50,6 +50,15 @@ export const mapNodesInMaintenance = (operations: readonly Operation[]): Map<str
 
 const listManagers = ({ nodes }: Cluster) => [...nodes.values()].filter(({ managerStatus }) => managerStatus);
 
+/** Returns the manager in maintenance if it is one of only one or two, which have no quorum while it restarts. */
+export const findOutageManagerId = (
+  cluster: Cluster,
+  inMaintenance: ReadonlyMap<string, Operation>,
+): string | undefined => {
+  const managers = listManagers(cluster);
+  return managers.length <= 2 ? managers.find(({ id }) => inMaintenance.has(id))?.id : undefined;
+};
+
 /** Returns the drained or paused nodes that a step would activate. */
 const listAwaitedNodeIds = ({ mutation }: NextStep): string[] =>
   mutation?.name === 'setNodeAvailability' ? [mutation.input.nodes].flat().map(String) : [];
@@ -123,10 +132,9 @@ export const linkCauses = (
     const causedBy =
       finding.causedBy ??
       findCause(finding, cluster, unplannedIds.length > 0 ? unplannedIds : nodeIds, cutOffIds);
-    // One or two managers have no quorum while one of them restarts, and a single node restarts with its tasks.
+    // A single node restarts with its tasks.
     const isOutageSymptom = quorumKinds.has(kind) || (cluster.nodes.size === 1 && waitingKinds.has(kind));
-    const managers = isOutageSymptom ? listManagers(cluster) : [];
-    const outageId = managers.length <= 2 ? managers.find(({ id }) => inMaintenance.has(id))?.id : undefined;
+    const outageId = isOutageSymptom ? findOutageManagerId(cluster, inMaintenance) : undefined;
     const isPlanned = (nodeIds.length > 0 && unplannedIds.length === 0) || outageId !== undefined;
     const awaitedId =
       outageId ??

@@ -45,9 +45,23 @@ export type MovesRequest = {
 
 export const maxConcurrentReads = 8;
 
-const toLocalDataGuard = ({ name, localData }: ServiceImpact, obstacle: string): Guard => ({
+const describeData = ({ localData }: ServiceImpact): string =>
+  localData
+    .map(
+      ({ kind, source, hostname }) =>
+        `${kind === 'BIND' ? 'the folder' : 'the volume'} ${source} on ${hostname}`,
+    )
+    .join(' and ');
+
+const toLocalDataGuard = (impact: ServiceImpact, obstacle: string): Guard => ({
   guard: 'LOCAL_DATA',
-  message: `${name} would leave ${localData.map(({ kind, source, hostname }) => `${kind === 'BIND' ? 'the folder' : 'the volume'} ${source} on ${hostname}`).join(' and ')} behind${obstacle}; if it needs no old data, label it in its stack file, or run: skep service update --label-add ${disposableLabel}=true ${name}`,
+  message: `${impact.name} would leave ${describeData(impact)} behind${obstacle}; if it needs no old data, label it in its stack file, or run: skep service update --label-add ${disposableLabel}=true ${impact.name}`,
+});
+
+/** Only access is missing for a pin, so the message does not suggest giving up the data. */
+const toPinDeniedGuard = (impact: ServiceImpact, { message, hint }: Failure): Guard => ({
+  guard: 'LOCAL_DATA',
+  message: `to keep ${impact.name} with its data, ${hint}; until then it cannot be pinned (${message}), and would leave ${describeData(impact)} behind`,
 });
 
 const runsOnlyOn = ({ tasks }: ServiceRead, nodeIds: ReadonlySet<string>): boolean =>
@@ -148,13 +162,15 @@ export const planMoves = async (deps: WorkloadDeps, request: MovesRequest): Prom
     // An earlier move may have gathered all replicas here. A pin would stop a service that was meant to stay up.
     const movesAgain =
       request.leftData?.includes(serviceId) && impact.tasksStopping > 1 && impact.tasksUnplaced === 0;
-    const isPinned =
-      hasData && purpose === 'MAINTENANCE' && !denial && !movesAgain && runsOnlyOn(read, nodeIds);
+    const needsPin = hasData && purpose === 'MAINTENANCE' && !movesAgain && runsOnlyOn(read, nodeIds);
+    const isPinned = needsPin && !denial;
     if (hasData && !isPinned) {
       moves.leavingData.push(serviceId);
       const obstacle = denial?.message ?? 'it also runs on other nodes';
       moves.guards.push(
-        toLocalDataGuard(impact, purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : ''),
+        needsPin && denial?.hint
+          ? toPinDeniedGuard(impact, denial)
+          : toLocalDataGuard(impact, purpose === 'MAINTENANCE' ? `, and cannot be pinned (${obstacle})` : ''),
       );
     }
     if (denial) return leaveToDrain(impact, [denial.message, denial.hint].filter(Boolean).join('; '));

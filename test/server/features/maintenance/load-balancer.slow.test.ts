@@ -2,7 +2,7 @@
 // addresses, at which the test opens the published ports, so the agents make real connections.
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { reservePort } from '../../../../lab/processes.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
@@ -145,6 +145,28 @@ describe.skipIf(engines.kind === 'real')('maintenance behind a load balancer', (
       warnings: containingWarning('RETURN_HOOK_MISSED', getHost(1).hostname),
     });
     expect(hook.calls).toEqual([]);
+  });
+
+  it('leaves a node drained after a failed hook, says what stays down, and reports no return', async () => {
+    const { hostname } = getHost(1);
+    await lab.create('db', [1], { placement: { Constraints: [`node.hostname==${hostname}`] } });
+    onTestFinished(async () => {
+      await callDocker(getHost(0), 'DELETE', '/services/db');
+      await lab.setAvailability(1, 'active');
+    });
+    const input = { nodes: [lab.ids[1]], proceed: 'HOOK', hook: 'lb', returnHook: 'lb' };
+    hook.respondWith(500);
+    expect((await lab.perform('rollMaintenance', input)).failure.hint).toContain(
+      `--availability active ${hostname}; after that, start`,
+    );
+    hook.respondWith(204);
+    const { state, warnings } = await lab.perform('rollMaintenance', { ...input, ...shortDeadline });
+    expect(state).toBe('SUCCEEDED');
+    expect(warnings).toEqual(
+      containingWarning('ALREADY_UNAVAILABLE', 'stays drained afterwards, and db stays down'),
+    );
+    expect(warnings).toEqual(containingWarning('RETURN_HOOK_MISSED', 'stays drained'));
+    expect(hook.calls.map(({ body }) => body.event)).toEqual(['DRAINED', 'DRAINED']);
   });
 
   it('only warns of that port without a settle time', async () => {

@@ -87,6 +87,34 @@ describe(`the services in a maintenance, on ${enginesLabel}`, () => {
     await lab.finish(id);
   });
 
+  it('lets the second node wait for the first if a graceful drain of both would stop a service', async () => {
+    await lab.create('app', [1, 2], { placement: workers });
+    const input = toInput({ maxUnavailable: 2, graceful: true, proceed: 'GO_AHEAD' });
+    const id = await lab.start('rollMaintenance', input);
+    await lab.waitForStep(id, 'await turn', 'the tasks of app would stop');
+    for (const { host } of lab.system.members.slice(1)) {
+      await lab.waitForStep(id, 'go-ahead', host.hostname);
+      expect(await lab.getNodes('app')).toHaveLength(2);
+      await proceed(id);
+    }
+    expect(await lab.finish(id)).toMatchObject({ state: 'SUCCEEDED' });
+  });
+
+  it('names the permission for a pin first, and does not suggest giving up the data', async () => {
+    await lab.create('db', [1], { container: localVolume });
+    const { url, adminKey } = lab.system.server;
+    const account = { name: 'patcher', role: 'VIEWER', permissions: ['maintenance:run'] };
+    const { key } = (await createPerform(url, adminKey)('createApiKey', account)).payload;
+    const { failure } = await lab.perform('rollMaintenance', toInput({ graceful: true }), key);
+    expect(failure).toMatchObject({
+      code: 'LOCAL_DATA',
+      message: expect.stringMatching(
+        /^to keep db with its data, [^;]*skep key update patcher .*service:write/,
+      ),
+    });
+    expect(failure.message).not.toContain('disposable');
+  });
+
   it('pins a service with local data, so that it returns with its node, moves the others, and rebalances them', async () => {
     const specs = [
       await lab.create('db', [1], { container: localVolume }),

@@ -5,15 +5,27 @@ import type { Finding, Problem } from '../../../../server/features/problems/prob
 import type { Operation } from '../../../../server/operations/operation.ts';
 import type { Cluster } from '../../../../server/swarm/clusters/cluster.ts';
 
-type Scenario = { node?: object; operations?: object[]; published?: object[]; findings?: object[] };
+type Scenario = {
+  node?: object;
+  managerIds?: string[];
+  operations?: object[];
+  published?: object[];
+  findings?: object[];
+};
 
 /** Observes one state per minute, and returns the last findings. */
-const play = (states: string, { node, operations = [], published = [], findings = [] }: Scenario = {}) => {
+const play = (
+  states: string,
+  { node, managerIds = [], operations = [], published = [], findings = [] }: Scenario = {},
+) => {
   const detect = createFlappingDetector(30_000, published as Problem[], new Date(0));
   return states
     .split(' ')
     .map((state, minute) => {
-      const nodes = new Map([['n', { id: 'n', hostname: 'web', status: { state }, ...node }]]);
+      const nodes = new Map<string, object>([
+        ['n', { id: 'n', hostname: 'web', status: { state }, ...node }],
+      ]);
+      for (const id of managerIds) nodes.set(id, { id, status: { state: 'READY' }, managerStatus: {} });
       const cluster = { id: 'c', name: 'shop', nodes } as unknown as Cluster;
       return detect(findings as Finding[], [cluster], operations as Operation[], new Date(minute * 60_000));
     })
@@ -35,6 +47,20 @@ it('does not count maintenance, but counts a manager that is merely drained', ()
   expect(play(threeOutages, { operations: [{ action: 'rollMaintenance', targets }] })).toEqual([]);
   expect(play(threeOutages, { node: { availability: 'DRAIN' } })).toEqual([]);
   expect(play(threeOutages, { node: { availability: 'DRAIN', managerStatus: {} } })).toHaveLength(1);
+});
+
+it('does not count the outages of a worker during a planned manager outage', () => {
+  const operations = [{ action: 'rollMaintenance', targets: [{ kind: 'NODE', id: 'm1', state: 'RUNNING' }] }];
+  expect(play(threeOutages, { operations, managerIds: ['m1'] })).toEqual([]);
+  expect(play(threeOutages, { operations, managerIds: ['m1', 'm2', 'm3'] })).toHaveLength(1);
+});
+
+it('says that the node is down now, and how to bring it back', () => {
+  const next = { text: 'Start web' };
+  const findings = [{ topic: 'node', kind: 'NODE_DOWN', subject: { id: 'n' }, what: 'web is down', next }];
+  expect(play(`${threeOutages} DOWN`, { findings })).toMatchObject([
+    { kind: 'NODE_FLAPPING', what: 'web is down, and keeps dropping out', next },
+  ]);
 });
 
 it('continues counting after a restart of the server', () => {

@@ -154,7 +154,7 @@ describe(`the effect of node changes (${enginesLabel})`, () => {
         kind: 'SINGLE_MANAGER',
         nextStep: {
           text: expect.stringContaining('would stop or move db'),
-          command: 'skep host add --hosts 2',
+          command: 'skep host add --hosts 2 --allow full',
         },
       });
       return true;

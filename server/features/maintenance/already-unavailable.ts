@@ -1,0 +1,48 @@
+// Warns about the nodes of a maintenance that take no tasks before it starts.
+import { sh } from '../../../shared/shell-quote.ts';
+import type { Warning } from '../../operations/operation.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
+import type { BaselineDeps } from '../../swarm/drain/baseline.ts';
+import { matchesAllConstraints } from '../../swarm/nodes/constraints.ts';
+import { getServiceKind } from '../../swarm/services/kinds/service-kind.ts';
+import { isNodeUnavailable } from './rules.ts';
+
+/** Returns the names of the servers that fit on this node, and on no active one. */
+const listWaitingServers = (
+  { state }: BaselineDeps,
+  clusterId: string,
+  nodes: readonly NodeObservation[],
+  node: NodeObservation,
+): string[] =>
+  state
+    .services(clusterId)
+    .filter(({ replicas, constraints }) => replicas && matchesAllConstraints(constraints, node))
+    .filter(({ constraints }) =>
+      nodes.every((other) => other.availability === 'DRAIN' || !matchesAllConstraints(constraints, other)),
+    )
+    .filter(
+      (service) => getServiceKind({ service, tasks: state.tasks(clusterId, service.id) }).kind === 'server',
+    )
+    .map(({ name }) => name)
+    .sort();
+
+export const warnOfUnavailableNodes = (
+  deps: BaselineDeps,
+  clusterId: string,
+  nodes: readonly NodeObservation[],
+  targets: readonly NodeObservation[],
+): Warning[] =>
+  targets.filter(isNodeUnavailable).map((node) => {
+    const { id, hostname, availability, status } = node;
+    const reason = (status.state === 'READY' ? availability : status.state).toLowerCase();
+    const counts = `${hostname} takes no tasks already (${reason}), so it counts as one of the nodes at the same time`;
+    if (availability !== 'DRAIN') return { code: 'ALREADY_UNAVAILABLE', message: counts, target: id };
+    const waiting = listWaitingServers(deps, clusterId, nodes, node);
+    const down =
+      waiting.length > 0
+        ? `, and ${formatNames(waiting)} ${waiting.length === 1 ? 'stays' : 'stay'} down`
+        : '';
+    const message = `${counts}. It stays drained afterwards${down}, until you run: ${sh`skep node update --availability active ${hostname}`}`;
+    return { code: 'ALREADY_UNAVAILABLE', message, target: id };
+  });
