@@ -10,7 +10,7 @@ import type { System } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { createRecipes, kinds, type Recipe, registry, tagImage } from './impact-recipes.ts';
 
-export type Task = EngineTask & { Status: { Err?: string } };
+export type Task = EngineTask & { Status: { Err?: string; ContainerStatus?: { ContainerID: string } } };
 export type Prediction = {
   name: string;
   fate: string;
@@ -20,15 +20,27 @@ export type Prediction = {
 };
 
 export const isRunning = ({ Status }: Task): boolean => Status.State === 'running';
-export const isStuck = ({ Status }: Task): boolean =>
-  ['rejected', 'failed'].includes(Status.State) || (Status.State === 'pending' && Boolean(Status.Err));
+const isPending = ({ Status }: Task): boolean => Status.State === 'pending' && Boolean(Status.Err);
+export const isStuck = (task: Task): boolean =>
+  ['rejected', 'failed'].includes(task.Status.State) || isPending(task);
+
+export const formatTasks = (tasks: readonly Task[]): string =>
+  tasks
+    .map(({ ServiceID, Slot, NodeID, DesiredState, Status }) =>
+      [ServiceID, Slot, NodeID, DesiredState, Status.State, Status.Err].join(' '),
+    )
+    .join('\n');
 
 const writingCommand = ['sh', '-c', 'echo row > /data/rows; exec sleep 86400'];
 
+/**
+ * The result always has a Placement, as with the docker CLI. Otherwise the first update would add one, and Docker would
+ * replace the tasks that have no node yet.
+ */
 const withRoleConstraint = ({ template = {} }: Recipe['options'], role: string | null): object => {
   const { Placement = {} }: TaskSpec = template;
-  const Constraints = [...(Placement?.Constraints ?? []), `node.role==${role}`];
-  return role === null ? template : { ...template, Placement: { ...Placement, Constraints } };
+  const Constraints = [...(Placement?.Constraints ?? []), ...(role === null ? [] : [`node.role==${role}`])];
+  return { ...template, Placement: { ...Placement, Constraints } };
 };
 
 export type ImpactLab = Awaited<ReturnType<typeof createImpactLab>>;
@@ -45,6 +57,32 @@ export const createImpactLab = async (system: System) => {
   const inZone = [at(nodes, 1).id, at(nodes, 2).id];
   await perform('updateNodeLabels', { cluster, nodes: inZone, set: [{ key: 'zone', value: 'a' }] });
   const readTasks = (): Promise<Task[]> => listTasks(manager);
+  const setAvailability = async (ids: readonly string[], availability: 'ACTIVE' | 'PAUSE'): Promise<void> => {
+    const operation = await perform('setNodeAvailability', { cluster, nodes: ids, availability });
+    expect(operation).toMatchObject({ state: 'SUCCEEDED', failure: null });
+  };
+
+  /** Docker also lists the tasks that it has replaced. They do not count, and `readTasks` leaves them out. */
+  const waitForTasks = async (count: number) => {
+    const isReplaced = ({ DesiredState }: Task): boolean => DesiredState === 'shutdown';
+    const all = await until(
+      async () => {
+        const listed = await readTasks();
+        const current = listed.filter((task) => !isReplaced(task));
+        const isSettled = current.every((task) => isRunning(task) || isPending(task));
+        if (current.length === count && isSettled && !listed.filter(isReplaced).some(isRunning))
+          return listed;
+        throw new Error(formatTasks(listed));
+      },
+      `${count} tasks run or find no node`,
+      120_000,
+    );
+    const replacedIds = new Set(all.filter(isReplaced).map(({ ID }) => ID));
+    return {
+      tasks: all.filter(isRunning),
+      readTasks: async (): Promise<Task[]> => (await readTasks()).filter(({ ID }) => !replacedIds.has(ID)),
+    };
+  };
 
   /** Replaces all services. Most get a constraint on `role`, and the first is of one of `firstKinds`. */
   const deploy = async (
@@ -54,11 +92,10 @@ export const createImpactLab = async (system: System) => {
   ) => {
     await removeServices(manager);
     await until(async () => (await readTasks()).length === 0, 'no task is left', 120_000);
-    await perform('setNodeAvailability', {
-      cluster,
-      nodes: nodes.map(({ id }) => id),
-      availability: 'ACTIVE',
-    });
+    await setAvailability(
+      nodes.map(({ id }) => id),
+      'ACTIVE',
+    );
     const roles: string[] = Object.values(await createEngineApi(manager).nodes()).map(
       ({ Spec }) => Spec.Role,
     );
@@ -103,25 +140,15 @@ export const createImpactLab = async (system: System) => {
             : replicas,
       });
     }
-    const expected = services.reduce((sum, { size }) => sum + size, 0);
-    const tasks = await until(
-      async () => {
-        const all = await readTasks();
-        return all.length === expected && all.every((task) => isRunning(task) || isStuck(task))
-          ? all.filter(isRunning)
-          : null;
-      },
-      'the services have started',
-      120_000,
-    );
+    const started = await waitForTasks(services.reduce((sum, { size }) => sum + size, 0));
     for (const { id, recipe } of services)
       for (const node of nodes)
         if (
           random.below(2) === 0 &&
-          !tasks.some(({ ServiceID, NodeID }) => ServiceID === id && NodeID === node.id)
+          !started.tasks.some(({ ServiceID, NodeID }) => ServiceID === id && NodeID === node.id)
         )
           await recipe.takeAway?.(node.host);
-    return { services, tasks };
+    return { services, ...started };
   };
 
   const performAndPredict = async (mutation: string, input: object): Promise<Prediction[]> => {
@@ -134,5 +161,13 @@ export const createImpactLab = async (system: System) => {
     return operation.impact?.services ?? [];
   };
 
-  return { engine: createEngineApi(manager), nodes, readTasks, deploy, performAndPredict };
+  return {
+    engine: createEngineApi(manager),
+    nodes,
+    readTasks,
+    setAvailability,
+    waitForTasks,
+    deploy,
+    performAndPredict,
+  };
 };

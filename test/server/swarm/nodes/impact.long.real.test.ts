@@ -18,17 +18,22 @@ import {
   type Task,
 } from './impact-lab.ts';
 import { kinds } from './impact-recipes.ts';
+import { undoDrain } from './impact-undo.ts';
 
 const fates = ['UNAFFECTED', 'DEGRADED', 'INTERRUPTED', 'UNPLACEABLE', 'LEAVES_DATA'];
 const isSafe = (fate: string): boolean => fate === 'UNAFFECTED' || fate === 'DEGRADED';
 
-type Comparison = Prediction & { actual: string; survivors: number };
+type Comparison = Prediction & { actual: string; survivors: number; isRepeat?: boolean };
 type Scenario = (lab: ImpactLab, index: number, random: Random) => Promise<Comparison[]>;
+
+/** Docker's choice between two equal nodes is uneven: Go's map order may put one first only once in 8 times. */
+const maxRepeats = 20;
+const isHarmless = (compared: readonly Comparison[]): boolean =>
+  compared.every(({ actual }) => isSafe(actual));
 
 /** Waits until the evicted tasks have been replaced, as far as Docker can. */
 const observeEviction = async (
-  lab: ImpactLab,
-  { services, tasks: before }: Deployment,
+  { services, tasks: before, readTasks }: Deployment,
   predictions: readonly Prediction[],
   isEvicted: (task: Task) => boolean,
 ): Promise<Comparison[]> => {
@@ -45,7 +50,7 @@ const observeEviction = async (
     );
   const after = await until(
     async () => {
-      const all = await lab.readTasks();
+      const all = await readTasks();
       if (all.some((task) => isEvicted(task) && (isRunning(task) || task.DesiredState !== 'shutdown')))
         return null;
       const isSettled = (task: Task): boolean => {
@@ -78,17 +83,33 @@ const observeEviction = async (
   });
 };
 
+const listPlaces = ({ tasks }: Deployment): string[] =>
+  tasks.map(({ ServiceID, NodeID }) => `${ServiceID} ${NodeID}`).sort();
+
+/**
+ * Docker chooses among equal nodes at random, so a drain can end well by luck. A drain that ends well despite a
+ * warning therefore runs again from the same placement. The warning is a false alarm unless harm occurs.
+ */
 const drain: Scenario = async (lab, index, random) => {
   const deployment = await lab.deploy(index, random);
   const busy = lab.nodes.slice(1).filter(({ id }) => deployment.tasks.some(({ NodeID }) => NodeID === id));
   const drained = [
     ...new Set(Array.from({ length: random.pick([1, 1, 1, 1, 2]) }, () => random.pick(busy).id)),
   ];
-  const predictions = await lab.performAndPredict('setNodeAvailability', {
-    nodes: drained,
-    availability: 'DRAIN',
-  });
-  return observeEviction(lab, deployment, predictions, ({ NodeID }) => drained.includes(NodeID ?? ''));
+  const runDrain = async (from: Deployment): Promise<Comparison[]> => {
+    const input = { nodes: drained, availability: 'DRAIN' };
+    const predictions = await lab.performAndPredict('setNodeAvailability', input);
+    return observeEviction(from, predictions, ({ NodeID }) => drained.includes(NodeID ?? ''));
+  };
+  const compared = await runDrain(deployment);
+  const canUndo = deployment.tasks.length === deployment.services.reduce((sum, { size }) => sum + size, 0);
+  if (!canUndo || compared.every(({ fate }) => isSafe(fate))) return compared;
+  for (let count = 0; count < maxRepeats && isHarmless(compared); count += 1) {
+    const restored = await undoDrain(lab, deployment, drained);
+    expect(listPlaces(restored)).toEqual(listPlaces(deployment));
+    compared.push(...(await runDrain(restored)).map((item) => ({ ...item, isRepeat: true })));
+  }
+  return compared;
 };
 
 const changeRole: Scenario = async (lab, index, random) => {
@@ -102,7 +123,6 @@ const changeRole: Scenario = async (lab, index, random) => {
   });
   const boundIds = deployment.services.filter((service) => service.role === role).map(({ id }) => id);
   return observeEviction(
-    lab,
     deployment,
     predictions,
     ({ NodeID, ServiceID }) => NodeID === node.id && boundIds.includes(ServiceID),
@@ -115,7 +135,7 @@ const changeRole: Scenario = async (lab, index, random) => {
  */
 const observeReplicas = async (
   lab: ImpactLab,
-  { services, tasks }: Deployment,
+  { services, tasks, readTasks }: Deployment,
   predictions: readonly Prediction[],
   { replicas, runningBefore }: { replicas: number; runningBefore: number },
 ): Promise<Comparison[]> => {
@@ -124,7 +144,7 @@ const observeReplicas = async (
   const countSlots = (list: readonly Task[]): number => new Set(list.map(({ Slot }) => Slot)).size;
   const after = await until(
     async () => {
-      const own = (await lab.readTasks()).filter(
+      const own = (await readTasks()).filter(
         ({ ServiceID, DesiredState }) => ServiceID === currentId && DesiredState !== 'remove',
       );
       const settled = own.filter((task) => isRunning(task) || isStuck(task));
@@ -203,7 +223,9 @@ const redeploy: Scenario = async (lab, index, random) => {
     });
   await until(
     async () =>
-      (await lab.readTasks()).every((task) => task.ServiceID === id || isRunning(task) || isStuck(task)),
+      (await deployment.readTasks()).every(
+        (task) => task.ServiceID === id || isRunning(task) || isStuck(task),
+      ),
     'the other services have settled',
     120_000,
   );
@@ -238,7 +260,7 @@ describe.skipIf(engines.kind !== 'real')(`the predicted impact (${enginesLabel},
   afterAll(() => system?.stop());
 
   describe.each(groups)('of $title', ({ firstIndex, caseCount, scenarios }) => {
-    const results: { isSafe: boolean; isPredictedSafe: boolean }[] = [];
+    const results: { isSafe: boolean; isLucky: boolean; isPredictedSafe: boolean }[] = [];
 
     it.each(Array.from({ length: caseCount }, (_, index) => firstIndex + index))(
       'is right in case %i',
@@ -247,7 +269,8 @@ describe.skipIf(engines.kind !== 'real')(`the predicted impact (${enginesLabel},
         const scenario = at(scenarios, index % scenarios.length);
         const compared = await scenario(lab, index, createRandom(testSeed * 1_000 + index));
         results.push({
-          isSafe: compared.every(({ actual }) => isSafe(actual)),
+          isSafe: isHarmless(compared),
+          isLucky: !isHarmless(compared) && isHarmless(compared.filter(({ isRepeat }) => !isRepeat)),
           isPredictedSafe: compared.every(({ fate, unchecked }) => isSafe(fate) && unchecked.length === 0),
         });
         console.log(
@@ -271,8 +294,9 @@ describe.skipIf(engines.kind !== 'real')(`the predicted impact (${enginesLabel},
       const safe = results.filter((result) => result.isSafe);
       const recognized = safe.filter(({ isPredictedSafe }) => isPredictedSafe).length;
       const wrong = results.filter((result) => result.isPredictedSafe && !result.isSafe).length;
+      const lucky = results.filter(({ isLucky }) => isLucky).length;
       console.log(
-        `${results.length} cases: ${safe.length} safe, ${recognized} of them predicted so, ${wrong} wrongly called safe`,
+        `${results.length} cases: ${safe.length} safe, ${recognized} of them predicted so, ${wrong} wrongly called safe, ${lucky} harmful only when repeated`,
       );
       expect(results).toHaveLength(caseCount);
       expect(wrong).toBe(0);
