@@ -126,7 +126,7 @@ describe.skipIf(browserSkipReason)(
       expect(await page.locator('[data-code=NAME_TAKEN] b').innerText()).toMatch(/^[A-Z]/);
     });
 
-    it('refuses a key that is limited to stacks at sign-in', async () => {
+    it('opens the console with a key that is limited to stacks', async () => {
       const { browser, system, perform } = fixture;
       const { payload } = await perform('createApiKey', {
         name: 'pipeline',
@@ -137,8 +137,8 @@ describe.skipIf(browserSkipReason)(
       await page.goto(getConsoleUrl(system));
       await page.getByLabel('API key').fill(payload.key);
       await page.getByRole('button', { name: 'Sign in' }).click();
-      await page.getByText('A key that is limited to stacks cannot open the console').waitFor();
-      expect(await page.context().cookies()).toEqual([]);
+      await page.getByText('you have access to shop.').waitFor();
+      expect(await page.getByRole('link', { name: 'Nodes' }).count()).toBe(0);
       await page.close();
     });
 

@@ -7,7 +7,7 @@ import { lazyComponent } from './frame/lazy-component.tsx';
 import { RequestError, request } from './live/transport.ts';
 import { claimBrowserStorage, clearBrowserStorage } from './session/browser-storage.ts';
 import { takeSignInError } from './session/provider.ts';
-import { type SignInError, signIn, signOut, takeTicket } from './session/session.ts';
+import { type SignInError, signIn, takeTicket } from './session/session.ts';
 import type { Viewer } from './session/viewer.tsx';
 import { showMessage } from './ui/message.tsx';
 import { ErrorList, Loading } from './ui/notice.tsx';
@@ -15,12 +15,6 @@ import { ErrorList, Loading } from './ui/notice.tsx';
 const SignIn = lazyComponent(() => import('./session/sign-in.tsx'));
 
 const retryMs = 3_000;
-
-const createStackKeyRefusal = (): SignInError => ({
-  code: 'FORBIDDEN',
-  message: 'A key that is limited to stacks cannot open the console.',
-  hint: 'Use it with skep or the API, or sign in with another key.',
-});
 
 type AppState =
   | { status: 'start' }
@@ -42,11 +36,6 @@ export const App = () => {
         request(ViewerDocument, {}),
         request(EventCursorDocument, {}),
       ]);
-      // Such a key may read neither the state of a cluster nor its events, which every page needs.
-      if (viewer.stacks !== null) {
-        await signOut();
-        return setState({ status: 'sign-in', refusal: createStackKeyRefusal() });
-      }
       claimBrowserStorage(viewer.id);
       setState({ status: 'console', viewer, after });
     } catch (error) {

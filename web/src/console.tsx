@@ -9,6 +9,7 @@ import { createQueryCache } from './live/query-cache.ts';
 import { createLiveStore, invalidateAllTopics } from './live/store.ts';
 import { createSocket, request } from './live/transport.ts';
 import { Routes } from './routes.tsx';
+import { hasWholeCluster } from './session/grants.ts';
 import { type SignInError, signOut } from './session/session.ts';
 import { type Viewer, ViewerProvider } from './session/viewer.tsx';
 import { DialogProvider } from './ui/dialog.tsx';
@@ -30,6 +31,7 @@ export const Console = ({
   after: string;
   onEnd: (refusal: SignInError | null) => void;
 }) => {
+  const isLimitedToStacks = !hasWholeCluster(viewer.grants);
   const { shared, start } = useMemo(() => {
     const store = createLiveStore();
     let currentSocket: Socket | null = null;
@@ -47,14 +49,14 @@ export const Console = ({
         onSessionEnd: () => onEnd(sessionEnded),
       });
       currentSocket = socket;
-      const stopFollowing = subscribeToChanges({ store, request, socket, after });
+      const stopFollowing = subscribeToChanges({ store, request, socket, after, isLimitedToStacks });
       return () => {
         stopFollowing();
         void socket.dispose();
       };
     };
     return { start, shared: { store, cache: createQueryCache(), request, socket: () => currentSocket } };
-  }, [after, onEnd]);
+  }, [after, onEnd, isLimitedToStacks]);
   useEffect(start, [start]);
   return (
     <ViewerProvider viewer={viewer}>

@@ -3,6 +3,8 @@ import { Suspense } from 'react';
 import { Redirect, Route, Switch, useLocation, useSearch } from 'wouter';
 import { ErrorBoundary } from './frame/error-boundary.tsx';
 import { lazyComponent } from './frame/lazy-component.tsx';
+import { PageGuard } from './frame/page-guard.tsx';
+import { useHasWholeCluster } from './session/viewer.tsx';
 import { Loading } from './ui/notice.tsx';
 import { Page } from './ui/page.tsx';
 
@@ -23,6 +25,7 @@ const Network = lazyComponent(() => import('./networks/network.tsx'));
 const Volumes = lazyComponent(() => import('./volumes/volumes.tsx'));
 const Secrets = lazyComponent(() => import('./secrets/secrets.tsx'));
 const Users = lazyComponent(() => import('./settings/users.tsx'));
+const Profile = lazyComponent(() => import('./session/profile.tsx'));
 const Keys = lazyComponent(() => import('./settings/keys.tsx'));
 const Notifications = lazyComponent(() => import('./settings/notifications.tsx'));
 const Webhooks = lazyComponent(() => import('./settings/webhooks.tsx'));
@@ -58,6 +61,8 @@ const FallbackRoute = () => {
   );
 };
 
+const Settings = () => (useHasWholeCluster() ? <Users /> : <Profile />);
+
 const Pages = () => (
   <Suspense fallback={<Loading what="the page" />}>
     <Switch>
@@ -88,7 +93,7 @@ const Pages = () => (
       </Route>
       <Route path="/volumes" component={Volumes} />
       <Route path="/secrets" component={Secrets} />
-      <Route path="/settings" component={Users} />
+      <Route path="/settings" component={Settings} />
       <Route path="/settings/keys" component={Keys} />
       <Route path="/settings/notifications" component={Notifications} />
       <Route path="/settings/webhooks" component={Webhooks} />
@@ -106,7 +111,9 @@ export const Routes = () => {
   const [path] = useLocation();
   return (
     <ErrorBoundary resetKey={path}>
-      <Pages />
+      <PageGuard>
+        <Pages />
+      </PageGuard>
     </ErrorBoundary>
   );
 };

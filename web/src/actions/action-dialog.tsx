@@ -4,6 +4,7 @@ import { type ReactNode, useEffect, useRef, useState } from 'react';
 import type { Guard } from '../../generated/documents.ts';
 import type { LiveOperation } from '../live/store.ts';
 import { type ApiError, RequestError } from '../live/transport.ts';
+import { anywhere } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
@@ -100,7 +101,7 @@ export const ActionDialog = ({
   const idempotencyKey = useRef(createIdempotencyKey());
   const latestAction = useRef(action);
   latestAction.current = action;
-  const permissionError = usePermission()(action.permission);
+  const permissionError = usePermission()(action.permission, ...(action.places ?? [anywhere]));
 
   // biome-ignore lint/correctness/useExhaustiveDependencies: the action is identified by its key
   useEffect(() => {

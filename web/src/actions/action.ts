@@ -5,6 +5,7 @@ import type { Guard } from '../../generated/documents.ts';
 import type { VerbTense } from '../activity/verbs.ts';
 import type { LiveOperation } from '../live/store.ts';
 import type { RequestFn } from '../live/transport.ts';
+import type { PlaceFilter } from '../session/grants.ts';
 
 /** The arguments that every mutation takes. */
 export type ActionArguments = {
@@ -29,6 +30,8 @@ export type Action = {
   meaning: string;
   /** The required permission, or null if only the server can determine it. */
   permission: string | null;
+  /** Where the permission is needed. Without places, the dry run finds out whether the viewer has it there. */
+  places?: readonly PlaceFilter[];
   /** Identifies the input. The dialog repeats the dry run when the key changes. */
   key: string;
   /** Runs the mutation with the dialog's arguments. With `dryRun`, nothing is changed. */
@@ -50,7 +53,7 @@ export const createAction = <Input extends object>(
   request: RequestFn,
   document: ActionMutation<Input>,
   input: Input,
-  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission' | 'confirm'>,
+  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission' | 'places' | 'confirm'>,
 ): Action => ({
   ...details,
   key: JSON.stringify(input),

@@ -93,6 +93,7 @@ const AuditRecordRow = ({ record, steps }: { record: AuditRecord; steps: readonl
         {hasExecuted && operationId && canUndo(record) && (
           <UndoButton
             id={operationId}
+            place={{ cluster: record.cluster?.id, stack: record.stack }}
             description={`This undoes what ${formatActor(actor)} did: ${describeRecord(record)}.`}
           />
         )}

@@ -4,7 +4,7 @@ import { useEffect } from 'react';
 import { useSearchParams } from 'wouter';
 import { type AuditFilter, type AuditPhase, RunningDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { usePermission } from '../session/viewer.tsx';
+import { useHasWholeCluster, usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Choice } from '../ui/field.tsx';
@@ -83,6 +83,7 @@ export default () => {
   const [text, setText] = useQueryParam('text');
   const [groupId, setGroupId] = useQueryParam('show');
   const checkPermission = usePermission();
+  const hasWholeCluster = useHasWholeCluster();
   const openDialog = useDialog();
   const group = groups.find(({ id }) => id === groupId) ?? defaultGroup;
   const { records, nextCursor, errors, isLoading, more, reload } = useAuditLog(toAuditFilter(search, group));
@@ -176,7 +177,9 @@ export default () => {
         <Choice
           label="Show"
           value={group.id}
-          choices={groups.map(({ id, title }) => [id, title] as const)}
+          choices={groups
+            .filter((item) => hasWholeCluster || item !== outageGroup)
+            .map(({ id, title }) => [id, title] as const)}
           onChange={(id) => setGroupId(id || null)}
         />
         <DateFilter />

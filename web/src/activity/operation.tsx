@@ -9,6 +9,7 @@ import {
 } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { FailedTaskLogs } from '../logs/failed-task-logs.tsx';
+import { anywhere } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { formatDuration, formatEnum, formatStepName, parseTargetName } from '../ui/format.ts';
 import { Hint } from '../ui/hint.tsx';
@@ -98,6 +99,7 @@ const OperationButtons = ({ operation }: { operation: Operation }) => {
     return canUndo(operation) && (state === 'SUCCEEDED' || state === 'FAILED') ? (
       <UndoButton
         id={id}
+        place={{ cluster: operation.cluster?.id, stack: operation.stack }}
         description={`This undoes what ${formatActor(actor)} did: ${describeAction(action, targets, 'done')}.`}
       />
     ) : null;
@@ -105,7 +107,7 @@ const OperationButtons = ({ operation }: { operation: Operation }) => {
 };
 
 const OperationChanges = ({ id }: { id: string }) => {
-  const isAllowed = usePermission()('audit:read') === null;
+  const isAllowed = usePermission()('audit:read', anywhere) === null;
   const { data } = useLiveQuery(OperationRecordsDocument, { id }, { topics: ['audit'], pause: !isAllowed });
   const records = data?.auditLog.edges.map(({ node }) => node) ?? [];
   const outcome = records.find(({ phase }) => phase === 'OUTCOME');
@@ -144,7 +146,7 @@ export const OperationPage = ({ id }: { id: string }) => {
       <Page
         title="Operation not found"
         breadcrumbs={path}
-        text="It may belong to a cluster that you cannot see."
+        text="It may belong to a cluster or stack that you cannot see."
       >
         <ErrorList errors={errors} onRetry={reload} />
       </Page>
@@ -175,7 +177,12 @@ export const OperationPage = ({ id }: { id: string }) => {
             <Hint text={failure.hint} />
           </div>
         )}
-        {state === 'FAILED' && <FailedTaskLogs operationId={id} />}
+        {state === 'FAILED' && (
+          <FailedTaskLogs
+            operationId={id}
+            place={{ cluster: operation.cluster?.id, stack: operation.stack }}
+          />
+        )}
         {guards.map(({ guard, message }) => (
           <div key={guard} className="warning" data-code={guard}>
             <b>{toSentenceCase(message)}</b>

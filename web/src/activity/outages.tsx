@@ -2,6 +2,7 @@
 import { Link } from 'wouter';
 import { OutagesDocument, type OutagesQuery, type OutagesQueryVariables } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { useHasWholeCluster } from '../session/viewer.tsx';
 import { formatTimeSpan } from '../ui/format.ts';
 
 /** `downSince` is set if the node came back and its outage is among the loaded events. */
@@ -10,8 +11,9 @@ export type Outage = OutagesQuery['outageEvents']['edges'][number]['node'] & { d
 /** Returns the events newest first. `hasMore` means that older ones in the range are missing. */
 export const useOutages = (
   variables: OutagesQueryVariables,
-  pause = false,
+  isPaused = false,
 ): { outages: Outage[]; hasMore: boolean } => {
+  const pause = !useHasWholeCluster(variables.cluster ?? undefined) || isPaused;
   const { data } = useLiveQuery(OutagesDocument, variables, { topics: ['node'], pause });
   const page = pause ? undefined : data?.outageEvents;
   const events = page?.edges.map(({ node }) => node) ?? [];

@@ -28,7 +28,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
       <Page
         title="Record not found"
         breadcrumbs={path}
-        text="It may belong to a cluster that you cannot see, or it was archived."
+        text="It may belong to a cluster or stack that you cannot see, or it was archived."
       >
         <ErrorList errors={errors} onRetry={reload} />
       </Page>

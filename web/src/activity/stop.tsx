@@ -9,12 +9,12 @@ import { useDialog } from '../ui/dialog.tsx';
 import { describeAction } from './verbs.ts';
 
 export const StopButton = ({
-  operation: { id, action, targets },
+  operation: { id, action, targets, cluster, stack },
 }: {
-  operation: Pick<RunningOperationPartsFragment, 'id' | 'action' | 'targets'>;
+  operation: Pick<RunningOperationPartsFragment, 'id' | 'action' | 'targets' | 'cluster' | 'stack'>;
 }) => {
   const openDialog = useDialog();
-  const permissionError = usePermission()('operation:cancel');
+  const permissionError = usePermission()('operation:cancel', { cluster: cluster?.id, stack });
   const cancel = createAction(
     useRequest(),
     CancelOperationDocument,

@@ -4,6 +4,7 @@ import { UndoOperationDocument } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
+import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -82,9 +83,17 @@ const UndoDialog = ({
 };
 
 /** @param description a sentence that describes what is undone. */
-export const UndoButton = ({ id, description }: { id: string; description: string }) => {
+export const UndoButton = ({
+  id,
+  place,
+  description,
+}: {
+  id: string;
+  place: PlaceFilter;
+  description: string;
+}) => {
   const openDialog = useDialog();
-  const permissionError = usePermission()('operation:undo');
+  const permissionError = usePermission()('operation:undo', place);
   return (
     <Button
       icon="undo"

@@ -10,6 +10,7 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
@@ -125,7 +126,7 @@ export const AdoptButton = ({ cluster }: { cluster: ClusterSummary }) => {
   return (
     <Button
       variant="main"
-      disabledReason={usePermission()('cluster:update')}
+      disabledReason={usePermission(wholeCluster(cluster.id))('cluster:update')}
       onClick={() => openDialog((close) => <AdoptDialog cluster={cluster} onClose={close} />)}
     >
       Adopt it

@@ -6,6 +6,7 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Choice, TextField } from '../ui/field.tsx';
@@ -63,7 +64,7 @@ const menuActions = [
 ];
 
 export const ClusterMenu = ({ cluster }: { cluster: ClusterSummary }) => {
-  const checkPermission = usePermission();
+  const checkPermission = usePermission(wholeCluster(cluster.id));
   const openDialog = useDialog();
   return (
     <Menu

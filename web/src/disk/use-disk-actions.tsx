@@ -4,6 +4,7 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useOnOperationEnd } from '../actions/use-on-operation-end.ts';
 import { useRequest } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { PruneDialog, type PruneTarget } from './prune-dialog.tsx';
@@ -20,7 +21,7 @@ const limitedLogDriver = { Name: 'json-file', Options: { 'max-size': '10m', 'max
 export const useDiskActions = (host: DiskHost, onChange: () => void) => {
   const request = useRequest();
   const openDialog = useDialog();
-  const checkPermission = usePermission();
+  const checkPermission = usePermission(wholeCluster(host.clusterId ?? undefined));
   const { isRunning, watch } = useOnOperationEnd(onChange);
   const busyReason = isRunning ? 'Wait until the change in progress ends' : null;
   const prune = (title: string, target: PruneTarget): DiskAction => ({

@@ -13,6 +13,7 @@ import { ActionDialog } from '../actions/action-dialog.tsx';
 import { formatActor } from '../activity/describe-changes.ts';
 import { ChangeRow } from '../activity/rows.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -37,7 +38,7 @@ const ClusterSection = ({
   onEdit: (text: string) => void;
 }) => {
   const openDialog = useDialog();
-  const permissionError = usePermission()('fleet:apply');
+  const permissionError = usePermission(wholeCluster(id))('fleet:apply');
   const forget = createAction(
     useRequest(),
     ForgetFleetDocument,

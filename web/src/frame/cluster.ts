@@ -35,3 +35,7 @@ export const useClusterHref = (): ((path: string, cluster?: string) => string) =
   return (path, cluster = current?.id) =>
     clusters.length < 2 || cluster === undefined ? path : `${path}?${new URLSearchParams({ cluster })}`;
 };
+
+/** Resolves a cluster from a URL, which may have its name. Grants have only ids. */
+export const useClusterId = (idOrName: string): string =>
+  useSituation().clusters.find(({ id, name }) => id === idOrName || name === idOrName)?.id ?? idOrName;

@@ -8,6 +8,7 @@ import type { RequestFn } from '../live/transport.ts';
 import { getDiskUsageHref } from '../nodes/machine.ts';
 import { nodeActions } from '../nodes/node-actions.ts';
 import { serviceActions } from '../services/service-actions.ts';
+import type { PlaceFilter } from '../session/grants.ts';
 import type { StateName } from '../ui/state.tsx';
 import type { ClusterSummary } from './situation.tsx';
 
@@ -20,7 +21,12 @@ export type SearchResult = {
   href: string;
   /** The result is offered only to users who have it. */
   permission?: string;
+  /** Where the permission is needed. By default, in any whole cluster. */
+  place?: PlaceFilter;
 };
+
+/** `hasNodes` is false for a viewer who has only stacks. */
+export type SearchScope = { clusters: readonly ClusterSummary[]; hasNodes: boolean };
 
 /** Parses text such as `roll back web` into the matching actions and their subject. */
 const parseActionQuery = <Name extends string>(
@@ -87,6 +93,7 @@ const findServiceActions = async (
       name: `${title} ${node.name}`,
       href: `${getServiceHref(cluster, node.name)}?do=${name}`,
       permission: 'service:write',
+      place: { cluster, stack: node.stack },
     })),
   );
 };
@@ -107,6 +114,7 @@ const findShellActions = async (
       ...(clusters.length > 1 && { note: cluster }),
       href: `/services/${id}/${encodeURIComponent(node.name)}/shell`,
       permission: 'task:exec',
+      place: { cluster: id, stack: node.stack },
     }));
   });
   return (await Promise.all(searches)).flat();
@@ -115,11 +123,10 @@ const findShellActions = async (
 /** Returns separate promises, because one query may be refused while the others succeed. */
 export const findActions = (
   request: RequestFn,
-  clusters: readonly ClusterSummary[],
+  { clusters, hasNodes }: SearchScope,
   text: string,
 ): Promise<SearchResult[]>[] => [
-  findNodeActions(request, text),
-  findDiskActions(request, text),
+  ...(hasNodes ? [findNodeActions(request, text), findDiskActions(request, text)] : []),
   ...clusters.map((cluster) => findServiceActions(request, cluster, text)),
   findShellActions(request, clusters, text),
 ];

@@ -2,20 +2,19 @@
 import { type ReactNode, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { OwnerAccountBanner } from '../session/owner-account-banner.tsx';
+import { useHasWholeCluster } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { plural } from '../ui/format.ts';
 import { Icon, Logo } from '../ui/icon.tsx';
 import { useCluster, useClusterHref } from './cluster.ts';
 import { ConnectionBanner, useConnection } from './connection.tsx';
 import { useKeyboardShortcuts } from './keyboard-shortcuts.ts';
+import { useCanOpenPage } from './page-guard.tsx';
 import { allPages, isCurrentPage, type PageLink, pageGroups } from './pages.ts';
 import { Search } from './search.tsx';
 import { useSituation } from './situation.tsx';
 import { toggleTheme } from './theme.ts';
 import { ViewerMenu } from './viewer-menu.tsx';
-
-/** The pages in the tab bar on phones. */
-const phoneTabPaths = ['/', '/services', '/nodes', '/activity'];
 
 /** Shows how many of the page's objects have errors. */
 const ErrorCountBadge = ({ page: { problemKinds, href } }: { page: PageLink }) => {
@@ -45,11 +44,14 @@ const ClusterButton = ({ onOpen }: { onOpen: () => void }) => {
   const [path] = useLocation();
   const cluster = useCluster();
   const connection = useConnection();
+  const hasWholeCluster = useHasWholeCluster(cluster?.id);
   const isAllClusters = clusters.length > 1 && path === '/' && !location.search.includes('cluster=');
   const name = isAllClusters ? 'All clusters' : (cluster?.name ?? 'Skep');
   const count = isAllClusters
     ? plural(clusters.length, 'cluster')
-    : plural(cluster?.counts.nodes ?? 0, 'node');
+    : hasWholeCluster
+      ? plural(cluster?.counts?.nodes ?? 0, 'node')
+      : 'Your stacks';
   return (
     <button type="button" className="cluster" onClick={onOpen} title="Change the cluster">
       <Logo />
@@ -85,6 +87,11 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
   const [search, setSearch] = useState<string | null>(null);
   const [path] = useLocation();
   useKeyboardShortcuts({ onSearch: () => setSearch('') });
+  const canOpenPage = useCanOpenPage();
+  const groups = pageGroups
+    .map((pages) => pages.filter(({ href }) => canOpenPage(href)))
+    .filter((pages) => pages.length > 0);
+  const phoneTabPaths = ['/', '/services', canOpenPage('/nodes') ? '/nodes' : '/stacks', '/activity'];
   const chooseCluster = () => setSearch('cluster ');
   return (
     <>
@@ -105,7 +112,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
             <kbd>Ctrl K</kbd>
           </button>
           <nav className="nav" aria-label="Pages">
-            {pageGroups.map((pages) => (
+            {groups.map((pages) => (
               <ul key={pages[0]?.href}>
                 {pages.map((page) => (
                   <li key={page.href}>

@@ -4,17 +4,19 @@ import { useEffect, useRef } from 'react';
 import { useLocation } from 'wouter';
 import { isPageShortcut } from '../ui/page-keys.ts';
 import { useClusterHref } from './cluster.ts';
+import { useCanOpenPage } from './page-guard.tsx';
 import { allPages } from './pages.ts';
 
 export const useKeyboardShortcuts = ({ onSearch }: { onSearch: () => void }): void => {
   const [, go] = useLocation();
   const hrefOf = useClusterHref();
-  const latest = useRef({ onSearch, go, hrefOf });
-  latest.current = { onSearch, go, hrefOf };
+  const canOpenPage = useCanOpenPage();
+  const latest = useRef({ onSearch, go, hrefOf, canOpenPage });
+  latest.current = { onSearch, go, hrefOf, canOpenPage };
   useEffect(() => {
     let previousKey = '';
     const onKey = (event: KeyboardEvent): void => {
-      const { onSearch, go, hrefOf } = latest.current;
+      const { onSearch, go, hrefOf, canOpenPage } = latest.current;
       if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k') {
         event.preventDefault();
         onSearch();
@@ -23,7 +25,7 @@ export const useKeyboardShortcuts = ({ onSearch }: { onSearch: () => void }): vo
       if (!isPageShortcut(event)) return;
       const page = previousKey === 'g' ? allPages.find(({ shortcut }) => shortcut === event.key) : undefined;
       previousKey = event.key;
-      if (page) go(hrefOf(page.href));
+      if (page && canOpenPage(page.href)) go(hrefOf(page.href));
       else if (event.key === '/')
         document.querySelector<HTMLInputElement>('input[data-page-filter]')?.focus();
       else return;

@@ -44,3 +44,9 @@ export const isCurrentPage = ({ href, extraPaths = [] }: PageLink, path: string)
   href === '/'
     ? path === '/'
     : [href, ...extraPaths].some((prefix) => path === prefix || path.startsWith(`${prefix}/`));
+
+/** What the viewer needs for a page: only stacks, the whole of the current cluster, or the whole of any. */
+export const getPageScope = (path: string): 'stacks' | 'currentCluster' | 'anyCluster' => {
+  if (/^\/(fleet|nodes(\/(maintenance|readiness|what-if))?)\/?$/i.test(path)) return 'currentCluster';
+  return /^\/(nodes|settings)\/./i.test(path) ? 'anyCluster' : 'stacks';
+};

@@ -9,33 +9,37 @@ import {
 } from '../../generated/documents.ts';
 import { RequestError, type RequestFn } from '../live/transport.ts';
 import type { StateName } from '../ui/state.tsx';
-import { findActions, getServiceHref, type SearchResult } from './find-actions.ts';
+import { findActions, getServiceHref, type SearchResult, type SearchScope } from './find-actions.ts';
 import { allPages, secondaryPages } from './pages.ts';
-import type { ClusterSummary } from './situation.tsx';
+import { type ClusterSummary, isWholeCluster, type WholeClusterSummary } from './situation.tsx';
 
-const getClusterState = ({ isHealthy, watcher }: ClusterSummary): StateName =>
+const getClusterState = ({ isHealthy, watcher }: WholeClusterSummary): StateName =>
   watcher.stale ? 'off' : isHealthy ? 'ok' : 'bad';
 
 /** Returns the results that need no request: clusters, pages and fixed actions. */
 export const getLocalResults = (
   clusters: readonly ClusterSummary[],
   getHref: (path: string, cluster?: string) => string,
+  canOpenPage: (path: string) => boolean,
 ): SearchResult[] => [
   ...(clusters.length > 1 ? [{ kind: 'cluster', name: 'All clusters', href: '/' }] : []),
   ...clusters.map((cluster) => ({
     kind: 'cluster',
     name: cluster.name,
-    state: getClusterState(cluster),
+    ...(isWholeCluster(cluster) && { state: getClusterState(cluster) }),
     href: getHref('/', cluster.id),
   })),
-  ...[...allPages, ...secondaryPages].map(({ title, href }) => ({
-    kind: 'page',
-    name: title,
-    href: getHref(href),
-  })),
+  ...[...allPages, ...secondaryPages]
+    .filter(({ href }) => canOpenPage(href))
+    .map(({ title, href }) => ({
+      kind: 'page',
+      name: title,
+      href: getHref(href),
+    })),
   { kind: 'action', name: 'Add a host', href: '/nodes/add', permission: 'host:enrol' },
   ...clusters.map(({ id, name }) => ({
     permission: 'service:write',
+    place: { cluster: id },
     kind: 'action',
     name: 'Deploy a stack',
     href: `/deploy/${id}`,
@@ -46,9 +50,10 @@ export const getLocalResults = (
 /** @param text part of a name, an address, or a label such as `disk=ssd`. */
 export const searchServer = async (
   request: RequestFn,
-  clusters: readonly ClusterSummary[],
+  scope: SearchScope,
   text: string,
 ): Promise<SearchResult[]> => {
+  const { clusters, hasNodes } = scope;
   const [key = '', value] = text.split('=', 2);
   const isLabelQuery = value !== undefined;
   const nodes = async (variables: { text: string } | { labels: LabelFilter[] }): Promise<SearchResult[]> => {
@@ -110,13 +115,12 @@ export const searchServer = async (
         href: `/secrets?${new URLSearchParams({ cluster: cluster.id, text: name })}`,
       }),
     );
+  if (isLabelQuery && !hasNodes) return [];
   const searches = isLabelQuery
     ? [nodes({ labels: [{ key, value }] })]
     : [
-        ...findActions(request, clusters, text),
-        nodes({ text }),
-        nodes({ labels: [{ key: text }] }),
-        searchHosts(),
+        ...findActions(request, scope, text),
+        ...(hasNodes ? [nodes({ text }), nodes({ labels: [{ key: text }] }), searchHosts()] : []),
         ...clusters.flatMap((item) => [searchServices(item), searchSecrets(item), searchConfigs(item)]),
       ];
   const outcomes = await Promise.allSettled(searches);

@@ -2,12 +2,14 @@
 import { type KeyboardEvent, useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { useRequest } from '../live/live.tsx';
-import { usePermission } from '../session/viewer.tsx';
+import { wholeCluster } from '../session/grants.ts';
+import { useHasWholeCluster, usePermission } from '../session/viewer.tsx';
 import { matchesQuery } from '../ui/filter.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Mark } from '../ui/state.tsx';
 import { useClusterHref } from './cluster.ts';
 import type { SearchResult } from './find-actions.ts';
+import { useCanOpenPage } from './page-guard.tsx';
 import { getLocalResults, searchServer } from './search-results.ts';
 import { useSituation } from './situation.tsx';
 
@@ -22,6 +24,8 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
   const [, navigate] = useLocation();
   const request = useRequest();
   const checkPermission = usePermission();
+  const canOpenPage = useCanOpenPage();
+  const hasNodes = useHasWholeCluster();
   const getHref = useClusterHref();
   const { clusters } = useSituation();
   const [text, setText] = useState(initialText);
@@ -40,7 +44,7 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
     if (query === '' || text === initialText) return setServerResults([]);
     let isStale = false;
     const timer = setTimeout(async () => {
-      const results = await searchServer(request, clusters, query);
+      const results = await searchServer(request, { clusters, hasNodes }, query);
       if (!isStale) setServerResults(results);
     }, debounceMs);
     return () => {
@@ -48,11 +52,11 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
       clearTimeout(timer);
     };
   }, [query]);
-  const localResults = getLocalResults(clusters, getHref).filter(({ kind, name }) =>
+  const localResults = getLocalResults(clusters, getHref, canOpenPage).filter(({ kind, name }) =>
     matchesQuery(`${kind} ${name}`, query),
   );
   const results = [...localResults, ...serverResults]
-    .filter(({ permission = null }) => checkPermission(permission) === null)
+    .filter(({ permission = null, place = wholeCluster() }) => checkPermission(permission, place) === null)
     .sort((a, b) => rankByPrefix(a, query) - rankByPrefix(b, query))
     .slice(0, maxResults);
   const selectedIndex = Math.min(cursor, results.length - 1);
@@ -87,7 +91,7 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
           aria-controls={`${id}found`}
           aria-activedescendant={results.length > 0 ? `${id}${selectedIndex}` : undefined}
           aria-label="Search"
-          placeholder="A name, an address, disk=ssd, or drain w-12"
+          placeholder={hasNodes ? 'A name, an address, disk=ssd, or drain w-12' : 'A name, or scale web'}
           autoComplete="off"
           value={text}
           onChange={({ currentTarget: { value } }) => {

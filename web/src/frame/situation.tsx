@@ -1,13 +1,18 @@
 // Provides all clusters and their problems. They are queried once and shared by the navigation, the overview
 // and the search.
 import { createContext, type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
-import { SituationDocument, type SituationQuery } from '../../generated/documents.ts';
-import { useLiveQuery, useLiveStore } from '../live/live.tsx';
+import { SituationDocument, type SituationQuery, StackSituationDocument } from '../../generated/documents.ts';
+import { type LiveQueryResult, useLiveQuery, useLiveStore } from '../live/live.tsx';
 import { invalidateAllTopics } from '../live/store.ts';
 import type { ApiError } from '../live/transport.ts';
+import { hasWholeCluster } from '../session/grants.ts';
+import { useViewer } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
 
-export type ClusterSummary = SituationQuery['clusters'][number];
+export type WholeClusterSummary = SituationQuery['clusters'][number];
+/** A cluster in which the viewer has only stacks has no counts and no health. */
+export type ClusterSummary = Pick<WholeClusterSummary, 'id' | 'name' | 'state'> &
+  Partial<WholeClusterSummary>;
 export type ProblemSummary = SituationQuery['problems'][number];
 
 export type Situation = {
@@ -24,12 +29,51 @@ const SituationContext = createContext<Situation | null>(null);
 
 const severityWeights = { ERROR: 10_000, WARNING: 1, NOTE: 0 } as const;
 
-export const SituationProvider = ({ children }: { children: ReactNode }) => {
-  const { data, errors, loading, reload } = useLiveQuery(
+export const isWholeCluster = (cluster: ClusterSummary): cluster is WholeClusterSummary =>
+  cluster.counts !== undefined;
+
+type SituationData = { clusters: readonly ClusterSummary[]; problems: readonly ProblemSummary[] };
+
+/** Combines the clusters that the viewer has as a whole with those in which the viewer has only stacks. */
+const useSituationQuery = (): LiveQueryResult<SituationData> => {
+  const { grants } = useViewer();
+  const hasClusters = hasWholeCluster(grants);
+  const hasStacks = grants.some(({ stacks }) => stacks !== null);
+  const whole = useLiveQuery(
     SituationDocument,
     {},
-    { topics: ['cluster', 'node', 'problem'] },
+    { topics: ['cluster', 'node', 'problem'], pause: !hasClusters },
   );
+  // Grants for stacks receive no events about clusters.
+  const all = useLiveQuery(
+    StackSituationDocument,
+    {},
+    { topics: ['cluster', 'problem'], pollSeconds: 30, pause: !hasStacks },
+  );
+  const merged = useMemo(
+    () =>
+      all.data && {
+        problems: all.data.problems,
+        clusters: all.data.clusters.map(
+          (cluster) => whole.data?.clusters.find(({ id }) => id === cluster.id) ?? cluster,
+        ),
+      },
+    [all.data, whole.data],
+  );
+  if (!hasStacks) return whole;
+  return {
+    data: whole.loading ? undefined : merged,
+    errors: all.errors.length > 0 ? all.errors : whole.errors,
+    loading: all.loading || whole.loading,
+    reload: () => {
+      all.reload();
+      if (hasClusters) whole.reload();
+    },
+  };
+};
+
+export const SituationProvider = ({ children }: { children: ReactNode }) => {
+  const { data, errors, loading, reload } = useSituationQuery();
   const { clusters, problems } = useMemo(() => {
     const problems = data?.problems ?? [];
     const getProblemWeight = ({ id }: ClusterSummary): number =>
@@ -50,6 +94,7 @@ export const SituationProvider = ({ children }: { children: ReactNode }) => {
   // a service's tasks are lost, and which node a host has.
   const store = useLiveStore();
   const clusterStates = data?.clusters
+    .filter(isWholeCluster)
     .map(({ id, counts, watcher }) => `${id} ${counts.nodes} ${counts.ready} ${watcher.stale}`)
     .join();
   const lastClusterStates = useRef(clusterStates);

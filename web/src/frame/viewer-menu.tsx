@@ -1,6 +1,6 @@
 // A menu that shows the signed-in user and offers to sign out.
 
-import { formatRole } from '../session/role.ts';
+import { describeGrant, formatRole } from '../session/role.ts';
 import { signOutEverywhere } from '../session/session.ts';
 import { useViewer } from '../session/viewer.tsx';
 import { Menu } from '../ui/menu.tsx';
@@ -12,11 +12,11 @@ export const ViewerMenu = ({
   isCompact?: boolean;
   onSignOut: () => void;
 }) => {
-  const { kind, name, role, isOwner, hasPassword } = useViewer();
+  const { kind, name, role, isOwner, hasPassword, grants } = useViewer();
   const items = [
     {
       title: 'Sign out',
-      text: formatRole({ role, isOwner }),
+      text: isOwner ? formatRole({ role, isOwner }) : grants.map(describeGrant).join(', '),
       onChoose: onSignOut,
     },
     ...(kind === 'PERSON' && !hasPassword

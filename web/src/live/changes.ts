@@ -31,7 +31,16 @@ const documents: Readonly<Record<Topic, SubscriptionDocument<object>>> = {
   audit: AuditTickDocument,
   problem: ProblemTickDocument,
 };
-const topics = Object.keys(documents) as Topic[];
+const allTopics = Object.keys(documents) as Topic[];
+const stackTopics: readonly Topic[] = [
+  'operation',
+  'service',
+  'network',
+  'secret',
+  'config',
+  'audit',
+  'problem',
+];
 
 type ChangeEvent = { cursor: string; node?: { id: string }; service?: { id: string }; hostId?: string };
 
@@ -44,13 +53,17 @@ export const subscribeToChanges = ({
   request,
   socket,
   after: initialCursor,
+  isLimitedToStacks,
 }: {
   store: LiveStore;
   request: RequestFn;
   socket: Socket;
   /** An event cursor from before the pages’ first query. */
   after: string;
+  /** Whether the viewer has no whole cluster. */
+  isLimitedToStacks: boolean;
 }): (() => void) => {
+  const topics = isLimitedToStacks ? stackTopics : allTopics;
   let unsubscribes: (() => void)[] = [];
   let isStopped = false;
   let isRestarting = false;

@@ -7,6 +7,7 @@ import {
 } from '../../../shared/failed-tasks.ts';
 import { FailedTasksOfOperationDocument, LastTaskLinesDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { toDisplayText } from './line.ts';
 
@@ -26,8 +27,8 @@ const TaskLog = ({ cluster, task }: { cluster: string; task: FailedTaskSummary }
 };
 
 /** Render it only once the operation has failed. */
-export const FailedTaskLogs = ({ operationId }: { operationId: string }) => {
-  const pause = usePermission()('log:read') !== null;
+export const FailedTaskLogs = ({ operationId, place }: { operationId: string; place: PlaceFilter }) => {
+  const pause = usePermission()('log:read', place) !== null;
   const { data } = useLiveQuery(FailedTasksOfOperationDocument, { id: operationId }, { topics: [], pause });
   const { cluster, targets = [] } = data?.operation ?? {};
   return cluster

@@ -3,6 +3,7 @@
 import { toSentenceCase } from '../ui/sentence.ts';
 import '../style/logs.css';
 import { useMemo, useState } from 'react';
+import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
@@ -115,7 +116,7 @@ const LogViewer = ({ source }: { source: LogSource }) => {
   );
 };
 
-export const Logs = (source: LogSource) => {
-  const permissionError = usePermission()('log:read');
+export const Logs = ({ place, ...source }: LogSource & { place: PlaceFilter }) => {
+  const permissionError = usePermission()('log:read', place);
   return permissionError ? <p className="quiet">{permissionError}.</p> : <LogViewer source={source} />;
 };

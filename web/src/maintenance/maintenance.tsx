@@ -7,6 +7,7 @@ import { ChangeRow } from '../activity/rows.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { nodesBreadcrumbs } from '../nodes/machine.ts';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -43,7 +44,8 @@ const PastMaintenance = () => {
 export default () => {
   const openDialog = useDialog();
   const cluster = useCluster();
-  const disabledReason = usePermission()('maintenance:run') ?? (cluster ? null : 'There is no swarm yet');
+  const disabledReason =
+    usePermission(wholeCluster(cluster?.id))('maintenance:run') ?? (cluster ? null : 'There is no swarm yet');
   const { operations: running, errors, loading, reload } = useOpenMaintenances();
   return (
     <Page

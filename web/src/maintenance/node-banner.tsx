@@ -4,6 +4,7 @@ import { OperationProgressDocument } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -25,10 +26,10 @@ const formatInstructions = ({ skipsDrain, causesOutage }: NodeProgress): string 
     .filter(Boolean)
     .join(' ');
 
-const ProgressBanner = ({ operation: { id, targets }, node }: NodeMaintenance) => {
+const ProgressBanner = ({ operation: { id, targets, cluster }, node }: NodeMaintenance) => {
   const request = useRequest();
   const openDialog = useDialog();
-  const checkPermission = usePermission();
+  const checkPermission = usePermission(wholeCluster(cluster?.id));
   const renderButton = (action: Action, variant?: 'main') => (
     <Button
       variant={variant}

@@ -4,6 +4,7 @@ import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { formatActor } from '../activity/describe-changes.ts';
 import { useRequest } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -31,7 +32,7 @@ import {
 export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperation }) => {
   const request = useRequest();
   const openDialog = useDialog();
-  const checkPermission = usePermission();
+  const checkPermission = usePermission(wholeCluster(operation.cluster?.id));
   const permissionError = checkPermission('maintenance:run');
   const { id, maintenance, cluster, progress, actor, startedAt, reason } = operation;
   const nodes = getNodeProgress(operation);

@@ -53,7 +53,7 @@ export const StartMaintenanceDialog = ({
   onClose: () => void;
 }) => {
   const [, navigate] = useLocation();
-  const defaultSelection = counts.nodes > counts.managers ? 'WORKER' : 'ALL';
+  const defaultSelection = counts && counts.nodes > counts.managers ? 'WORKER' : 'ALL';
   const [selection, setSelection] = useState<Selection>(
     initialNodeIds.length > 0 ? 'NODES' : defaultSelection,
   );

@@ -3,6 +3,7 @@ import { type NetworkPartsFragment, RemoveNetworkDocument } from '../../generate
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
+import { toObjectPlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -45,7 +46,8 @@ const findRemovalBlocker = ({ ingress, services }: NetworkSummary): string | nul
 
 export const RemoveNetworkButton = ({ network }: { network: NetworkSummary }) => {
   const openDialog = useDialog();
-  const disabledReason = usePermission()('network:write') ?? findRemovalBlocker(network);
+  const disabledReason =
+    usePermission()('network:write', toObjectPlace(network)) ?? findRemovalBlocker(network);
   const action = createAction(
     useRequest(),
     RemoveNetworkDocument,

@@ -5,7 +5,9 @@ import {
   NetworkPageDocument,
   type NetworkPageQuery,
 } from '../../generated/documents.ts';
+import { useClusterId } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { formatEnum } from '../ui/format.ts';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
@@ -26,7 +28,7 @@ const useHostsMissingService = (
   cluster: string,
   id: string,
 ): ReadonlyMap<string, ServiceRow['missingOn']> => {
-  const pause = usePermission()('host:read') !== null;
+  const pause = usePermission()('host:read', wholeCluster(useClusterId(cluster))) !== null;
   const { data } = useLiveQuery(
     NetworkMissingDocument,
     { cluster, id },
@@ -89,11 +91,7 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   const network = data?.network;
   if (!network)
     return (
-      <Page
-        title="Network not found"
-        breadcrumbs={path}
-        text="It was removed, or you cannot see its cluster."
-      >
+      <Page title="Network not found" breadcrumbs={path} text="It was removed, or you cannot see it.">
         <ErrorList errors={errors} onRetry={reload} />
         <Link className="b" href={`/activity?target=${id}`}>
           Show its history

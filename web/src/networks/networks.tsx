@@ -5,12 +5,13 @@ import { NetworksDocument } from '../../generated/documents.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveList } from '../live/live.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { useFilter } from '../ui/filter.tsx';
-import { ErrorList, Loading } from '../ui/notice.tsx';
+import { EmptyState, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
@@ -73,7 +74,7 @@ const getSearchText = (network: NetworkSummary): string =>
 export default () => {
   const cluster = useCluster();
   const openDialog = useDialog();
-  const permissionError = usePermission()('network:write');
+  const permissionError = usePermission()('network:write', wholeCluster(cluster?.id));
   const { items, errors, loading, reload } = useLiveList(
     NetworksDocument,
     { cluster: cluster?.id ?? '' },
@@ -108,6 +109,7 @@ export default () => {
     >
       <ErrorList errors={errors} onRetry={reload} />
       {loading && <Loading what="networks" />}
+      {items?.length === 0 && errors.length === 0 && <EmptyState title="No networks yet" />}
       {networks.length > 0 && (
         <>
           {filter}

@@ -8,6 +8,7 @@ import { JoinDialog } from '../hosts/join-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
 import { PreflightDialog } from '../readiness/check-dialog.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
@@ -27,10 +28,10 @@ export const useMachineMenu = (
 ): (MenuItem | null)[] => {
   const request = useRequest();
   const openDialog = useDialog();
-  const checkPermission = usePermission();
   const hasCluster = useCluster() !== null;
   const nodes = getNodes(machines);
   const cluster = useSituation().clusters.find(({ id }) => id === nodes[0]?.cluster.id);
+  const checkPermission = usePermission(wholeCluster(nodes[0]?.cluster.id));
   const hosts = getHosts(machines);
   const freeHosts = getHosts(machines.filter(({ node }) => node === null));
   const [firstFreeHost, ...otherFreeHosts] = freeHosts;

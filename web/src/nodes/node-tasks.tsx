@@ -6,6 +6,7 @@ import { useLiveQuery } from '../live/live.tsx';
 import { ServiceName } from '../services/columns.tsx';
 import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
 import { useServiceNames } from '../services/use-service-names.ts';
+import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { getImageVersion } from '../stacks/state.ts';
 import { formatBytes, formatEnum } from '../ui/format.ts';
@@ -19,6 +20,7 @@ type Task = NonNullable<NonNullable<NodeTasksQuery['node']>['tasks']>[number];
 type TaskRow = Task & {
   service: { name: string; stack: string | null };
   href: string;
+  place: PlaceFilter;
   /** The task's node is down, so its state is unknown. */
   isLost: boolean;
 };
@@ -83,9 +85,11 @@ const columns: readonly Column<TaskRow>[] = [
   },
   {
     title: '',
-    cell: ({ id, state, service: { name }, slot, href, isLost }) =>
+    cell: ({ id, state, service: { name }, slot, href, place, isLost }) =>
       state === 'RUNNING' &&
-      !isLost && <ShellLink service={href} task={id} name={slot === null ? name : `${name}.${slot}`} />,
+      !isLost && (
+        <ShellLink service={href} place={place} task={id} name={slot === null ? name : `${name}.${slot}`} />
+      ),
     isNumber: true,
   },
 ];
@@ -104,7 +108,7 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
   const rows = tasks.map((task): TaskRow => {
     const service = task.serviceId ? getService(task.serviceId) : { name: 'No service', stack: null };
     const href = `/services/${cluster}/${encodeURIComponent(service.name)}`;
-    return { ...task, service, href, isLost: isDown };
+    return { ...task, service, href, place: { cluster, stack: service.stack }, isLost: isDown };
   });
   return (
     <Section

@@ -15,6 +15,7 @@ import { findNodeMaintenance } from '../maintenance/node-progress.ts';
 import { PatchDialog } from '../maintenance/patch-dialog.tsx';
 import { useOpenMaintenances } from '../maintenance/use-open-maintenances.ts';
 import { ProblemsSection } from '../overview/problems.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -45,7 +46,7 @@ import { describeNodeRole } from './state.ts';
 
 const NodeButtons = ({ node, isInMaintenance }: { node: NodeDetails; isInMaintenance: boolean }) => {
   const openDialog = useDialog();
-  const checkPermission = usePermission();
+  const checkPermission = usePermission(wholeCluster(node.cluster.id));
   const openAction = (name: keyof typeof nodeActions): void =>
     openDialog((close) => <NodeActionDialog name={name} nodes={[node]} onClose={close} />);
   useActionFromUrl(nodeActions, { isTargetLoaded: true, start: openAction });

@@ -9,6 +9,7 @@ import { isAvailableToJoin } from '../hosts/state.ts';
 import { MaintenanceBanner } from '../maintenance/banner.tsx';
 import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -53,7 +54,7 @@ const describeManagers = (nodes: readonly NodeSummary[]): string => {
 const SelectionActions = ({ machines }: { machines: readonly Machine[] }) => {
   const cluster = useCluster();
   const openDialog = useDialog();
-  const checkPermission = usePermission();
+  const checkPermission = usePermission(wholeCluster(cluster?.id));
   const menu = useMachineMenu(machines);
   const nodes = getNodes(machines);
   return (
@@ -94,7 +95,7 @@ const AllNodesMenu = () => {
     {
       title: 'Start maintenance',
       text: 'Update or restart machines, a few at a time',
-      disabledReason: usePermission()('maintenance:run') ?? noSwarm,
+      disabledReason: usePermission(wholeCluster(cluster?.id))('maintenance:run') ?? noSwarm,
       onChoose: () =>
         cluster && openDialog((close) => <StartMaintenanceDialog cluster={cluster} onClose={close} />),
     },
@@ -138,7 +139,7 @@ export default () => {
     <Page
       title="Nodes"
       text={
-        cluster
+        cluster?.counts
           ? `${cluster.counts.ready} of ${cluster.counts.nodes} are up. ${describeManagers(getNodes(machines))}`
           : 'There is no swarm yet.'
       }

@@ -7,16 +7,17 @@ import { Page, Section } from '../ui/page.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { describeOutage, formatCurrentTime, formatProblemCounts } from './heading.ts';
-import { ProblemList } from './problems.tsx';
+import { ProblemList, selectRootProblems } from './problems.tsx';
 
 type ClusterRow = ClusterSummary & { problems: readonly ProblemSummary[]; href: string };
 
 const getClusterState = (row: ClusterRow): readonly [StateName, string] => {
   const { problems, watcher } = row;
-  if (watcher.stale) return ['off', 'Not connected'];
+  if (watcher?.stale) return ['off', 'Not connected'];
   const worst = problems[0]?.severity;
   const outage = describeOutage(row);
-  if (worst === undefined || worst === 'NOTE') return outage ? ['warn', outage] : ['ok', 'No problems'];
+  if (worst === undefined || worst === 'NOTE')
+    return outage ? ['warn', outage] : ['ok', watcher ? 'No problems' : 'No problems in your stacks'];
   return [worst === 'ERROR' ? 'bad' : 'warn', formatProblemCounts(problems)];
 };
 
@@ -35,14 +36,14 @@ const columns: readonly Column<ClusterRow>[] = [
   },
   {
     title: 'Nodes up',
-    cell: ({ counts: { ready, nodes }, watcher }) => (watcher.stale ? '–' : `${ready} of ${nodes}`),
-    sortValue: ({ counts }) => counts.nodes,
+    cell: ({ counts, watcher }) => (!counts || watcher?.stale ? '–' : `${counts.ready} of ${counts.nodes}`),
+    sortValue: ({ counts }) => counts?.nodes ?? -1,
     isNumber: true,
   },
   {
     title: 'Managers',
-    cell: ({ counts }) => counts.managers,
-    sortValue: ({ counts }) => counts.managers,
+    cell: ({ counts }) => counts?.managers ?? '–',
+    sortValue: ({ counts }) => counts?.managers ?? -1,
     isNumber: true,
     breakpoint: 'm',
   },
@@ -53,7 +54,7 @@ const maxProblems = 6;
 
 export const ClustersOverview = () => {
   const { clusters, problems: allProblems } = useSituation();
-  const problems = allProblems.filter(({ causedById }) => causedById === null);
+  const problems = selectRootProblems(allProblems);
   const getHref = useClusterHref();
   const rows = clusters.map((cluster) => ({
     ...cluster,

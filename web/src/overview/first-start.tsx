@@ -8,7 +8,7 @@ import { HostChecks } from '../hosts/host-checks.tsx';
 import { isAvailableToJoin } from '../hosts/state.ts';
 import { useHosts } from '../hosts/use-hosts.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { usePermission } from '../session/viewer.tsx';
+import { useHasWholeCluster, usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { formatNames } from '../ui/format.ts';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
@@ -68,13 +68,14 @@ export const FirstStart = () => {
 
 /** The last step. Renders nothing once the cluster has a service. */
 export const FirstStackBanner = ({ cluster: { id, name, state } }: { cluster: ClusterSummary }) => {
-  const permissionError = usePermission()('service:write');
+  const permissionError = usePermission()('service:write', { cluster: id });
+  const hasWholeCluster = useHasWholeCluster(id);
   const { data } = useLiveQuery(ServiceCountDocument, { cluster: id }, { topics: ['service'] });
   if (state === 'DISCOVERED' || data?.services?.totalCount !== 0) return null;
   return (
     <Banner
       is="off"
-      title={`Nothing runs in ${name} yet`}
+      title={hasWholeCluster ? `Nothing runs in ${name} yet` : `You have no stack in ${name} yet`}
       actions={
         <LinkButton href={`/deploy/${id}`} variant="main" icon="plus" disabledReason={permissionError}>
           Deploy a stack

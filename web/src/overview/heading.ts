@@ -21,6 +21,7 @@ export const describeOutage = (
   { watcher, counts }: ClusterSummary,
   unreachableManagers = 0,
 ): string | null => {
+  if (!watcher || !counts) return null;
   if (watcher.stale) return 'State unknown';
   if (counts.ready < counts.nodes) return `${plural(counts.nodes - counts.ready, 'node')} not ready`;
   return unreachableManagers > 0 ? `${plural(unreachableManagers, 'manager')} unreachable` : null;

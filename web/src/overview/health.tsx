@@ -7,7 +7,7 @@ import {
   OverviewQuorumDocument,
   OverviewServicesDocument,
 } from '../../generated/documents.ts';
-import type { ClusterSummary } from '../frame/situation.tsx';
+import type { WholeClusterSummary } from '../frame/situation.tsx';
 import { useLiveList, useLiveQuery } from '../live/live.tsx';
 import { describeRunningTasks } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
@@ -122,7 +122,7 @@ const compareManagersFirst = (a: NodeCell, b: NodeCell): number =>
   Number(b.observedRole === 'MANAGER') - Number(a.observedRole === 'MANAGER') ||
   compareNames(a.hostname, b.hostname);
 
-export const ClusterHealth = ({ cluster: { id, counts } }: { cluster: ClusterSummary }) => {
+export const ClusterHealth = ({ cluster: { id, counts } }: { cluster: WholeClusterSummary }) => {
   const { items, errors, reload } = useLiveList(
     OverviewNodesDocument,
     { cluster: id },

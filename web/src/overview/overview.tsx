@@ -5,9 +5,11 @@ import { RecentChanges } from '../activity/recent.tsx';
 import { AdoptButton } from '../clusters/adopt-dialog.tsx';
 import { ClusterMenu } from '../clusters/cluster-menu.tsx';
 import { useCluster } from '../frame/cluster.ts';
-import { type ClusterSummary, useSituation } from '../frame/situation.tsx';
+import { lazyComponent } from '../frame/lazy-component.tsx';
+import { isWholeCluster, useSituation, type WholeClusterSummary } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { MaintenanceBanner } from '../maintenance/banner.tsx';
+import { useHasWholeCluster } from '../session/viewer.tsx';
 import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
@@ -15,14 +17,17 @@ import { ClustersOverview } from './clusters.tsx';
 import { FirstStackBanner, FirstStart } from './first-start.tsx';
 import { describeOutage, describeRest, formatCurrentTime, formatProblemCounts } from './heading.ts';
 import { ClusterHealth } from './health.tsx';
-import { ProblemList, ProblemsSection } from './problems.tsx';
+import { NoSwarm } from './no-swarm.tsx';
+import { ProblemList, ProblemsSection, selectRootProblems } from './problems.tsx';
 
-const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
+const StacksOverview = lazyComponent(() => import('./stacks-overview.tsx'));
+
+const ClusterOverview = ({ cluster }: { cluster: WholeClusterSummary }) => {
   const { problems: allProblems } = useSituation();
   const { id, name, watcher, state } = cluster;
   // Problems without a cluster belong to the server and apply to every cluster.
-  const problems = allProblems.filter(
-    ({ clusterId, causedById }) => causedById === null && (clusterId === id || clusterId === null),
+  const problems = selectRootProblems(allProblems).filter(
+    ({ clusterId }) => clusterId === id || clusterId === null,
   );
   const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
   const advice = problems.filter(({ severity }) => severity === 'NOTE');
@@ -65,13 +70,22 @@ const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
 export default () => {
   const { clusters, isLoading, errors, reload } = useSituation();
   const cluster = useCluster();
+  const hasWholeCluster = useHasWholeCluster();
   const [search] = useSearchParams();
   if (isLoading) return <Loading what="clusters" />;
   if (errors.length > 0 && clusters.length === 0) return <ErrorList errors={errors} onRetry={reload} />;
-  if (cluster === null) return <FirstStart />;
-  return clusters.length > 1 && !search.has('cluster') ? (
-    <ClustersOverview />
-  ) : (
+  if (cluster === null)
+    return hasWholeCluster ? (
+      <FirstStart />
+    ) : (
+      <Page title="Overview">
+        <NoSwarm />
+      </Page>
+    );
+  if (clusters.length > 1 && !search.has('cluster')) return <ClustersOverview />;
+  return isWholeCluster(cluster) ? (
     <ClusterOverview key={cluster.id} cluster={cluster} />
+  ) : (
+    <StacksOverview key={cluster.id} cluster={cluster} />
   );
 };

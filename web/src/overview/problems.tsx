@@ -6,6 +6,7 @@ import { capitalize } from '../activity/verbs.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
 import { useRequest } from '../live/live.tsx';
 import { getDiskUsageHref } from '../nodes/machine.ts';
+import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
@@ -16,6 +17,12 @@ import { SilenceDialog } from './silence-dialog.tsx';
 
 const severityMarks = { ERROR: 'bad', WARNING: 'warn', NOTE: 'off' } as const;
 const severityLabels = { ERROR: 'Problem', WARNING: 'Warning', NOTE: 'Advice' } as const;
+
+/** Leaves out symptoms, which are listed under their cause. One whose cause the viewer cannot see stays. */
+export const selectRootProblems = (problems: readonly ProblemSummary[]): ProblemSummary[] => {
+  const ids = new Set(problems.map(({ id }) => id));
+  return problems.filter(({ causedById }) => causedById === null || !ids.has(causedById));
+};
 
 /** Returns the URL of the object that has the problem. */
 export const getSubjectHref = ({
@@ -36,6 +43,8 @@ export const localizeTimes = (text: string): string =>
 /** Formats a server message as a sentence. A leading object name is not capitalized. */
 const toSentence = (text: string, { subject }: ProblemSummary): string =>
   `${text.startsWith(subject.name) ? text : capitalize(localizeTimes(text))}${/[.!?”"]$/.test(text) ? '' : '.'}`;
+
+const toProblemPlace = ({ clusterId, stack }: ProblemSummary): PlaceFilter => ({ cluster: clusterId, stack });
 
 const NextStep = ({
   problem,
@@ -75,7 +84,7 @@ const NextStep = ({
   if (action)
     return (
       <Button
-        disabledReason={checkPermission(action.permission)}
+        disabledReason={checkPermission(action.permission, toProblemPlace(problem))}
         variant={look}
         onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
       >
@@ -120,7 +129,7 @@ const AlternativeStep = ({ problem }: { problem: ProblemSummary }) =>
 
 const SilenceButton = ({ problem }: { problem: ProblemSummary }) => {
   const openDialog = useDialog();
-  const permissionError = usePermission()('problem:silence');
+  const permissionError = usePermission()('problem:silence', toProblemPlace(problem));
   const { severity, causedById, silencedUntil, what } = problem;
   if (severity === 'NOTE' || causedById !== null || silencedUntil !== null) return null;
   return (

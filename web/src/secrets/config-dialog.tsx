@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'react';
 import { ConfigContentDocument, type ConfigContentQuery } from '../../generated/documents.ts';
 import { type ApiResponse, tryRequest } from '../live/transport.ts';
+import { toObjectPlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
@@ -38,8 +39,8 @@ export const ConfigDialog = ({
       />
     );
   const disabledReason =
-    checkPermission('config:write') ??
-    checkPermission('service:write') ??
+    checkPermission('config:write', toObjectPlace(config)) ??
+    checkPermission('service:write', toObjectPlace(config)) ??
     (content?.text == null ? 'Only text can be edited' : null);
   return (
     <Dialog

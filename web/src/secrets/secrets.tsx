@@ -6,6 +6,7 @@ import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveList, useRequest } from '../live/live.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
+import { toObjectPlace, wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useDialog } from '../ui/dialog.tsx';
@@ -31,9 +32,10 @@ const RowMenu = ({ row }: { row: Row }) => {
   const openDialog = useDialog();
   const checkPermission = usePermission();
   const { kind, name, services } = row;
-  const permissionError = checkPermission(kindSettings[kind].permission);
-  const writeError = permissionError ?? checkPermission('service:write');
-  const revealError = checkPermission('config:reveal');
+  const place = toObjectPlace(row);
+  const permissionError = checkPermission(kindSettings[kind].permission, place);
+  const writeError = permissionError ?? checkPermission('service:write', place);
+  const revealError = checkPermission('config:reveal', place);
   const openConfig = (startsEditing: boolean) => (): void =>
     openDialog((close) => <ConfigDialog config={row} startsEditing={startsEditing} onClose={close} />);
   const configItems = [
@@ -166,7 +168,7 @@ export default () => {
           icon="plus"
           items={(['secret', 'config'] as const).map((kind) => ({
             title: `Create ${kind}`,
-            disabledReason: checkPermission(kindSettings[kind].permission),
+            disabledReason: checkPermission(kindSettings[kind].permission, wholeCluster(cluster.id)),
             onChoose: () =>
               openDialog((close) => (
                 <CreateSecretOrConfigDialog kind={kind} cluster={cluster.id} onClose={close} />

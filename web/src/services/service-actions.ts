@@ -9,6 +9,7 @@ import {
 import { type Action, createAction } from '../actions/action.ts';
 import { combineActions } from '../actions/combine-actions.ts';
 import type { RequestFn } from '../live/transport.ts';
+import { toServicePlace } from '../session/grants.ts';
 import { formatNames, plural } from '../ui/format.ts';
 
 export type ServiceSummary = ServiceSummaryFragment;
@@ -58,7 +59,7 @@ export const buildServiceAction = (
     'service',
   );
   const { title } = serviceActions[name];
-  const common = { title, subject, permission: 'service:write' };
+  const common = { title, subject, permission: 'service:write', places: services.map(toServicePlace) };
   const inputs = services.map(({ clusterId, id }) => ({ cluster: clusterId, service: id }));
   if (name === 'scale')
     return createAction(

@@ -2,6 +2,7 @@
 import { createElement } from 'react';
 import { findActionRefusal } from '../actions/find-action-refusal.ts';
 import { useRequest } from '../live/live.tsx';
+import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
@@ -18,7 +19,7 @@ import { SpecDialog } from './spec-dialog.tsx';
 export const useServiceMenu = (services: readonly ServiceSummary[]): (MenuItem | null)[] => {
   const request = useRequest();
   const openDialog = useDialog();
-  const permissionError = usePermission()('service:write');
+  const permissionError = usePermission()('service:write', ...services.map(toServicePlace));
   const createItem = (name: ServiceActionName): MenuItem => ({
     ...serviceActions[name],
     disabledReason:

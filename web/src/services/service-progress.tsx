@@ -5,6 +5,7 @@ import { ServiceProgressDocument } from '../../generated/documents.ts';
 import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx';
 import { capitalize, describeAction } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { getShortImage } from '../stacks/state.ts';
 import { Button, LinkButton } from '../ui/button.tsx';
@@ -59,7 +60,8 @@ export const ServiceProgress = ({
   const { progress, message } = useUpdateProgress(service, title === undefined);
   const operation = useActiveOperation(service.clusterId, ({ id }) => id === service.id);
   const rollbackDisabledReason =
-    usePermission()('service:write') ?? findServiceActionBlocker('rollBack', [service]);
+    usePermission()('service:write', toServicePlace(service)) ??
+    findServiceActionBlocker('rollBack', [service]);
   if ((!title && !operation) || (isStopped && hasProblems)) return null;
   const displayedProgress = title ? progress : (operation?.progress ?? null);
   const summary = title

@@ -1,11 +1,12 @@
 // Lists a service's tasks: one row per desired task, with the tasks that it replaced.
 import './service-tasks.css';
 import { useMemo } from 'react';
-import { Link } from 'wouter';
 import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
+import { NodeLink } from '../nodes/node-link.tsx';
 import { localizeTimes } from '../overview/problems.tsx';
+import type { PlaceFilter } from '../session/grants.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { getShortImage } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
@@ -18,9 +19,9 @@ import { getTaskMark, isCurrentTask } from './task-state.ts';
 
 type Task = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
 /** `past` holds the tasks that this one replaced, newest first. */
-type TaskRow = Task & { name: string; href: string; past: readonly Task[] };
+type TaskRow = Task & { name: string; href: string; place: PlaceFilter; past: readonly Task[] };
 
-const toTaskRows = (tasks: readonly Task[], service: string, href: string): TaskRow[] => {
+const toTaskRows = (tasks: readonly Task[], service: string, href: string, place: PlaceFilter): TaskRow[] => {
   const tasksBySlot = new Map<string, Task[]>();
   for (const task of tasks) {
     const slotKey = String(task.slot ?? task.nodeId ?? task.id);
@@ -36,6 +37,7 @@ const toTaskRows = (tasks: readonly Task[], service: string, href: string): Task
       return displayed.map((task, index) => ({
         ...task,
         href,
+        place,
         name: task.slot === null ? service : `${service}.${task.slot}`,
         past: index === 0 ? past.filter(({ id }) => id !== task.id) : [],
       }));
@@ -120,7 +122,7 @@ const columns: readonly Column<TaskRow>[] = [
     title: 'On',
     cell: ({ nodeId, hostname }) =>
       nodeId ? (
-        <Link href={`/nodes/${nodeId}`}>{hostname ?? nodeId.slice(0, 12)}</Link>
+        <NodeLink id={nodeId}>{hostname ?? nodeId.slice(0, 12)}</NodeLink>
       ) : (
         <span className="quiet">–</span>
       ),
@@ -165,16 +167,16 @@ const columns: readonly Column<TaskRow>[] = [
   },
   {
     title: '',
-    cell: ({ id, state, name, href }) =>
-      state === 'RUNNING' && <ShellLink service={href} task={id} name={name} />,
+    cell: ({ id, state, name, href, place }) =>
+      state === 'RUNNING' && <ShellLink service={href} place={place} task={id} name={name} />,
     isNumber: true,
   },
 ];
 
 export const ServiceTasks = ({
-  service: { clusterId, id, name },
+  service: { clusterId, id, name, stack },
 }: {
-  service: { clusterId: string; id: string; name: string };
+  service: { clusterId: string; id: string; name: string; stack: string | null };
 }) => {
   const { data, errors, loading, reload } = useLiveQuery(
     ServiceTasksDocument,
@@ -184,7 +186,10 @@ export const ServiceTasks = ({
   );
   const tasks = data?.service?.tasks;
   const href = `/services/${clusterId}/${encodeURIComponent(name)}`;
-  const rows = useMemo(() => toTaskRows(tasks ?? [], name, href), [tasks, name, href]);
+  const rows = useMemo(
+    () => toTaskRows(tasks ?? [], name, href, { cluster: clusterId, stack }),
+    [tasks, name, href, clusterId, stack],
+  );
   if (loading) return <Loading what="tasks" />;
   return (
     <div className="service-tasks">

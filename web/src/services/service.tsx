@@ -8,6 +8,7 @@ import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
+import { toServicePlace } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { describeRunningTasks, describeRuns, formatJobProgress, getShortImage } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
@@ -47,7 +48,7 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
   const { clusterId: cluster, id, name, stack } = service;
   const { problems } = useSituation();
   const openDialog = useDialog();
-  const permissionError = usePermission()('service:write');
+  const permissionError = usePermission()('service:write', toServicePlace(service));
   const menu = useServiceMenu([service]);
   useActionFromUrl(serviceActions, {
     isTargetLoaded: true,
@@ -94,7 +95,11 @@ const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
         label={`About ${name}`}
         tabs={[
           { id: 'tasks', title: 'Tasks', content: () => <ServiceTasks service={service} /> },
-          { id: 'logs', title: 'Logs', content: () => <Logs cluster={cluster} service={name} /> },
+          {
+            id: 'logs',
+            title: 'Logs',
+            content: () => <Logs cluster={cluster} service={name} place={toServicePlace(service)} />,
+          },
           {
             id: 'configuration',
             title: 'Configuration',
@@ -139,7 +144,7 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
     <Page
       title={errors.length > 0 ? id : 'Service not found'}
       breadcrumbs={[{ title: 'Services', href: '/services' }]}
-      text={errors.length > 0 ? undefined : 'It was removed, or you cannot see its cluster.'}
+      text={errors.length > 0 ? undefined : 'It was removed, or you cannot see it.'}
     >
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
       <Link className="b" href={`/activity?target=${id}`}>

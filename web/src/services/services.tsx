@@ -3,6 +3,7 @@
 import { useState } from 'react';
 import { useCluster } from '../frame/cluster.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
+import { toServicePlace, wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { describeRunningTasks, getServiceState, type ListedService } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
@@ -55,7 +56,7 @@ const ServiceList = ({ rows }: { rows: readonly ListedService[] }) => {
   const selectedServices = rows.filter(({ id }) => selected.has(id));
   const openDialog = useDialog();
   const menu = useServiceMenu(selectedServices);
-  const permissionError = usePermission()('service:write');
+  const permissionError = usePermission()('service:write', ...selectedServices.map(toServicePlace));
   const renderActionButton = (name: ServiceActionName, title: string) => (
     <Button
       disabledReason={permissionError ?? findServiceActionBlocker(name, selectedServices)}
@@ -95,7 +96,7 @@ export default () => {
   const cluster = useCluster();
   const { services: rows = [], errors, loading, reload } = useServices(cluster?.id);
   const openDialog = useDialog();
-  const permissionError = usePermission()('service:write');
+  const permissionError = usePermission()('service:write', wholeCluster(cluster?.id));
   if (!cluster)
     return (
       <Page title="Services">
@@ -131,7 +132,11 @@ export default () => {
       {loading && <Loading what="services" />}
       {!loading && rows.length === 0 && errors.length === 0 && (
         <EmptyState title="No services yet">
-          <p>Create one here or with Docker. It appears in this list by itself.</p>
+          <p>
+            {permissionError
+              ? 'The services of a stack appear here once it is deployed.'
+              : 'Create one here or with Docker. It appears in this list by itself.'}
+          </p>
         </EmptyState>
       )}
       {rows.length > 0 && (

@@ -4,6 +4,7 @@ import { Link } from 'wouter';
 import { NodeListDocument, TasksByNodeDocument, type TasksByNodeQuery } from '../../generated/documents.ts';
 import { useLiveList } from '../live/live.tsx';
 import { getNodeState } from '../nodes/state.ts';
+import { useHasWholeCluster } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { useFilter } from '../ui/filter.tsx';
 import { formatEnum } from '../ui/format.ts';
@@ -44,6 +45,13 @@ const groupTasksByNode = (services: readonly Service[], cluster: string): Map<st
   return tasks;
 };
 
+const getHostnames = (services: readonly Service[]): Map<string, string> =>
+  new Map(
+    services
+      .flatMap(({ tasks }) => tasks ?? [])
+      .flatMap(({ nodeId, hostname }) => (nodeId ? [[nodeId, hostname ?? nodeId]] : [])),
+  );
+
 const countRunning = ({ tasks }: NodeRow): number => tasks.filter(({ mark }) => mark === 'ok').length;
 
 const columns: readonly Column<NodeRow>[] = [
@@ -80,9 +88,11 @@ const getSearchText = ({ name, tasks }: NodeRow): string =>
   [name, ...tasks.map((task) => task.name)].join(' ');
 
 export const TasksByNode = ({ cluster }: { cluster: string }) => {
+  const hasNodes = useHasWholeCluster(cluster);
   const nodes = useLiveList(NodeListDocument, { cluster }, (data) => data.nodes, {
     topics: ['node'],
     partialTopic: 'node',
+    pause: !hasNodes,
   });
   const services = useLiveList(
     TasksByNodeDocument,
@@ -101,6 +111,12 @@ export const TasksByNode = ({ cluster }: { cluster: string }) => {
       state: getNodeState(node),
       tasks: tasks.get(node.id) ?? [],
     }));
+    // A viewer who has only stacks knows a node only from the tasks on it.
+    if (!hasNodes)
+      for (const [id, name] of getHostnames(services.items ?? [])) {
+        const nodeTasks = tasks.get(id);
+        if (nodeTasks) nodeRows.push({ id, name, href: null, state: null, tasks: nodeTasks });
+      }
     nodeRows.sort((a, b) => compareNames(a.name, b.name));
     const unassignedRow: NodeRow = {
       id: 'none',
@@ -110,7 +126,7 @@ export const TasksByNode = ({ cluster }: { cluster: string }) => {
       tasks: unassigned ?? [],
     };
     return unassigned ? [unassignedRow, ...nodeRows] : nodeRows;
-  }, [services.items, nodes.items, cluster]);
+  }, [services.items, nodes.items, cluster, hasNodes]);
   const { filteredItems, filter } = useFilter({
     items: rows,
     getSearchText,
@@ -124,7 +140,7 @@ export const TasksByNode = ({ cluster }: { cluster: string }) => {
       <Table
         label="Tasks by node"
         items={filteredItems}
-        columns={columns}
+        columns={hasNodes ? columns : columns.filter(({ title }) => title !== 'State')}
         isDense={false}
         hasKeyboardNavigation
       />

@@ -3,12 +3,10 @@ import { useMemo } from 'react';
 import { ServiceListDocument } from '../../generated/documents.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { type LiveQueryResult, useLiveList } from '../live/live.tsx';
+import { stackLabel } from '../session/grants.ts';
 import { type ListedService, withProblems } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
 import { getServiceUrgency } from './columns.tsx';
-
-/** The label that Docker sets on the services of a stack. */
-const stackLabel = 'com.docker.stack.namespace';
 
 /**
  * Sorts the services by urgency, then by name.

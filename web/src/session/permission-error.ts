@@ -1,4 +1,5 @@
 // Explains a missing permission.
+import { formatList } from '../ui/format.ts';
 
 /** What the permissions that viewers lack allow. */
 const activities: Readonly<Record<string, string>> = {
@@ -37,10 +38,25 @@ const activities: Readonly<Record<string, string>> = {
 };
 
 /** Other roles are not named, because a key may have fewer permissions than its role. */
-export const formatPermissionError = (permission: string, role: string): string => {
+export const formatPermissionError = (permission: string, isViewer: boolean): string => {
   const activity = activities[permission];
   if (activity === undefined) return `You need the permission ${permission}`;
-  return role === 'VIEWER'
+  return isViewer
     ? `Viewers cannot ${activity} (permission ${permission})`
     : `You need the permission ${permission} to ${activity}`;
+};
+
+/**
+ * Explains that the viewer has the permission only elsewhere.
+ * @param stacks those for which the viewer has it in the place's cluster.
+ */
+export const formatPlaceError = (
+  permission: string,
+  place: { cluster?: string | null | undefined; stack?: string | null | undefined },
+  stacks: readonly string[],
+): string => {
+  if (stacks.length === 0)
+    return `You need the permission ${permission} in ${place.cluster === null ? 'all clusters' : 'this cluster'}`;
+  const needed = place.stack ?? 'the whole cluster';
+  return `You need the permission ${permission} for ${needed}, but have it only for ${formatList(stacks)}`;
 };

@@ -1,7 +1,7 @@
 // Provides the signed-in principal, a user or an API key, and its permissions.
 import { createContext, type ReactNode, useContext } from 'react';
 import type { ViewerQuery } from '../../generated/documents.ts';
-import { formatPermissionError } from './permission-error.ts';
+import { anywhere, findPermissionError, hasWholeCluster, type PlaceFilter, wholeCluster } from './grants.ts';
 
 export type Viewer = ViewerQuery['viewer'];
 
@@ -17,12 +17,23 @@ export const useViewer = (): Viewer => {
   return viewer;
 };
 
-/**
- * Returns a function that checks a permission. It returns a message if the viewer lacks the permission, and
- * otherwise null.
- */
-export const usePermission = (): ((permission: string | null) => string | null) => {
-  const { permissions, role } = useViewer();
-  return (permission) =>
-    permission === null || permissions.includes(permission) ? null : formatPermissionError(permission, role);
+/** @returns a message if the viewer lacks the permission in one of the places, and otherwise null. */
+export type CheckPermission = (permission: string | null, ...places: PlaceFilter[]) => string | null;
+
+/** Without a place, any grant that is not limited to stacks counts. Signing in belongs to no place. */
+const getDefaultPlace = (permission: string): PlaceFilter =>
+  permission === 'session:create' ? anywhere : wholeCluster();
+
+/** @param defaultPlace applies to checks that name no place. */
+export const usePermission = (defaultPlace?: PlaceFilter): CheckPermission => {
+  const { grants } = useViewer();
+  return (permission, ...places) =>
+    permission === null
+      ? null
+      : ((places.length > 0 ? places : [defaultPlace ?? getDefaultPlace(permission)])
+          .map((place) => findPermissionError(grants, permission, place))
+          .find(Boolean) ?? null);
 };
+
+/** @param cluster an id. Without it, any cluster counts. */
+export const useHasWholeCluster = (cluster?: string): boolean => hasWholeCluster(useViewer().grants, cluster);

@@ -1,6 +1,7 @@
 // The form that starts a shell: the task, the program, the user and the reason.
 import '../style/form.css';
 import { useEffect, useRef } from 'react';
+import type { PlaceFilter } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { Checkbox, Choice, Field, ReasonField, TextField } from '../ui/field.tsx';
@@ -24,12 +25,14 @@ export const getShellCommand = ({
   program === 'other' ? customCommand.trim().split(/\s+/) : [program];
 
 export const ShellForm = ({
+  place,
   options,
   tasks,
   serviceUser,
   onChange,
   onOpen,
 }: {
+  place: PlaceFilter;
   options: ShellOptions;
   /** The running tasks. */
   tasks: readonly { id: string; name: string; hostname: string | null }[];
@@ -40,7 +43,7 @@ export const ShellForm = ({
 }) => {
   const formRef = useRef<HTMLFormElement>(null);
   useEffect(() => formRef.current?.querySelector<HTMLElement>('[data-focus]')?.focus(), []);
-  const permissionError = usePermission()('task:exec');
+  const permissionError = usePermission()('task:exec', place);
   const update = (patch: Partial<ShellOptions>): void => onChange({ ...options, ...patch });
   const disabledReason =
     permissionError ?? (tasks.length === 0 ? 'No task of this service is running' : null);

@@ -1,6 +1,7 @@
 // The sidebar of a shell: its task, user and reason, and the keys that behave differently in the browser.
 import { Link } from 'wouter';
 import type { ShellTasksQuery } from '../../generated/documents.ts';
+import { NodeLink } from '../nodes/node-link.tsx';
 import { getImageVersion } from '../stacks/state.ts';
 import { DescriptionList } from '../ui/page.tsx';
 import { TimeSpan } from '../ui/time.tsx';
@@ -23,7 +24,7 @@ export const ShellSidebar = ({
       facts={{
         Task: task && (
           <>
-            {task.name}, on <Link href={`/nodes/${task.nodeId}`}>{task.hostname}</Link>
+            {task.name}, on <NodeLink id={task.nodeId}>{task.hostname}</NodeLink>
           </>
         ),
         Version: task && getImageVersion(task.image),

@@ -2,6 +2,7 @@
 import { useMemo, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { ShellTasksDocument, type ShellTasksQuery } from '../../generated/documents.ts';
+import { useClusterId } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
@@ -45,6 +46,7 @@ type ShellSession = {
 
 const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) => {
   const { name, stack, user } = service;
+  const clusterId = useClusterId(cluster);
   const [search] = useSearchParams();
   const shell = useRef<ShellHandle>(null);
   const [options, setOptions] = useState<ShellOptions>(() => ({
@@ -119,6 +121,7 @@ const ShellPage = ({ cluster, service }: { cluster: string; service: Service }) 
             />
           ) : (
             <ShellForm
+              place={{ cluster: clusterId, stack }}
               options={{ ...options, task: selectedTask?.id ?? '' }}
               tasks={running}
               serviceUser={user}

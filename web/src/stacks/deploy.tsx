@@ -4,6 +4,7 @@ import '../style/editor.css';
 import '../style/form.css';
 import { useEffect, useState } from 'react';
 import { useSearchParams } from 'wouter';
+import { useClusterId } from '../frame/cluster.ts';
 import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -17,7 +18,10 @@ type LoaderProps = { cluster: string; stack: string; from: string; onReload: () 
 /** Loads once, because each reading is audited, and because an edit must not change under the user's hands. */
 const StackLoader = ({ cluster, stack, from, onReload }: LoaderProps) => {
   const request = useRequest();
-  const permissionError = usePermission()('service:write');
+  const permissionError = usePermission()('service:write', {
+    cluster: useClusterId(cluster),
+    stack: stack || undefined,
+  });
   const [opened, setOpened] = useState<OpenedStack | null>(() => (stack ? null : createEmptyStack('')));
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   useEffect(() => {

@@ -5,6 +5,7 @@ import { useLocation } from 'wouter';
 import { DeployStackDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { useClusterId } from '../frame/cluster.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
 import { useRequest } from '../live/live.tsx';
 import type { ApiError } from '../live/transport.ts';
@@ -75,6 +76,8 @@ export const StackEditor = ({
     rollbackOnFailure: true,
   });
   const { prune, rerunJobs, updateImages, rollbackOnFailure } = options;
+  const place = { cluster: useClusterId(cluster), stack: source.name.trim() || undefined };
+  const permissionError = usePermission()('service:write', place);
   const { plan, errors, input, references, isPlanning } = useStackPlan(
     source,
     {
@@ -85,6 +88,7 @@ export const StackEditor = ({
       resolveImage: updateImages ? 'ALWAYS' : 'CHANGED',
     },
     JSON.stringify([newestVersion, versions[0]?.outcome]),
+    permissionError !== null,
   );
   const [fileIndex, setFileIndex] = useState(0);
   const { name: fileName = '', content = '' } = source.files[fileIndex] ?? {};
@@ -95,7 +99,7 @@ export const StackEditor = ({
     (name) => variableDefaults.has(name) && !Object.hasOwn(source.variables, name),
   );
   const disabledReason =
-    usePermission()('service:write') ??
+    permissionError ??
     (versions[0]?.outcome === 'IN_PROGRESS' ? 'Wait until the change in progress ends, or stop it' : null) ??
     (newestVersion > baseVersion ? `First choose between version ${newestVersion} and your files` : null) ??
     (missingVariable ? `Enter ${missingVariable} first` : null) ??
@@ -187,6 +191,7 @@ export const StackEditor = ({
             <TextField
               label="Name"
               value={source.name}
+              error={permissionError}
               spellCheck={false}
               required
               onChange={(name) => update(() => ({ name }))}

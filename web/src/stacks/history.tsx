@@ -34,6 +34,7 @@ export const StackHistory = ({ cluster, name }: { cluster: string; name: string 
       ) : (
         <VersionTable
           subject={{ cluster, kind: 'STACK', name }}
+          stack={name}
           versions={versions}
           getMenuItems={({ number, cause }) => [
             {

@@ -4,6 +4,7 @@ import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { findActionRefusal } from '../actions/find-action-refusal.ts';
 import { ActiveOperationBanner, useActiveOperation } from '../activity/in-progress.tsx';
+import { useClusterId } from '../frame/cluster.ts';
 import { useRequest } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { ProblemList } from '../overview/problems.tsx';
@@ -27,7 +28,9 @@ const path = [{ title: 'Stacks', href: '/stacks' }];
 export default ({ cluster, name }: { cluster: string; name: string }) => {
   const request = useRequest();
   const openDialog = useDialog();
-  const permissionError = usePermission()('service:write');
+  const place = { cluster: useClusterId(cluster), stack: name };
+  const permissionError = usePermission()('service:write', place);
+  const isVisible = usePermission()('service:read', place) === null;
   const { services = [], errors, loading, reload } = useServices(cluster, name);
   const running = useActiveOperation(
     cluster,
@@ -45,9 +48,11 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
     return (
       <Page title="Stack not found" breadcrumbs={path} text="It was removed, or you cannot see it.">
         <ErrorList errors={errors} onRetry={reload} />
-        <Section title="History">
-          <StackHistory cluster={cluster} name={name} />
-        </Section>
+        {isVisible && (
+          <Section title="History">
+            <StackHistory cluster={cluster} name={name} />
+          </Section>
+        )}
       </Page>
     );
   const problems = services.flatMap(({ problem }) => problem ?? []);
@@ -134,7 +139,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
               />
             ),
           },
-          { id: 'logs', title: 'Logs', content: () => <Logs cluster={cluster} stack={name} /> },
+          { id: 'logs', title: 'Logs', content: () => <Logs cluster={cluster} stack={name} place={place} /> },
           { id: 'history', title: 'History', content: () => <StackHistory cluster={cluster} name={name} /> },
         ]}
       />

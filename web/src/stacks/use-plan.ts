@@ -36,8 +36,9 @@ const toInput = (source: StackSource, references: readonly FileReference[]) => (
 /**
  * @param source must keep its identity until it changes.
  * @param revision plans again when it changes.
+ * @param pause plans nothing while true.
  */
-export const useStackPlan = (source: StackSource, options: PlanOptions, revision: string) => {
+export const useStackPlan = (source: StackSource, options: PlanOptions, revision: string, pause: boolean) => {
   const [result, setResult] = useState<PlanResult>({
     source: null,
     key: '',
@@ -48,7 +49,7 @@ export const useStackPlan = (source: StackSource, options: PlanOptions, revision
   // While the files are invalid, the last known references stay.
   const [references, setReferences] = useState<readonly FileReference[]>([]);
   const lastReferences = useRef(references);
-  const key = JSON.stringify([options, revision]);
+  const key = JSON.stringify([options, revision, pause]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key covers the options
   useEffect(() => {
     let isStale = false;
@@ -56,7 +57,7 @@ export const useStackPlan = (source: StackSource, options: PlanOptions, revision
       lastReferences.current = findReferences(source) ?? lastReferences.current;
       setReferences(lastReferences.current);
       const empty = { source, key, plan: null, errors: [], input: null };
-      if (source.name.trim() === '' || source.files.every(({ content }) => content.trim() === ''))
+      if (pause || source.name.trim() === '' || source.files.every(({ content }) => content.trim() === ''))
         return setResult(empty);
       const message = checkAttachments(source.attachments);
       if (message !== null)

@@ -46,6 +46,7 @@ export const ServiceVersions = ({
       {versions && versions.length > 0 && (
         <VersionTable
           subject={{ cluster, kind: 'SERVICE', name }}
+          stack={stack}
           versions={versions}
           getMenuItems={({ number }) => [{ title: 'Roll back to it…', onChoose: () => rollBack(number) }]}
         />

@@ -3,6 +3,7 @@ import { Link } from 'wouter';
 import { shortenDigest } from '../../../shared/short-digest.ts';
 import type { VersionPartsFragment } from '../../generated/documents.ts';
 import { formatActor } from '../activity/describe-changes.ts';
+import { useClusterId } from '../frame/cluster.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -52,15 +53,18 @@ const describeNewImages = ({ images, previous }: Row): string => {
 /** @param getMenuItems the actions for a version that is not a removal. */
 export const VersionTable = ({
   subject,
+  stack,
   versions,
   getMenuItems,
 }: {
   subject: VersionSubject;
+  /** The stack that the subject is, or belongs to. */
+  stack: string | null;
   versions: readonly Version[];
   getMenuItems: (version: Version) => MenuItem[];
 }) => {
   const openDialog = useDialog();
-  const permissionError = usePermission()('service:write');
+  const permissionError = usePermission()('service:write', { cluster: useClusterId(subject.cluster), stack });
   const numbers = versions.map(({ number }) => number);
   const showChanges = (from: number, to: number): void =>
     openDialog((close) => (

@@ -3,6 +3,8 @@ import { Fragment } from 'react';
 import { Link } from 'wouter';
 import type { VolumesQuery } from '../../generated/documents.ts';
 import { PruneDialog } from '../disk/prune-dialog.tsx';
+import { NodeLink } from '../nodes/node-link.tsx';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatBytes } from '../ui/format.ts';
@@ -32,9 +34,9 @@ const VolumeUsers = ({ row: { services, containers, inUse, clusterId } }: { row:
     </>
   );
 
-const VolumeMenu = ({ row: { name, hostId, hostname, inUse, onRemove } }: { row: VolumeRow }) => {
+const VolumeMenu = ({ row: { name, hostId, hostname, inUse, clusterId, onRemove } }: { row: VolumeRow }) => {
   const openDialog = useDialog();
-  const permissionError = usePermission()('host:prune');
+  const permissionError = usePermission()('host:prune', wholeCluster(clusterId));
   const host = { id: hostId, name: hostname };
   return (
     <Menu
@@ -69,7 +71,7 @@ export const volumeColumns: readonly Column<VolumeRow>[] = [
   },
   {
     title: 'Node',
-    cell: ({ nodeId, hostname }) => <Link href={`/nodes/${nodeId}`}>{hostname}</Link>,
+    cell: ({ nodeId, hostname }) => <NodeLink id={nodeId}>{hostname}</NodeLink>,
     sortValue: ({ hostname }) => hostname,
   },
   {

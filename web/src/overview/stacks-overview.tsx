@@ -1,0 +1,60 @@
+// The overview of a cluster in which the viewer has only stacks: their problems, states and recent changes.
+import { useMemo } from 'react';
+import { RecentChanges } from '../activity/recent.tsx';
+import { type ClusterSummary, useSituation } from '../frame/situation.tsx';
+import { ServicesUnavailable } from '../services/services-unavailable.tsx';
+import { StaleBanner } from '../services/stale-banner.tsx';
+import { useServices } from '../services/use-services.ts';
+import { listGrantedStacks } from '../session/grants.ts';
+import { useViewer } from '../session/viewer.tsx';
+import { groupIntoStacks, stackColumns } from '../stacks/columns.tsx';
+import { describeRunningTasks } from '../stacks/state.ts';
+import { formatList } from '../ui/format.ts';
+import { Loading } from '../ui/notice.tsx';
+import { Page, Section } from '../ui/page.tsx';
+import { Table } from '../ui/table.tsx';
+import { FirstStackBanner } from './first-start.tsx';
+import { formatCurrentTime, formatProblemCounts } from './heading.ts';
+import { ProblemList, ProblemsSection, selectRootProblems } from './problems.tsx';
+
+export default ({ cluster }: { cluster: ClusterSummary }) => {
+  const { id, name } = cluster;
+  const problems = selectRootProblems(useSituation().problems).filter(({ clusterId }) => clusterId === id);
+  const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
+  const advice = problems.filter(({ severity }) => severity === 'NOTE');
+  const problemSummary = formatProblemCounts(urgent);
+  const grantedStacks = listGrantedStacks(useViewer().grants, id);
+  const { services = [], errors, loading, reload } = useServices(id);
+  const rows = useMemo(() => groupIntoStacks(services), [services]);
+  if (loading) return <Loading what="your stacks" />;
+  const isUnknown = errors.length > 0 || services.some(({ stale }) => stale);
+  return (
+    <Page
+      documentTitle={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
+      title={problemSummary || (isUnknown ? 'State unknown' : 'No problems')}
+      text={`${formatCurrentTime()}. In ${name}, you have access to ${formatList(grantedStacks)}.`}
+    >
+      {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
+      <StaleBanner services={services} />
+      <FirstStackBanner cluster={cluster} />
+      <ProblemsSection problems={urgent} />
+      {rows.length > 0 && (
+        <Section title="Your stacks" text={describeRunningTasks(services)}>
+          <Table
+            label="Your stacks"
+            items={rows}
+            columns={stackColumns}
+            isDense={false}
+            hasKeyboardNavigation
+          />
+        </Section>
+      )}
+      <RecentChanges cluster={id} />
+      {advice.length > 0 && (
+        <Section title="Advice" text="Not urgent">
+          <ProblemList problems={advice} />
+        </Section>
+      )}
+    </Page>
+  );
+};
