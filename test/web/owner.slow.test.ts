@@ -65,9 +65,7 @@ describe.skipIf(browserSkipReason)(
       await page.keyboard.press('Escape');
       await page.getByRole('button', { name: 'Add an account' }).click();
       for (const role of ['Viewer', 'Operator', 'Admin', 'Owner'])
-        expect(await page.getByRole('radio', { name: new RegExp(`^${role}`) }).isDisabled()).toBe(
-          role === 'Owner',
-        );
+        expect(await page.getByRole('option', { name: role }).isDisabled()).toBe(role === 'Owner');
     });
   },
 );

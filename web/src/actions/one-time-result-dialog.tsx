@@ -13,6 +13,7 @@ export const OneTimeResultDialog = <Result,>({
   text,
   submitLabel,
   permission,
+  incompleteReason,
   run,
   children,
   renderResult,
@@ -23,6 +24,8 @@ export const OneTimeResultDialog = <Result,>({
   /** The label of the submit button. */
   submitLabel: string;
   permission: string;
+  /** What is missing from the fields, if their `required` attribute cannot express it. */
+  incompleteReason?: string | undefined;
   run: (reason: string | null) => Promise<{ result: Result | null; failure: ApiError | null }>;
   /** The form fields. Mandatory ones must have the `required` attribute. */
   children?: ReactNode;
@@ -34,8 +37,9 @@ export const OneTimeResultDialog = <Result,>({
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [isBusy, setBusy] = useState(false);
   const permissionError = usePermission()(permission);
+  const disabledReason = permissionError ?? incompleteReason ?? null;
   const start = async (): Promise<void> => {
-    if (isBusy || permissionError !== null) return;
+    if (isBusy || disabledReason !== null) return;
     setBusy(true);
     setErrors([]);
     try {
@@ -73,7 +77,7 @@ export const OneTimeResultDialog = <Result,>({
       footer={
         <>
           <Button onClick={onClose}>Cancel</Button>
-          <Button type="submit" variant="main" isBusy={isBusy} disabledReason={permissionError}>
+          <Button type="submit" variant="main" isBusy={isBusy} disabledReason={disabledReason}>
             {submitLabel}
           </Button>
         </>
@@ -81,6 +85,7 @@ export const OneTimeResultDialog = <Result,>({
     >
       {permissionError && <div className="warning">{permissionError}.</div>}
       {children}
+      {incompleteReason && <p className="note">{incompleteReason}</p>}
       <ErrorList errors={errors} />
       <ReasonField value={reason} onChange={setReason} />
     </Dialog>

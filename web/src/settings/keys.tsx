@@ -5,12 +5,12 @@ import {
   type ApiKeysQuery,
   CreateApiKeyDocument,
   RevokeApiKeyDocument,
+  UpdateApiKeyDocument,
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
-import { formatRole } from '../session/role.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
@@ -21,14 +21,9 @@ import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { TimeSpan, Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
-import {
-  defaultGrant,
-  type Grant,
-  GrantFields,
-  toGrantInput,
-  useClusterNames,
-  useOwnerError,
-} from './grant.tsx';
+import { GrantList, useOwnerError } from './grant.tsx';
+import { findGrantsError, toGrantDrafts, toGrantInputs } from './grant-draft.ts';
+import { GrantFields, useNewGrants } from './grant-fields.tsx';
 
 type ApiKey = ApiKeysQuery['apiKeys'][number];
 
@@ -45,17 +40,18 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
   const request = useRequest();
   const [name, setName] = useState('');
   const [days, setDays] = useState('90');
-  const [grant, setGrant] = useState<Grant>(defaultGrant);
+  const [grants, setGrants] = useNewGrants();
   return (
     <OneTimeResultDialog<string>
       title="Create an API key"
       text="It can do no more than you can. Give it as little as it needs."
       submitLabel="Create the key"
       permission="key:admin"
+      incompleteReason={findGrantsError(grants)}
       run={async (reason) => {
         // One minute is subtracted to stay below the maximum lifetime that the server allows.
         const expiresAt = new Date(Date.now() + Number(days) * dayMs - 60_000).toISOString();
-        const input = { name: name.trim(), ...toGrantInput(grant), expiresAt, reason };
+        const input = { name: name.trim(), grants: toGrantInputs(grants), expiresAt, reason };
         const { key, operation } = (await request(CreateApiKeyDocument, { input })).createApiKey;
         return { result: key, failure: operation.failure };
       }}
@@ -79,7 +75,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
         required
         data-focus
       />
-      <GrantFields grant={grant} onChange={setGrant} />
+      <GrantFields grants={grants} onChange={setGrants} />
       <Field label="Ends after">
         <select value={days} onChange={({ currentTarget }) => setDays(currentTarget.value)}>
           {lifetimes.map(([value, text]) => (
@@ -90,6 +86,41 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
         </select>
       </Field>
     </OneTimeResultDialog>
+  );
+};
+
+const KeyGrantsDialog = ({ apiKey, onClose }: { apiKey: ApiKey; onClose: () => void }) => {
+  const [grants, setGrants] = useState(() => toGrantDrafts(apiKey.grants));
+  const error = findGrantsError(grants);
+  const action = createAction(
+    useRequest(),
+    UpdateApiKeyDocument,
+    { id: apiKey.id, grants: toGrantInputs(grants) },
+    {
+      title: 'Change the grants',
+      subject: `of ${apiKey.name}`,
+      meaning: 'The key stays the same. Its open subscriptions, logs and shells end.',
+      permission: 'key:admin',
+    },
+  );
+  return (
+    <ActionDialog action={action} isComplete={!error} incompleteReason={error} onClose={onClose}>
+      <GrantFields grants={grants} onChange={setGrants} />
+    </ActionDialog>
+  );
+};
+
+const EditButton = ({ apiKey }: { apiKey: ApiKey }) => {
+  const openDialog = useDialog();
+  return (
+    <Button
+      variant="bare"
+      label={`Edit ${apiKey.name}`}
+      disabledReason={useOwnerError(apiKey)}
+      onClick={() => openDialog((close) => <KeyGrantsDialog apiKey={apiKey} onClose={close} />)}
+    >
+      Edit
+    </Button>
   );
 };
 
@@ -144,7 +175,6 @@ const Expiry = ({ at }: { at: string | null }) => {
 export default () => {
   const openDialog = useDialog();
   const permissionError = usePermission()('key:admin');
-  const formatClusters = useClusterNames();
   const { data, errors, loading, reload } = useLiveQuery(
     ApiKeysDocument,
     {},
@@ -155,8 +185,7 @@ export default () => {
   const keys = data?.apiKeys ?? [];
   const columns: readonly Column<ApiKey>[] = [
     { title: 'Name', cell: ({ name }) => <b>{name}</b>, sortValue: ({ name }) => name },
-    { title: 'Role', cell: formatRole, sortValue: formatRole, breakpoint: 'm' },
-    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'm' },
+    { title: 'Grants', cell: ({ grants }) => <GrantList grants={grants} />, breakpoint: 'm' },
     {
       title: 'Ends',
       cell: ({ expiresAt }) => <Expiry at={expiresAt} />,
@@ -168,7 +197,16 @@ export default () => {
       sortValue: ({ lastUsedAt }) => lastUsedAt ?? '',
       breakpoint: 'm',
     },
-    { title: '', cell: (key) => <RevokeButton apiKey={key} />, isNumber: true },
+    {
+      title: '',
+      cell: (key) => (
+        <>
+          <EditButton apiKey={key} />
+          <RevokeButton apiKey={key} />
+        </>
+      ),
+      isNumber: true,
+    },
   ];
   const inactiveKeys = keys.filter(isInactive);
   return (

@@ -14,27 +14,19 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
-import { formatRole, getRole } from '../session/role.ts';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { type OpenDialog, useDialog } from '../ui/dialog.tsx';
 import { TextField } from '../ui/field.tsx';
-import { plural } from '../ui/format.ts';
 import { Menu } from '../ui/menu.tsx';
 import { ErrorList } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Timestamp } from '../ui/time.tsx';
 import { SettingsLayout } from './frame.tsx';
-import {
-  defaultGrant,
-  type Grant,
-  GrantFields,
-  toGrantInput,
-  useClusterNames,
-  useExtraPermissions,
-  useOwnerError,
-} from './grant.tsx';
+import { GrantList, useOwnerError } from './grant.tsx';
+import { findGrantsError, toGrantDrafts, toGrantInputs } from './grant-draft.ts';
+import { GrantFields, useNewGrants } from './grant-fields.tsx';
 import { NewPasswordField, PasswordDialog } from './password.tsx';
 import { ViewerProfile } from './viewer-profile.tsx';
 
@@ -45,15 +37,16 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
   const request = useRequest();
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
-  const [grant, setGrant] = useState<Grant>(defaultGrant);
+  const [grants, setGrants] = useNewGrants();
   return (
     <OneTimeResultDialog<string>
       title="Add an account"
       text="For somebody who does not sign in with a company account. They can change the password afterwards."
       submitLabel="Add the account"
       permission="key:admin"
+      incompleteReason={findGrantsError(grants)}
       run={async (reason) => {
-        const input = { name: name.trim(), password, ...toGrantInput(grant), reason };
+        const input = { name: name.trim(), password, grants: toGrantInputs(grants), reason };
         const { state, failure } = (await request(CreateAccountDocument, { input })).act;
         return { result: state === 'SUCCEEDED' ? name : null, failure };
       }}
@@ -64,32 +57,28 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
     >
       <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
       <NewPasswordField value={password} onChange={setPassword} />
-      <GrantFields grant={grant} onChange={setGrant} />
+      <GrantFields grants={grants} onChange={setGrants} />
     </OneTimeResultDialog>
   );
 };
 
 const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => void }) => {
-  const [grant, setGrant] = useState<Grant>({
-    ...account,
-    role: getRole(account),
-    clusters: account.clusters ?? [],
-  });
-  const { clusters, permissions, role } = toGrantInput(grant);
+  const [grants, setGrants] = useState(() => toGrantDrafts(account.grants));
+  const error = findGrantsError(grants);
   const action = createAction(
     useRequest(),
     UpdateAccountDocument,
-    { account: account.id, role, permissions: permissions ?? [], clusters, allClusters: clusters === null },
+    { account: account.id, grants: toGrantInputs(grants) },
     {
-      title: 'Change what',
-      subject: `${account.name} may do`,
+      title: 'Change the grants',
+      subject: `of ${account.name}`,
       meaning: 'They are signed out, and have the new permissions at their next sign-in.',
       permission: 'key:admin',
     },
   );
   return (
-    <ActionDialog action={action} onClose={onClose}>
-      <GrantFields grant={grant} onChange={setGrant} />
+    <ActionDialog action={action} isComplete={!error} incompleteReason={error} onClose={onClose}>
+      <GrantFields grants={grants} onChange={setGrants} />
     </ActionDialog>
   );
 };
@@ -130,7 +119,7 @@ const AccountMenu = ({ account }: { account: Account }) => {
       label={`Actions for ${name}`}
       items={[
         {
-          title: 'Change what they may do',
+          title: 'Change the grants',
           disabledReason: isOwn ? 'Not your own' : ownerError,
           onChoose: () => openDialog((close) => <GrantDialog account={account} onClose={close} />),
         },
@@ -159,9 +148,7 @@ const AccountMenu = ({ account }: { account: Account }) => {
 
 const Accounts = () => {
   const openDialog = useDialog();
-  const formatClusters = useClusterNames();
   const { data, errors, reload } = useLiveQuery(AccountsDocument, {}, { topics: ['operation'] });
-  const listExtraPermissions = useExtraPermissions();
   const accounts = data?.accounts ?? [];
   const columns: readonly Column<Account>[] = [
     {
@@ -173,17 +160,7 @@ const Accounts = () => {
       ),
       sortValue: ({ name }) => name,
     },
-    {
-      title: 'Role',
-      cell: (account) => {
-        const extra = listExtraPermissions(account.role).filter(({ name }) =>
-          account.permissions.includes(name),
-        );
-        return `${formatRole(account)}${extra.length > 0 ? ` and ${plural(extra.length, 'permission')}` : ''}`;
-      },
-      sortValue: formatRole,
-    },
-    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), breakpoint: 'm' },
+    { title: 'Grants', cell: ({ grants }) => <GrantList grants={grants} /> },
     { title: 'Password set', cell: ({ passwordSetAt }) => <Timestamp at={passwordSetAt} />, breakpoint: 'm' },
     { title: '', cell: (account) => <AccountMenu account={account} />, isNumber: true },
   ];
@@ -257,6 +234,7 @@ const Sessions = () => {
         </span>
       ),
     },
+    { title: 'Grants', cell: ({ grants }) => <GrantList grants={grants} />, breakpoint: 'm' },
     { title: 'From', cell: ({ sourceAddress }) => sourceAddress ?? 'not known' },
     { title: 'Since', cell: ({ createdAt }) => <Timestamp at={createdAt} />, breakpoint: 'm' },
     { title: 'Ends', cell: ({ expiresAt }) => <Timestamp at={expiresAt} />, breakpoint: 'm' },

@@ -3,7 +3,6 @@ import { useState } from 'react';
 import { CreateSignInLinkDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/one-time-result-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
-import { formatRole } from '../session/role.ts';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { CopyField } from '../ui/copy-field.tsx';
@@ -12,7 +11,7 @@ import { Checkbox } from '../ui/field.tsx';
 import { DescriptionList, Section } from '../ui/page.tsx';
 import { areLetterShortcutsEnabled, setLetterShortcutsEnabled } from '../ui/page-keys.ts';
 import { Timestamp } from '../ui/time.tsx';
-import { useClusterNames } from './grant.tsx';
+import { GrantList } from './grant.tsx';
 import { PasswordDialog } from './password.tsx';
 
 const SignInLinkDialog = ({ onClose }: { onClose: () => void }) => {
@@ -43,18 +42,17 @@ const SignInLinkDialog = ({ onClose }: { onClose: () => void }) => {
 };
 
 export const ViewerProfile = () => {
-  const { name, role, isOwner, permissions, clusters, hasPassword, kind } = useViewer();
+  const { name, grants, hasPassword, kind } = useViewer();
   const openDialog = useDialog();
   const permissionError = usePermission()('session:create');
-  const formatClusters = useClusterNames();
+  const permissions = [...new Set(grants.flatMap(({ effectivePermissions }) => effectivePermissions))];
   const [areShortcutsEnabled, setShortcutsEnabled] = useState(areLetterShortcutsEnabled);
   return (
     <Section title="You" text={kind === 'PERSON' ? null : 'Signed in with an API key'}>
       <DescriptionList
         facts={{
           Name: name,
-          Role: formatRole({ role, isOwner }),
-          Clusters: formatClusters(clusters),
+          Grants: <GrantList grants={grants} />,
           Permissions: (
             <details className="past">
               <summary>{permissions.length} permissions</summary>
