@@ -8,6 +8,7 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { useApprovalOffer } from '../approvals/adoption-offer.tsx';
 import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { wholeCluster } from '../session/grants.ts';
@@ -97,6 +98,7 @@ const AdoptDialog = ({
     { cluster: id },
     { topics: ['host', 'node'] },
   );
+  const offer = useApprovalOffer(id);
   const report = data?.adoptionReport;
   const action = createAction(
     useRequest(),
@@ -111,11 +113,12 @@ const AdoptDialog = ({
     },
   );
   return (
-    <ActionDialog action={action} onClose={onClose}>
+    <ActionDialog action={action} onStart={offer.onStart} onClose={onClose}>
       {loading && <Loading what="services" />}
       <ErrorList errors={errors} onRetry={reload} />
       {report && <ServiceSummary report={report} />}
       {report && <HostSummary report={report} onClose={onClose} />}
+      {offer.field}
       <TextField label="Name" value={newName} onChange={setNewName} />
     </ActionDialog>
   );

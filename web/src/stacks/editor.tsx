@@ -5,6 +5,8 @@ import { useLocation } from 'wouter';
 import { DeployStackDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
+import { PlanApprovals } from '../approvals/plan-approvals.tsx';
+import { useStackApprovals } from '../approvals/requirements.ts';
 import { useClusterId } from '../frame/cluster.ts';
 import { lazyComponent } from '../frame/lazy-component.tsx';
 import { useRequest } from '../live/live.tsx';
@@ -68,6 +70,7 @@ export const StackEditor = ({
   const editing = useStackSource(cluster, opened, from);
   const { source, update, variableDefaults, baseVersion } = editing;
   const { versions, reload: reloadVersions } = useStackVersions(cluster, existingName);
+  const { approvals } = useStackApprovals(cluster, source.name.trim());
   const newestVersion = Math.max(findLastWritten(versions)?.number ?? 0, baseVersion);
   const [options, setOptions] = useState({
     prune: false,
@@ -87,7 +90,7 @@ export const StackEditor = ({
       reuseAttachments: isExisting,
       resolveImage: updateImages ? 'ALWAYS' : 'CHANGED',
     },
-    JSON.stringify([newestVersion, versions[0]?.outcome]),
+    JSON.stringify([newestVersion, versions[0]?.outcome, approvals]),
     permissionError !== null,
   );
   const [fileIndex, setFileIndex] = useState(0);
@@ -255,6 +258,13 @@ export const StackEditor = ({
           <Section title="Plan" text={isPlanning ? 'Reading …' : plan && summarizeSteps(plan.steps)}>
             <ErrorList errors={errors} />
             {plan && <StackPlanView plan={plan} hasSeveralFiles={source.files.length > 1} />}
+            {input && (
+              <PlanApprovals
+                cluster={cluster}
+                input={input}
+                isRefused={!plan || plan.steps.some(({ problems }) => problems.length > 0)}
+              />
+            )}
             {!plan && errors.length === 0 && !isPlanning && (
               <p className="quiet">It appears as soon as there is a file.</p>
             )}

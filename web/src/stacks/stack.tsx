@@ -4,6 +4,7 @@ import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { findActionRefusal } from '../actions/find-action-refusal.ts';
 import { ActiveOperationBanner, useActiveOperation } from '../activity/in-progress.tsx';
+import { RemainingApprovals, StackApprovals } from '../approvals/stack-approvals.tsx';
 import { useClusterId } from '../frame/cluster.ts';
 import { useRequest } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
@@ -49,9 +50,12 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       <Page title="Stack not found" breadcrumbs={path} text="It was removed, or you cannot see it.">
         <ErrorList errors={errors} onRetry={reload} />
         {isVisible && (
-          <Section title="History">
-            <StackHistory cluster={cluster} name={name} />
-          </Section>
+          <>
+            <Section title="History">
+              <StackHistory cluster={cluster} name={name} />
+            </Section>
+            <RemainingApprovals cluster={cluster} stack={name} />
+          </>
         )}
       </Page>
     );
@@ -141,6 +145,11 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
           },
           { id: 'logs', title: 'Logs', content: () => <Logs cluster={cluster} stack={name} place={place} /> },
           { id: 'history', title: 'History', content: () => <StackHistory cluster={cluster} name={name} /> },
+          {
+            id: 'approvals',
+            title: 'Approvals',
+            content: () => <StackApprovals cluster={cluster} stack={name} />,
+          },
         ]}
       />
     </Page>
