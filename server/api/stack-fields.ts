@@ -145,6 +145,7 @@ const legacyFields: Readonly<Record<string, readonly string[]>> = {
 /** An upgrade must not open these to the keys for stacks of 0.2.0 and earlier. */
 const teamTypes: ReadonlySet<string> = new Set([
   'Session',
+  'CreateSignInLinkPayload',
   'Event',
   'ServiceEvent',
   'SecretEvent',

@@ -126,7 +126,7 @@ describe.skipIf(browserSkipReason)(
       expect(await page.locator('[data-code=NAME_TAKEN] b').innerText()).toMatch(/^[A-Z]/);
     });
 
-    it('opens the console with a key that is limited to stacks', async () => {
+    it('opens the console with a key for stacks, unless it is from an earlier release', async () => {
       const { browser, system, perform } = fixture;
       const { payload } = await perform('createApiKey', {
         name: 'pipeline',
@@ -139,6 +139,16 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('button', { name: 'Sign in' }).click();
       await page.getByText('you have access to shop.').waitFor();
       expect(await page.getByRole('link', { name: 'Nodes' }).count()).toBe(0);
+
+      // Only the data of an earlier release has such a key, so the response is changed instead.
+      await page.route('**/graphql', async (route) => {
+        const response = await route.fetch();
+        const body = (await response.text()).replace('"hasLegacyStackLimits":false', '"hasLegacyStackLimits":true');
+        await route.fulfill({ response, body });
+      });
+      await page.reload();
+      await page.getByText('This key for stacks is from an earlier version').waitFor();
+      expect(await page.context().cookies()).toEqual([]);
       await page.close();
     });
 

@@ -7,7 +7,7 @@ import { lazyComponent } from './frame/lazy-component.tsx';
 import { RequestError, request } from './live/transport.ts';
 import { claimBrowserStorage, clearBrowserStorage } from './session/browser-storage.ts';
 import { takeSignInError } from './session/provider.ts';
-import { type SignInError, signIn, takeTicket } from './session/session.ts';
+import { type SignInError, signIn, signOut, takeTicket } from './session/session.ts';
 import type { Viewer } from './session/viewer.tsx';
 import { showMessage } from './ui/message.tsx';
 import { ErrorList, Loading } from './ui/notice.tsx';
@@ -15,6 +15,12 @@ import { ErrorList, Loading } from './ui/notice.tsx';
 const SignIn = lazyComponent(() => import('./session/sign-in.tsx'));
 
 const retryMs = 3_000;
+
+const legacyKeyRefusal: SignInError = {
+  code: 'FORBIDDEN',
+  message: 'This key for stacks is from an earlier version, and cannot open the console.',
+  hint: 'Ask an admin to change its grants under Settings, or sign in with another key.',
+};
 
 type AppState =
   | { status: 'start' }
@@ -36,6 +42,11 @@ export const App = () => {
         request(ViewerDocument, {}),
         request(EventCursorDocument, {}),
       ]);
+      // Such a key may read neither problems nor events, which every page needs.
+      if (viewer.grants.some((grant) => grant.hasLegacyStackLimits)) {
+        await signOut();
+        return setState({ status: 'sign-in', refusal: legacyKeyRefusal });
+      }
       claimBrowserStorage(viewer.id);
       setState({ status: 'console', viewer, after });
     } catch (error) {

@@ -7,6 +7,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { capitalize } from '../activity/verbs.ts';
+import { useClusterId } from '../frame/cluster.ts';
 import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -27,7 +28,7 @@ const RevokeButton = ({
   approval: { id, description },
 }: StackProps & { approval: Approval }) => {
   const openDialog = useDialog();
-  const permissionError = usePermission()('service:write');
+  const permissionError = usePermission()('service:write', { cluster: useClusterId(cluster), stack });
   const action = createAction(
     useRequest(),
     RevokeStackApprovalsDocument,

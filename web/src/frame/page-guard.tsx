@@ -27,7 +27,9 @@ export const PageGuard = ({ children }: { children: ReactNode }) => {
   const cluster = useCluster();
   const canOpenPage = useCanOpenPage();
   const stacks = listGrantedStacks(grants, cluster?.id);
-  if (isLoading && stacks.length > 0 && getPageScope(path) !== 'stacks') return <Loading what="clusters" />;
+  // What a limited grant allows depends on the cluster's id, and a URL may have only its name.
+  if (isLoading && grants.some((grant) => grant.clusters !== null || grant.stacks !== null))
+    return <Loading what="clusters" />;
   if (canOpenPage(path)) return children;
   return (
     <Page
