@@ -35,12 +35,16 @@ describe.skipIf(browserSkipReason)(`approvals in the console${browserSkipReason 
   };
 
   beforeAll(async () => {
-    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 1 });
+    system = await startSystem({
+      engines: { kind: 'simulated', version: '28.5', speed: 10 },
+      hosts: 1,
+      agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services,services:privileged' }),
+    });
     await system.enrol(await createUnadoptedSwarm(system));
     cluster = (await system.graphql('{ clusters { id } }')).clusters[0].id;
     const perform = createPerform(system.server.url, system.server.adminKey);
-    const grants = { role: 'OPERATOR' };
-    teamKey = (await perform('createApiKey', { name: 'web team', ...grants })).payload.key;
+    const grants = [{ role: 'OPERATOR', stacks: ['blog', 'proxy'] }];
+    teamKey = (await perform('createApiKey', { name: 'web team', grants })).payload.key;
     browser = await openBrowser();
     owner = await openBrowserSession(browser);
     dialog = owner.page.getByRole('dialog');

@@ -143,7 +143,10 @@ describe.skipIf(browserSkipReason)(
       // Only the data of an earlier release has such a key, so the response is changed instead.
       await page.route('**/graphql', async (route) => {
         const response = await route.fetch();
-        const body = (await response.text()).replace('"hasLegacyStackLimits":false', '"hasLegacyStackLimits":true');
+        const body = (await response.text()).replace(
+          '"hasLegacyStackLimits":false',
+          '"hasLegacyStackLimits":true',
+        );
         await route.fulfill({ response, body });
       });
       await page.reload();

@@ -119,7 +119,7 @@ describe.skipIf(browserSkipReason)(
       });
       expect(cookies.find(({ name }) => name === 'skep_signin')).toBeUndefined();
       await page.getByRole('button', { name: 'olga', exact: true }).click();
-      await page.getByText('operator', { exact: true }).waitFor();
+      await page.getByText('Operator', { exact: true }).waitFor();
       await page.keyboard.press('Escape');
     });
 

@@ -10,7 +10,7 @@ import * as documents from '../../web/generated/documents.ts';
 const clusterFiles = /^(clusters|disk|fleet|hosts|impact|maintenance|nodes|readiness|settings)\//;
 
 /** The team's console sends these from such files. */
-const sharedDocuments = ['CreateSilence', 'CreateSignInLink', 'SetPassword'];
+const sharedDocuments = ['CreateSilence', 'CreateSignInLink', 'Permissions', 'SetPassword'];
 
 /** The console sends these only with a grant for a whole cluster. */
 const clusterDocuments = [

@@ -54,7 +54,7 @@ const RevokeButton = ({
 
 const ApprovalTable = ({ approvals, ...props }: StackProps & { approvals: readonly Approval[] }) => {
   const columns: readonly Column<Approval>[] = [
-    { title: 'Resource', cell: ({ description }) => <b>{capitalize(description)}</b> },
+    { title: 'Resource', cell: ({ description }) => <b className="long">{capitalize(description)}</b> },
     {
       title: 'For',
       cell: ({ grantees }) =>

@@ -2,18 +2,16 @@
 import '../style/form.css';
 import { useState } from 'react';
 import { listPermissionsWithin } from '../../../shared/grants.ts';
-import { PermissionsDocument, type PermissionsQuery, type Role } from '../../generated/documents.ts';
+import type { Role } from '../../generated/documents.ts';
 import { useSituation } from '../frame/situation.tsx';
-import { useLiveQuery } from '../live/live.tsx';
 import { roleNames } from '../session/role.ts';
 import { useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { Checkbox, Field, TextField } from '../ui/field.tsx';
 import { plural } from '../ui/format.ts';
-import { useClusterNames } from './grant.tsx';
+import { listExtraPermissions, type Permission, useClusterNames, usePermissionList } from './grant.tsx';
 import { type GrantDraft, toGrantScope } from './grant-draft.ts';
 
-type Permission = PermissionsQuery['permissions'][number];
 type GrantProps = { grant: GrantDraft; onChange: (patch: Partial<GrantDraft>) => void };
 
 const roleDescriptions: Readonly<Record<Role, string>> = {
@@ -80,7 +78,7 @@ const PermissionFields = ({
   permissions,
 }: GrantProps & { permissions: readonly Permission[] }) => {
   const held = listPermissionsWithin(useViewer().grants, toGrantScope(grant));
-  const count = grant.permissions.length;
+  const count = listExtraPermissions(permissions, grant).length;
   return (
     <details className="past">
       <summary>{count > 0 ? plural(count, 'more permission') : 'More permissions'}</summary>
@@ -158,7 +156,7 @@ export const GrantFields = ({
   onChange: (grants: GrantDraft[]) => void;
 }) => {
   const blank = useBlankGrant();
-  const permissions = useLiveQuery(PermissionsDocument, {}, { topics: [] }).data?.permissions ?? [];
+  const permissions = usePermissionList();
   /** Drops the permissions that the form no longer shows, so that none is sent unseen. */
   const applyPatch = (grant: GrantDraft, patch: Partial<GrantDraft>): GrantDraft => {
     const next = { ...grant, ...patch };

@@ -1,6 +1,7 @@
 // Shows the grants of keys, accounts and sessions.
-import type { GrantPartsFragment } from '../../generated/documents.ts';
+import { type GrantPartsFragment, PermissionsDocument, type PermissionsQuery } from '../../generated/documents.ts';
 import { useSituation } from '../frame/situation.tsx';
+import { useLiveQuery } from '../live/live.tsx';
 import { roleNames } from '../session/role.ts';
 import { useViewer } from '../session/viewer.tsx';
 import { plural } from '../ui/format.ts';
@@ -16,10 +17,27 @@ export const useClusterNames = (): ((ids: readonly string[] | null) => string) =
     ids === null ? 'All' : ids.map((id) => clusters.find((other) => other.id === id)?.name ?? id).join(', ');
 };
 
+export type Permission = PermissionsQuery['permissions'][number];
+
+export const usePermissionList = (): readonly Permission[] =>
+  useLiveQuery(PermissionsDocument, {}, { topics: [] }).data?.permissions ?? [];
+
+/** A stored grant can repeat permissions that its role has anyway. */
+export const listExtraPermissions = (
+  all: readonly Permission[],
+  grant: { role: GrantPartsFragment['role']; permissions: readonly string[] },
+): string[] =>
+  all
+    .filter(({ name, roles }) => grant.permissions.includes(name) && !roles.includes(grant.role))
+    .map(({ name }) => name);
+
 /** One line for each grant, such as `Operator and secret:write for shop-* on production`. */
 export const GrantList = ({ grants }: { grants: readonly GrantPartsFragment[] }) => {
   const formatClusters = useClusterNames();
-  const describe = ({ role, permissions, clusters, stacks }: GrantPartsFragment): string => {
+  const all = usePermissionList();
+  const describe = (grant: GrantPartsFragment): string => {
+    const { role, clusters, stacks } = grant;
+    const permissions = listExtraPermissions(all, grant);
     const extra = permissions.length > 1 ? plural(permissions.length, 'permission') : permissions[0];
     const scope = [
       stacks && `for ${stacks.join(', ') || 'no stack'}`,
@@ -28,7 +46,7 @@ export const GrantList = ({ grants }: { grants: readonly GrantPartsFragment[] })
     return [roleNames[role], ...(extra ? [`and ${extra}`] : []), ...scope].join(' ');
   };
   return grants.map((grant) => (
-    <div key={JSON.stringify(grant)} title={grant.permissions.join(', ') || undefined}>
+    <div key={JSON.stringify(grant)} title={listExtraPermissions(all, grant).join(', ') || undefined}>
       {describe(grant)}
     </div>
   ));

@@ -37,7 +37,9 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
   return (
     <OneTimeResultDialog<true>
       title={account === null ? 'Change your password' : `Set the password of ${account}`}
-      text={account === null ? 'You are signed out everywhere, also here.' : 'They are signed out everywhere.'}
+      text={
+        account === null ? 'You are signed out everywhere, also here.' : 'They are signed out everywhere.'
+      }
       submitLabel="Set the password"
       permission="session:create"
       run={async (reason) => {
