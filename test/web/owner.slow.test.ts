@@ -58,7 +58,7 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('row', { name: /ada Admin and 6 permissions/ }).waitFor();
       await page
         .getByRole('row', { name: /olga Owner/ })
-        .getByRole('button')
+        .getByRole('button', { name: 'Actions for olga' })
         .click();
       await page.getByRole('menuitem', { name: /^Delete/, disabled: true }).waitFor();
       expect(await page.getByRole('menuitem', { disabled: false }).count()).toBe(0);

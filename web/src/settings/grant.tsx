@@ -1,5 +1,9 @@
 // Shows the grants of keys, accounts and sessions.
-import { type GrantPartsFragment, PermissionsDocument, type PermissionsQuery } from '../../generated/documents.ts';
+import {
+  type GrantPartsFragment,
+  PermissionsDocument,
+  type PermissionsQuery,
+} from '../../generated/documents.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { roleNames } from '../session/role.ts';
