@@ -68,7 +68,7 @@ export const ViewerProfile = () => {
           Keyboard: (
             <Checkbox
               label="Single letters are shortcuts"
-              text="For example j and k in a list, or g and then n for Nodes."
+              text="For example j and k in a list, or g and then s for Services."
               isOn={areShortcutsEnabled}
               onChange={(isOn) => {
                 setLetterShortcutsEnabled(isOn);
