@@ -86,17 +86,20 @@ export const recordDataHomes = async (
   plan.dataHomes = { ...added, ...plan.dataHomes };
 };
 
-/** The override covers only the moves that the preview has announced, not every service of the cluster. */
-const isOverridden = (
+/**
+ * Only moves that the preview has announced are accepted. A plain drain announces them in a warning and needs no
+ * override, as in 0.2.0.
+ */
+const isMoveAccepted = (
   { operation }: Run,
   { nodeIds, graceful, leftData, dataHomes }: MaintenancePlan,
   serviceId: string,
 ): boolean => {
-  if (!operation.overrides.includes('LOCAL_DATA')) return false;
   const homeNodeIds = listHomeNodeIds(dataHomes?.[serviceId] ?? []);
-  const isDrainedAway =
-    homeNodeIds.some((id) => nodeIds.includes(id)) && (!graceful || homeNodeIds.length > 1);
-  return isDrainedAway || (leftData?.includes(serviceId) ?? false);
+  const isDrained = homeNodeIds.some((id) => nodeIds.includes(id));
+  if (isDrained && !graceful) return true;
+  if (!operation.overrides.includes('LOCAL_DATA')) return false;
+  return (isDrained && homeNodeIds.length > 1) || (leftData?.includes(serviceId) ?? false);
 };
 
 /** Returns the homes that the service has left: now, or for a while if it has only one replica. */
@@ -139,7 +142,7 @@ export const assertDataWasKept = async (
   plan: MaintenancePlan,
 ): Promise<void> => {
   const { clusterId } = plan;
-  const recorded = Object.entries(plan.dataHomes ?? {}).filter(([id]) => !isOverridden(run, plan, id));
+  const recorded = Object.entries(plan.dataHomes ?? {}).filter(([id]) => !isMoveAccepted(run, plan, id));
   if (recorded.length === 0) return;
   const { tasks } = await retryRead(run, () => deps.workload.ofCluster(clusterId));
   const taskIds = new Set(tasks.map(({ id }) => id));

@@ -61,7 +61,6 @@ export const ActionDialog = ({
   incompleteReason = 'Fill in the fields above first.',
   requiresReason = false,
   consentTexts,
-  consentGuard,
   getAlternative,
   onStart,
   onClose,
@@ -80,8 +79,6 @@ export const ActionDialog = ({
   requiresReason?: boolean;
   /** Replaces the wording of the checkboxes that accept a risk. */
   consentTexts?: ConsentTexts;
-  /** The guard that the consent of the same name overrides, because the operation would fail without that. */
-  consentGuard?: Guard;
   /** Derives a safer alternative from the dry run's result. */
   getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
   /** Called after the operation has started and the dialog has closed. */
@@ -131,11 +128,7 @@ export const ActionDialog = ({
   const dryRun = lastDryRun?.key === action.key ? lastDryRun.dryRun : null;
   const isChecking = permissionError === null && isComplete && dryRun === null && errors.length === 0;
   const consents = displayedDryRun ? listConsents(displayedDryRun, consentTexts) : [];
-  const overrides =
-    consentGuard && consents.some(({ code }) => code === consentGuard)
-      ? [...new Set([...overridden, consentGuard])]
-      : overridden;
-  const isReasonRequired = requiresReason || overrides.length > 0;
+  const isReasonRequired = requiresReason || overridden.length > 0;
   const findSubmitError = (): string | null => {
     if (permissionError !== null) return permissionError;
     if (!isComplete) return incompleteReason;
@@ -158,7 +151,7 @@ export const ActionDialog = ({
     setBusy(true);
     setErrors([]);
     try {
-      const override = overrides.length > 0 ? overrides : null;
+      const override = overridden.length > 0 ? overridden : null;
       const started = await action.run({
         reason: reason.trim() || null,
         override,

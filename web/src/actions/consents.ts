@@ -11,7 +11,7 @@ type ConsentText = { label: string; text: string; missing: string };
 export type ConsentTexts = Partial<Record<ConfirmationCode, ConsentText>>;
 
 /** The key changes with the warnings, so a consent covers only what was shown. */
-type Consent = ConsentText & { code: ConfirmationCode; key: string };
+type Consent = ConsentText & { key: string };
 
 const defaultTexts: Required<ConsentTexts> = {
   LOCAL_DATA: {
@@ -45,8 +45,6 @@ export const listConsents = (dryRun: LiveOperation, texts: ConsentTexts = {}): C
   const warnings = listWarningsToConfirm(dryRun);
   return confirmationCodes.flatMap((code) => {
     const messages = warnings.filter((warning) => warning.code === code).map(({ message }) => message);
-    return messages.length === 0
-      ? []
-      : { ...(texts[code] ?? defaultTexts[code]), code, key: messages.join('\n') };
+    return messages.length === 0 ? [] : { ...(texts[code] ?? defaultTexts[code]), key: messages.join('\n') };
   });
 };

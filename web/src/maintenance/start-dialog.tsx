@@ -133,7 +133,6 @@ export const StartMaintenanceDialog = ({
     <ActionDialog
       action={action}
       isComplete={isComplete}
-      consentGuard="LOCAL_DATA"
       onStart={() => navigate('/nodes/maintenance')}
       onClose={onClose}
     >

@@ -113,12 +113,11 @@ describe(`local data in a maintenance, on ${enginesLabel}`, () => {
     });
   });
 
-  it.each([
-    [[], 'FAILED'],
-    [['LOCAL_DATA'], 'SUCCEEDED'],
-  ])('ends a plain drain of a database with the overrides %j as %s', async (override, state) => {
+  it('moves a database in a plain drain, with a warning', async () => {
     await lab.create('db', [2], database);
-    const input = { nodes: [lab.ids[2]], proceed: 'NONE', override, reason: 'it is a copy' };
-    expect(await lab.perform('rollMaintenance', input)).toMatchObject({ state });
+    expect(await lab.perform('rollMaintenance', { nodes: [lab.ids[2]], proceed: 'NONE' })).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: expect.arrayContaining([expect.objectContaining({ code: 'LOCAL_DATA' })]),
+    });
   });
 });
