@@ -77,6 +77,7 @@ describe('Apollo Client, on SIMULATED engines', () => {
       ['createWebhook', { name: 'pager', url: receiver.url, alarms: ['NODE_DOWN'] }],
       ['createNotificationChannel', { name: 'chat', type: 'SLACK', url: receiver.url, stacks: ['other'] }],
       ['createConfig', { name: 'shared', value: 'a' }],
+      ['approveStack', { stack: 'shop', resources: [{ kind: 'VOLUME', name: 'media' }] }],
       ['createSecret', { name: 'password', value: 'a' }],
       ['createSilence', { node: worker, seconds: 86_400, reason: 'a test' }],
       ['drainNodes', { nodes: [worker] }],

@@ -399,17 +399,17 @@ export const furtherPromises: readonly Omit<ProductPromise, 'number'>[] = [
         name: 'never returns bytes that were cached for a key with other permissions',
         broken: {
           file: 'server/api/compiled/response-cache.ts',
-          find: 'getPermissionsKey(caller.viewer)}\\n',
-          replace: 'caller.viewer.role}\\n',
+          find: 'permissionsKey}\\n',
+          replace: 'caller.viewer.grants[0]?.role}\\n',
         },
       },
       {
         test: 'test/server/access/cluster-scope.slow.test.ts',
         name: 'a key for no cluster has no permissions anywhere, but may query its own identity',
         broken: {
-          file: 'server/access/principals.ts',
-          find: 'principal.clusters?.length === 0 ? [] : applicable;',
-          replace: 'applicable;',
+          file: 'server/access/grants.ts',
+          find: 'if (grant.clusters?.length === 0) return [];',
+          replace: '',
         },
       },
       {

@@ -81,7 +81,9 @@ export const expectRefusal = async (
       ['value', 'url', 'password'].includes(name) ? '[redacted]' : value,
     ]),
   );
-  expect(records[0]?.input).toMatchObject(JSON.parse(JSON.stringify(redactedInput)));
+  // The audit log has the roles of grants in lower case.
+  const expectedInput = JSON.stringify(redactedInput).replace('[{"role":"VIEWER"', '[{"role":"viewer"');
+  expect(records[0]?.input).toMatchObject(JSON.parse(expectedInput));
   const { message } = refused.failure;
   expect(records[1]).toMatchObject({ outcome: 'REFUSED', failure: { code, message }, changes: [] });
 
