@@ -76,7 +76,7 @@ export const toDrainEffect = (
     ? startFirstAdvice
     : '. A graceful drain (--graceful) moves tasks by their update policy';
   const gracefulAdvice = isTemporary
-    ? 'A graceful maintenance (--graceful) keeps a service with its data, or refuses if it cannot. This one fails after such a move, unless you override LOCAL_DATA'
+    ? 'A graceful maintenance (--graceful) keeps a service with its data, or refuses if it cannot'
     : 'A graceful drain (--graceful) refuses that';
   const dataAdvice = graceful ? 'Move the data first' : gracefulAdvice;
   return {
