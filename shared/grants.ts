@@ -53,14 +53,16 @@ export const coversCluster = ({ clusters }: GrantScope, cluster: string | null):
 export const coversPlace = (grant: GrantScope, { cluster, stack }: Place): boolean =>
   coversCluster(grant, cluster) && isInStackScope(grant.stacks, stack);
 
+/** Only a grant for all clusters covers the cluster null, and only one for whole clusters the stack null. */
+export const listPlaces = ({ clusters, stacks }: GrantScope): Place[] =>
+  (clusters ?? [null]).flatMap((cluster) => (stacks ?? [null]).map((stack) => ({ cluster, stack })));
+
 /** Returns the permissions that the grants give everywhere in a scope. Their holder can pass those on there. */
 export const listPermissionsWithin = (
   grants: readonly (GrantScope & { effectivePermissions: readonly string[] })[],
-  { clusters, stacks }: GrantScope,
+  scope: GrantScope,
 ): string[] => {
-  const places = (clusters ?? [null]).flatMap((cluster) =>
-    (stacks ?? [null]).map((stack) => ({ cluster, stack })),
-  );
+  const places = listPlaces(scope);
   return [...new Set(grants.flatMap(({ effectivePermissions }) => effectivePermissions))].filter(
     (permission) =>
       places.every((place) =>

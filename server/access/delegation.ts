@@ -1,5 +1,5 @@
 // Who may see and manage keys, accounts and sessions, and which grants they may give.
-import type { Place } from '../../shared/grants.ts';
+import { listPlaces } from '../../shared/grants.ts';
 import type { Actor } from '../audit/actor.ts';
 import { Failure } from '../platform/failure.ts';
 import {
@@ -39,10 +39,6 @@ export const assertCanManage = (
   if (includesOwner(target) && !principals.isOwner(actor))
     throw new Failure('FORBIDDEN', `only an owner can ${activity}`, principals.getOwnerHint());
 };
-
-/** Only a grant for all clusters covers the cluster null, and only one for whole clusters the stack null. */
-const listPlaces = ({ clusters, stacks }: Grant): Place[] =>
-  (clusters ?? [null]).flatMap((cluster) => (stacks ?? [null]).map((stack) => ({ cluster, stack })));
 
 /** Whether the actor has the permission wherever the grant applies. */
 export const hasPermissionThroughout = (

@@ -3,8 +3,6 @@
 
 import { wholeCluster } from '../../shared/grants.ts';
 import type { Permission } from '../access/permissions.ts';
-import type { Operation } from '../operations/operation.ts';
-import { canAccessOperation } from '../operations/operation-access.ts';
 import type { StoredEvent, Topic } from '../platform/events/event.ts';
 import { Failure } from '../platform/failure.ts';
 import { createAccessEndFailure, onAccessEnd } from './access-end.ts';
@@ -49,12 +47,11 @@ export const createChangeStream = <Scalars>(
   };
   const { actor, scope } = requester;
   const isVisible = (event: StoredEvent): boolean => {
-    const { clusterId: cluster, stack = null, after: current } = event;
+    const { clusterId: cluster, stack = null } = event;
     if (principals.authorize(actor, permission, wholeCluster(cluster))) return true;
     if (!scope?.includesStackGrants) return false;
-    if (isVisibleWithStacks) return isVisibleWithStacks(event);
-    return topic === 'OPERATION'
-      ? canAccessOperation(principals, actor, permission, current as Operation)
+    return isVisibleWithStacks
+      ? isVisibleWithStacks(event)
       : principals.authorize(actor, permission, { cluster, stack });
   };
   const follower = events.follow({

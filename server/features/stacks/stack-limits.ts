@@ -160,13 +160,13 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
       )
         throw forbiddenForStackKey(`roll ${found.name} back to before it was in its stack`);
     }
-    if (action.name === 'updateService')
-      await checkHostname(
-        objects,
-        stacks,
-        fields.hostname ?? getAtPath(fields.spec, 'TaskTemplate.ContainerSpec.Hostname'),
-      );
-    const unsafeField = action.name === 'updateService' ? findUnsafeField(fields) : undefined;
+    if (action.name !== 'updateService') return;
+    await checkHostname(
+      objects,
+      stacks,
+      fields.hostname ?? getAtPath(fields.spec, 'TaskTemplate.ContainerSpec.Hostname'),
+    );
+    const unsafeField = findUnsafeField(fields);
     if (unsafeField) throw forbiddenForStackKey(`change ${unsafeField} of a service`);
   };
 };

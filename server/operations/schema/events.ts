@@ -8,6 +8,7 @@ import type { Context } from '../../graphql/context.ts';
 import { createChangeStream, type EventOrFailure, unwrapEvent } from '../../graphql/event-stream.ts';
 import type { Change, EventKind, StoredEvent, Topic } from '../../platform/events/event.ts';
 import type { Operation } from '../operation.ts';
+import { canAccessOperation } from '../operation-access.ts';
 import { EventKindEnum } from './enums.ts';
 import { OperationFilter, operationMatches, resolveOperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';
@@ -134,4 +135,6 @@ addChangeSubscription('operationChanged', {
   args: (arg) => ({ filter: arg({ type: OperationFilter }) }),
   resolveNames: async ({ filter }, context) => ({ filter: await resolveOperationFilter(context, filter) }),
   matches: (operation, { filter }) => operationMatches(filter, operation),
+  isVisibleWithStacks: ({ after }, { principals, requester }) =>
+    canAccessOperation(principals, requester.actor, 'operation:read', after as Operation),
 });

@@ -3,12 +3,12 @@
 import { randomUUID } from 'node:crypto';
 import { capabilities } from '../../../protocol/capabilities.ts';
 import type { Json } from '../../../shared/json.ts';
-import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import type { Run } from '../../operations/action.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { authorizeChange, checkManagerAccess } from '../clusters/object-rules/access-refusal.ts';
 import { type AccessRequest, markExempt } from '../clusters/object-rules/host-access.ts';
 import { getServicePlace } from '../clusters/object-rules/stack-scope.ts';
+import { classifyStoredSpec } from './approved-access.ts';
 import type { ServicesDeps } from './deps.ts';
 import type { ServiceRead } from './read.ts';
 import { saveBeforeWrite } from './record-version.ts';
@@ -22,9 +22,7 @@ export const toAccessRequest = ({
   subject: `changing ${service.name}`,
   needs: housekeepingNeeds,
   permissions: ['service:write'],
-  findings: markExempt(
-    classifyService(stored.spec, { hostNetworks: new Set(stored.hostNetworks), includeExempt: true }),
-  ),
+  findings: markExempt(classifyStoredSpec(stored, true)),
 });
 
 /** The caller was authorized before the change was added, and its removal must not depend on the caller. */

@@ -52,7 +52,12 @@ export const expectRefusal = async (
   { graphql }: Pick<System, 'graphql'>,
   perform: Perform,
   managers: readonly EngineApi[],
-  { mutation, code, input }: { mutation: string; code: string; input: Record<string, unknown> },
+  {
+    mutation,
+    code,
+    input,
+    recorded,
+  }: { mutation: string; code: string; input: Record<string, unknown>; recorded?: Record<string, unknown> },
 ): Promise<PerformResult> => {
   const before = await snapshotManagers(managers);
   const dryRun = await perform(mutation, { ...input, dryRun: true });
@@ -81,9 +86,7 @@ export const expectRefusal = async (
       ['value', 'url', 'password'].includes(name) ? '[redacted]' : value,
     ]),
   );
-  // The audit log has the roles of grants in lower case.
-  const expectedInput = JSON.stringify(redactedInput).replace('[{"role":"VIEWER"', '[{"role":"viewer"');
-  expect(records[0]?.input).toMatchObject(JSON.parse(expectedInput));
+  expect(records[0]?.input).toMatchObject(JSON.parse(JSON.stringify({ ...redactedInput, ...recorded })));
   const { message } = refused.failure;
   expect(records[1]).toMatchObject({ outcome: 'REFUSED', failure: { code, message }, changes: [] });
 

@@ -30,6 +30,8 @@ export type Refusal = {
   /** Describes what is refused. Test titles print it as `$of`. */
   of: string;
   input: (fixtures: RefusalFixtures) => Record<string, unknown>;
+  /** The input fields that the audit log has in another form. */
+  recorded?: Record<string, unknown>;
 };
 
 const unknownId = 'nosuch';
@@ -597,6 +599,7 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       code: 'NOT_FOUND',
       of: 'a key that is not there',
       input: () => ({ id: unknownId, grants: [{ role: 'VIEWER' }] }),
+      recorded: { grants: [{ role: 'viewer' }] },
     },
     {
       mutation: 'revokeApiKey',

@@ -1,9 +1,11 @@
 // Checks the DNS names of a stack's services on networks that other stacks use. Docker lets any number of services
 // have one name, and splits the requests among them.
+
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
 import { hasArbitraryTemplate, hasTemplate } from '../../../../shared/spec-policy/templates.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
+import { formatNames } from '../../../platform/format-names.ts';
 import { groupBy } from '../../../platform/group-by.ts';
 import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../../../swarm/clusters/object-rules/visible-names.ts';
@@ -96,12 +98,8 @@ export const warnOfSharedNames = (
           const names = [
             ...new Set(others.map(({ other }) => (isVisible(other) ? other.name : hiddenServiceName))),
           ];
-          const list =
-            names.length > 3
-              ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more`
-              : names.join(', ');
           const remedy = text === name.toLowerCase() ? 'rename one of them' : `call it ${name} instead`;
-          const message = `${name} shares the name ${text} on the network ${network.name} with ${list}, so requests to ${text} can reach either; ${remedy}`;
+          const message = `${name} shares the name ${text} on the network ${network.name} with ${formatNames(names, 3)}, so requests to ${text} can reach either; ${remedy}`;
           return [{ ...place, path: `services.${key}.networks`, message }];
         }),
       );

@@ -1,11 +1,10 @@
-import { classifyService } from '../../../../shared/spec-policy/classify.ts';
 import { differsOnlyInPlacement, hasPlacement } from '../../../../shared/spec-policy/placement.ts';
 import type { Actor } from '../../../audit/actor.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { type ApprovedAccess, getApprovedAccess } from '../../approvals/approved-findings.ts';
 import { authorizeChange } from '../../clusters/object-rules/access-refusal.ts';
 import { getServicePlace } from '../../clusters/object-rules/stack-scope.ts';
-import { applyServiceApprovals } from '../approved-access.ts';
+import { applyServiceApprovals, classifyStoredSpec } from '../approved-access.ts';
 import type { ServicesDeps } from '../deps.ts';
 import type { ServiceRead } from '../read.ts';
 
@@ -22,7 +21,7 @@ export const authorizeRollback = (
   const { service, stored } = read;
   const { spec, previous, hostNetworks, isFromOlderAgent } = stored;
   if (previous === null) return { allowances: [] };
-  const findings = classifyService(previous, { hostNetworks: new Set(hostNetworks), includeExempt: true });
+  const findings = classifyStoredSpec({ spec: previous, hostNetworks }, true);
   const access = applyServiceApprovals(deps, actor, { clusterId, read, spec: previous }, findings);
   const allowances = authorizeChange(deps, actor, getServicePlace(clusterId, service), {
     subject: service.name,
