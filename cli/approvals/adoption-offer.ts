@@ -41,7 +41,7 @@ const fetchProposal = async (
 /** Ctrl-C declines the offer: the adoption itself is done. */
 const askToApprove = (session: Session, proposal: readonly ProposalItem[]): Promise<boolean> =>
   confirm(
-    `Approve ${formatApprovedCount(proposal)}, so that whoever may deploy these stacks can use them. Continue?`,
+    `Approve ${formatApprovedCount(proposal)}, so that anyone who can deploy these stacks can use them. Continue?`,
     'Add --approve',
     session.signal,
   ).catch((error: unknown) => {

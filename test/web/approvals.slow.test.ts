@@ -67,8 +67,8 @@ describe.skipIf(browserSkipReason)(`approvals in the console${browserSkipReason 
     expect(await dialog.getByRole('checkbox').count()).toBe(2);
     await socket.check();
     const grantees = dialog.getByRole('textbox', { name: /^Who may use/ });
-    await grantees.fill('nobody');
-    await dialog.getByText('No key or account nobody').waitFor();
+    await grantees.fill('unknown-key');
+    await dialog.getByText('No key or account unknown-key').waitFor();
     await grantees.fill('web team, ');
     expect(await findViolations(owner.page)).toEqual([]);
     await approve();
@@ -90,7 +90,7 @@ describe.skipIf(browserSkipReason)(`approvals in the console${browserSkipReason 
     expect(await readApprovals('shop')).toEqual([]);
     await page.getByRole('button', { name: 'Approve…' }).click();
     await approve();
-    await page.getByRole('row', { name: /srv\/db.*Whoever may deploy it/ }).waitFor();
+    await page.getByRole('row', { name: /srv\/db.*Anyone who can deploy it/ }).waitFor();
     expect(await findViolations(page)).toEqual([]);
   });
 

@@ -49,7 +49,7 @@ describe.skipIf(browserSkipReason)(`grants for stacks in the console${browserSki
       ['/services/production/zebra_web/shell', 'not found'],
       ['/activity/1', 'Record not found'],
       ['/deploy/production?name=zebra', 'but have it only for shop and shop-*'],
-    ])('is told why %s shows nothing', async (path, text) => {
+    ])('sees why %s is unavailable', async (path, text) => {
       await session.goto(path);
       await session.expectPage(text);
     });

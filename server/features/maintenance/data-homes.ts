@@ -136,7 +136,7 @@ const findLeftHomes = (
 };
 
 /** @throws Failure LOCAL_DATA if a service has run without its data, or that of a read. */
-export const assertDataWasKept = async (
+export const assertNoDataLeftBehind = async (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,

@@ -17,7 +17,7 @@ import { awaitGoAhead } from './await-go-ahead.ts';
 import { recordOpenPorts } from './await-ports.ts';
 import { waitForRecovery } from './await-recovery.ts';
 import { getExpectedServices, waitForServices } from './await-services.ts';
-import { assertDataWasKept, recordDataHomes } from './data-homes.ts';
+import { assertNoDataLeftBehind, recordDataHomes } from './data-homes.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { isRestartDisproved, recordRestartMarkers } from './detect-restart.ts';
 import {
@@ -174,5 +174,5 @@ export const maintainNode = async (
   const scope = { nodeId, includesOtherNodes: work.causesOutage === true };
   const unpinFailure = plan.graceful && (await removePins(deps, run, plan, scope).catch(catchFailure));
   if (failure || unpinFailure) throw failure || unpinFailure;
-  if (target.state === 'RUNNING') await assertDataWasKept(deps, run, plan);
+  if (target.state === 'RUNNING') await assertNoDataLeftBehind(deps, run, plan);
 };

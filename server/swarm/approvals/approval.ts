@@ -21,7 +21,7 @@ export type Approval = Required<Resource> & {
   id: string;
   clusterId: string;
   stack: string;
-  /** Who may use an approval that amounts to root. Null means whoever may deploy the stack. */
+  /** Who may use an approval that amounts to root. Null means anyone who can deploy the stack. */
   grantees: readonly Actor[] | null;
   approvedBy: string;
   approvedAt: Date;

@@ -47,11 +47,13 @@ export const applyServiceApprovals = (
     return { findings };
   const current = classifyStoredSpec(read.stored, true).flatMap(({ resources = [] }) => resources);
   const isCurrent = (resource: Resource): boolean => current.some((other) => coversResource(other, resource));
-  const isKept = ({ resources = [] }: Finding): boolean => resources.every(isCurrent);
+  const isInStoredSpec = ({ resources = [] }: Finding): boolean => resources.every(isCurrent);
   const usable = approvals.listUsable(actor, clusterId, stack);
   return {
-    findings: findings.flatMap((finding) => (isKept(finding) ? markApproved([finding], usable) : finding)),
-    ...(findings.every((finding) => finding.isExempt || isKept(finding)) && {
+    findings: findings.flatMap((finding) =>
+      isInStoredSpec(finding) ? markApproved([finding], usable) : finding,
+    ),
+    ...(findings.every((finding) => finding.isExempt || isInStoredSpec(finding)) && {
       approveCommand: sh`skep stack approve ${stack}`,
     }),
   };

@@ -111,7 +111,7 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   rotateCA: ({ cluster }) => ({ cluster }),
   rotateJoinToken: ({ cluster }) => ({ cluster, role: 'WORKER' }),
   rotateUnlockKey: ({ cluster }) => ({ cluster }),
-  // Of the whole history: nobody has it for one cluster.
+  // This applies to the whole audit log, not to one cluster.
   sealAudit: null,
   setNodeAvailability: ({ node }) => ({ nodes: [node], availability: 'DRAIN' }),
   unlockHosts: ({ host }) => ({ hosts: [host] }),

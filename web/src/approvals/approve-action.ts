@@ -40,7 +40,7 @@ export const createApproveAction = (
   return {
     title: 'Approve',
     subject,
-    meaning: 'Whoever may deploy a stack can then use exactly what you select. Nothing is deployed.',
+    meaning: 'Anyone who can deploy a stack can then use exactly what you select. Nothing is deployed.',
     permission: 'service:write',
     key: JSON.stringify(inputs),
     isMultiStep,

@@ -26,7 +26,7 @@ const useFileRequirements = (cluster: string, input: PlanStackInput): readonly R
 };
 
 /**
- * Whoever may approve a resource can also deploy it without an approval, so the offer does not depend on a refusal.
+ * Anyone who can approve a resource can also deploy it without an approval, so the offer does not depend on a refusal.
  * @param input what was planned.
  */
 export const PlanApprovals = ({

@@ -63,7 +63,7 @@ const ApprovalTable = ({ approvals, ...props }: StackProps & { approvals: readon
             {grantees.map(({ name }) => name).join(', ')} <span className="tag">amounts to root</span>
           </>
         ) : (
-          'Whoever may deploy it'
+          'Anyone who can deploy it'
         ),
     },
     { title: 'Approved by', cell: ({ approvedBy }) => approvedBy, breakpoint: 'm' },
@@ -110,7 +110,7 @@ export const StackApprovals = (props: StackProps) => {
       {approvals.length > 0 && <ApprovalTable {...props} approvals={approvals} />}
       {approvals.length === 0 && errors.length === 0 && (
         <p className="quiet">
-          No approvals. An approval lets whoever may deploy this stack use a host path, a shared network or
+          No approvals. An approval lets anyone who can deploy this stack use a host path, a shared network or
           another resource outside of it.
         </p>
       )}

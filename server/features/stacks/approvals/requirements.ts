@@ -24,7 +24,7 @@ export type Requirement = {
   services: string[];
   /** Why it amounts to root, or null. */
   rootReason: string | null;
-  /** The approvals that cover it, whoever may use them. */
+  /** The approvals that cover it, including those for other users. */
   approvals: Approval[];
   /** Whether one of them counts for the actor. */
   isApproved: boolean;

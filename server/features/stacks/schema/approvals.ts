@@ -39,7 +39,7 @@ export const StackApprovalRef = builder.objectRef<Approval>('StackApproval').imp
     grantees: t.field({
       type: [ActorRef],
       nullable: true,
-      description: 'Who may use an approval that amounts to root. Null: whoever may deploy the stack.',
+      description: 'Who may use an approval that amounts to root. Null: anyone who can deploy the stack.',
       resolve: ({ grantees }) => grantees,
     }),
     approvedBy: t.exposeString('approvedBy', { description: 'The name of the user or key.' }),

@@ -52,7 +52,7 @@ const RequirementRef = builder.objectRef<Requirement>('StackRequirement').implem
     }),
     approvals: t.expose('approvals', {
       type: [StackApprovalRef],
-      description: 'The approvals that cover it, whoever may use them.',
+      description: 'The approvals that cover it, including those for other users.',
     }),
     isApproved: t.exposeBoolean('isApproved', { description: 'Whether one of `approvals` counts for you.' }),
     obstacle: t.exposeString('obstacle', { nullable: true, description: 'Why you cannot approve it.' }),

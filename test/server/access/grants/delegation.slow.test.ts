@@ -82,7 +82,7 @@ const attempts: Record<string, (giver: readonly Grant[], grants: Grant[]) => Att
       isAllowed: canManage(giver, account.grants) && canGrant(giver, grants),
     };
   },
-  // Whoever sets a password can sign in with it.
+  // Setting a password gives access to the account, so it counts as granting.
   setPassword: (giver) => {
     const account = random.pick(accounts);
     return { input: { account: account.id, password }, isAllowed: canGrant(giver, account.grants) };
