@@ -115,4 +115,14 @@ describe.skipIf(browserSkipReason)(`approvals in the console${browserSkipReason 
     expect(await waitForOutcome(team.page.getByRole('dialog'))).toBe('SUCCEEDED');
     expect([...team.faults, ...owner.faults]).toEqual([]);
   });
+
+  it('shows the history and the approvals of a removed stack', async () => {
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    expect(await perform('removeStack', { cluster, stack: 'blog' })).toMatchObject({ state: 'SUCCEEDED' });
+    const { page } = owner;
+    await goto(page, `/stacks/${cluster}/blog`);
+    await page.getByRole('heading', { name: 'Stack not found' }).waitFor();
+    await page.getByRole('heading', { name: 'History' }).waitFor();
+    await page.getByRole('row', { name: /srv\/blog/ }).waitFor();
+  });
 });

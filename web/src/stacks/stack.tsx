@@ -31,7 +31,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
   const openDialog = useDialog();
   const place = { cluster: useClusterId(cluster), stack: name };
   const permissionError = usePermission()('service:write', place);
-  const isVisible = usePermission()('service:read', place) === null;
+  const isVisible = usePermission()('cluster:read', place) === null;
   const { services = [], errors, loading, reload } = useServices(cluster, name);
   const running = useActiveOperation(
     cluster,
