@@ -34,6 +34,7 @@ const slices = [
   'features/adoption',
   'features/versions',
   'features/fleet',
+  'features/git',
   'features/rebalance',
   'features/maintenance',
   'features/what-if',

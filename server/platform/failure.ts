@@ -127,6 +127,8 @@ export const failureCodes = {
   DELIVERY_FAILED: 'The webhook’s receiver did not accept the message.',
   PUBLISHED_PORT_UNREACHABLE:
     'A published port of the node connected before its maintenance, but not afterwards.',
+  FETCH_FAILED: 'The git repository could not be fetched. See the message.',
+  FILE_UNSUPPORTED: 'A needed file is in a submodule, in Git LFS or outside the repository, or is too large.',
   NOT_BACK: 'The host did not come back in time. The node stays in drain.',
   NOT_BEGUN: 'An earlier target failed or time ran out, so this one did not begin.',
   OUTCOME_UNKNOWN: 'The change may have happened. Check before you repeat it.',
@@ -158,6 +160,7 @@ const retryableCodes: ReadonlySet<FailureCode> = new Set<FailureCode>([
   'MANAGER_UNREACHABLE',
   'ENGINE_UNREACHABLE',
   'ENGINE_TIMEOUT',
+  'FETCH_FAILED',
   'DATABASE_UNAVAILABLE',
   'AUDIT_UNAVAILABLE',
 ]);
