@@ -2,9 +2,10 @@
 // reference.
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { collectStack, createFileResolver, toSourceInput } from '../stack-file/collect.ts';
 import { type LoadedStack, loadStack } from '../stack-file/load.ts';
 import { toAbsolutePath } from '../stack-file/path.ts';
-import { ignoredFile, readStack } from '../stack-file/stack.ts';
+import { ignoredFile } from '../stack-file/stack.ts';
 import { formatDiagnostic, StackFileError } from '../stack-file/value.ts';
 import { parseVariablesFile } from '../stack-file/variables-file.ts';
 import { CliError, usageError } from './cli-error.ts';
@@ -39,19 +40,13 @@ const createFileAccess = (paths: readonly string[], hostFolder: string | undefin
     throw usageError(`The host folder '${hostFolder}' is not an absolute path.`, 'Example: /srv/shop');
   const localFolder = getBaseFolder(paths, process.cwd());
   const folder = hostFolder ?? getBaseFolder(paths, getWorkingFolder());
-  /** The local path of each referenced file, by the path that the server resolves. */
-  const localPaths = new Map<string, string>();
-  const resolveFile = (written: string): string => {
-    const [sent, local] = [toAbsolutePath(folder, written), toAbsolutePath(localFolder, written)];
-    const other = localPaths.get(sent) ?? local;
-    if (!isSameFile(other, local))
-      throw usageError(
-        `In the host folder, both ${other} and ${local} would be ${sent}. Rename one of them.`,
-      );
-    localPaths.set(sent, other);
-    return other;
-  };
-  return { folder, resolveFile, localPaths };
+  const resolver = createFileResolver({
+    folder,
+    locateFile: (written) => toAbsolutePath(localFolder, written),
+    isSameFile,
+    createError: usageError,
+  });
+  return { folder, ...resolver };
 };
 
 const withStackFileErrors = <T>(run: () => T): T => {
@@ -119,40 +114,18 @@ const parseLocalStack = (
   { stack, paths, env, hostFolder, ignoreAttachments }: StackInput,
   files: ReturnType<typeof readStackFiles>,
 ): LocalStack => {
-  const { folder, resolveFile, localPaths } = createFileAccess(paths, hostFolder);
-  const variables = new Map<string, string>();
-  const attachments = new Map<string, Uint8Array>();
-  const { services } = withStackFileErrors(() =>
-    readStack(stack, files, {
-      folder,
-      resolveFile,
-      getVariable: (name) => {
-        const value = env[name];
-        if (value !== undefined) variables.set(name, value);
-        return value ?? null;
-      },
-      readFile: (path) => {
-        if (ignoreAttachments) return ignoredFile;
-        const bytes = attachments.get(path) ?? readAttachment(path);
-        attachments.set(path, bytes);
-        return bytes;
-      },
+  const fileAccess = createFileAccess(paths, hostFolder);
+  const collected = withStackFileErrors(() =>
+    collectStack(stack, files, {
+      ...fileAccess,
+      getVariable: (name) => env[name] ?? null,
+      readFile: ignoreAttachments ? () => ignoredFile : readAttachment,
     }),
   );
-  const source = {
-    files: files.map(({ name, text }) => ({ name, content: text })),
-    attachments: [...attachments].flatMap(([local, bytes]) =>
-      [...localPaths]
-        .filter(([, localPath]) => localPath === local)
-        .map(([path]) => ({
-          path,
-          content: Buffer.from(bytes).toString('base64'),
-          encoding: 'BASE64' as const,
-        })),
-    ),
-    variables: [...variables].map(([name, value]) => ({ name, value })),
-    folder,
-  };
+  const { services } = collected.stack;
+  const source = toSourceInput(ignoreAttachments ? { ...collected, attachments: [] } : collected, (bytes) =>
+    Buffer.from(bytes).toString('base64'),
+  );
   const binds = services.flatMap(({ name, relativeBinds = [] }) =>
     relativeBinds.map((bind) => ({ service: name, source: bind.source })),
   );

@@ -1,6 +1,8 @@
 // Parses command-line values in the formats of the Docker CLI, and reads secrets and documents.
+
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { decodeText } from '../stack-file/decode-text.ts';
 import { usageError } from './cli-error.ts';
 
 const secondsPerUnit: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };
@@ -119,15 +121,8 @@ const readFileOrStdin = (path: string): Buffer => {
  * @throws CliError BAD_USAGE if it cannot be read or has another encoding, which cannot be detected
  */
 export const readDocument = (path: string): string => {
-  const bytes = readFileOrStdin(path);
-  const byteOrderMark = bytes.length < 2 ? 0 : bytes.readUInt16BE(0);
-  const encoding = byteOrderMark === 0xfffe ? 'utf-16le' : byteOrderMark === 0xfeff ? 'utf-16be' : 'utf-8';
-  try {
-    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    if (!text.includes('\0')) return text;
-  } catch {
-    // The error is thrown below.
-  }
+  const text = decodeText(readFileOrStdin(path));
+  if (text !== null) return text;
   throw usageError(
     `${path} is not UTF-8 text.`,
     `Save it as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8 ${path === '-' ? 'FILE' : path} > ${path === '-' ? 'FILE' : path}.utf8`,

@@ -11,7 +11,7 @@ export const readInlineData = (
   { getVariable, report }: ConversionContext,
 ): Uint8Array | null => {
   const path: Path = [kind, key, content === undefined ? 'environment' : 'content'];
-  const text = content ?? getVariable(environment ?? '');
+  const text = content ?? getVariable(environment ?? '', { path, text: '', hasDefault: false });
   const data = new TextEncoder().encode(text ?? '');
   if (text === null) report(path, `the variable ${environment} is not set`);
   else if (data.length === 0) report(path, 'is empty, which the engine refuses');

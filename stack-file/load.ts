@@ -16,6 +16,7 @@ import {
   totalSize,
 } from './limits.ts';
 import { mergeStackFiles } from './merge.ts';
+import { isMountList, replaceMounts } from './mounts-as-configs.ts';
 import { expandHome, isAbsolute, toAbsolutePath } from './path.ts';
 import { type ParseContext, parseWithSchema } from './schema.ts';
 import type { Service } from './service-schema.ts';
@@ -37,7 +38,7 @@ export type LoadEnvironment = {
    * Reads a file by its absolute path.
    * @throws Error with the reason if it cannot be read
    */
-  readFile(path: string): Uint8Array;
+  readFile(path: string, isEnvFile?: boolean): Uint8Array;
   /** The file of a secret or config may be unreadable. The object then has `missingFile` and no data. */
   mayOmitFile?: boolean;
 };
@@ -94,7 +95,7 @@ const createReadEnvFile = ({ getVariable, readFile }: LoadEnvironment, budget: B
   const cache = new Map<string, ReturnType<ReadEnvFile> | Error>();
   const parse = (path: string): ReturnType<ReadEnvFile> | Error => {
     try {
-      const bytes = readFile(path);
+      const bytes = readFile(path, true);
       if (bytes.length > stackLimits.fileCharacters)
         return new Error(`has ${bytes.length} bytes; the limit is ${stackLimits.fileCharacters}`);
       budget.spend('values', bytes.filter((byte) => byte === 0x0a).length);
@@ -152,7 +153,9 @@ const resolvePaths = (
       report(itemPath, 'a bind mount needs a source');
       continue;
     }
-    const home = getVariable('HOME');
+    const home = volume.source.startsWith('~')
+      ? getVariable('HOME', { path: itemPath, text: volume.source, hasDefault: false })
+      : null;
     if (volume.source.startsWith('~') && home === null)
       warn(itemPath, 'HOME is not set, so ~ is taken for a folder of this name');
     if (!isAbsolute(volume.source)) relativeSources.set(volume, volume.source);
@@ -161,6 +164,9 @@ const resolvePaths = (
     volume.source = toAbsolutePath(folder, expandHome(volume.source, home));
   }
 };
+
+const getFileResolver = ({ folder, resolveFile }: LoadEnvironment): ((path: string) => string) =>
+  resolveFile ?? ((path) => toAbsolutePath(folder, path));
 
 const loadFile = (
   source: ParsedFile,
@@ -187,8 +193,8 @@ const loadFile = (
   checkUnsupportedKeys(source.value, context.report, context.warn);
   // PWD is not looked up unless the file uses it, because every variable that is looked up is sent and stored.
   let workingFolder: string | null = null;
-  const getVariable: VariableLookup = (name) => {
-    const value = environment.getVariable(name);
+  const getVariable: VariableLookup = (name, use) => {
+    const value = environment.getVariable(name, use);
     if (name === 'PWD') workingFolder = value;
     return value;
   };
@@ -197,7 +203,7 @@ const loadFile = (
   convertComposeValues(source.value);
   const file = parseWithSchema(fileShape, source.value, [], context);
   throwIfProblems();
-  const { resolveFile = (path) => toAbsolutePath(environment.folder, path) } = environment;
+  const resolveFile = getFileResolver(environment);
   normalizeDeclarations(file, resolveFile, context);
   for (const [name, service] of Object.entries(file.services ?? {})) {
     try {
@@ -234,8 +240,8 @@ const checkFileSizes = (files: readonly SourceFile[]): void => {
 /** Each use of a variable copies its value. */
 const chargeLookup =
   (lookup: VariableLookup, budget: Budget): VariableLookup =>
-  (name) => {
-    const value = lookup(name);
+  (name, use) => {
+    const value = lookup(name, use);
     budget.spend('values', 1);
     budget.spend('characters', value?.length ?? 0);
     return value;
@@ -253,7 +259,8 @@ export const loadStack = (
   const warnings: Diagnostic[] = [];
   const budget = createStackBudget();
   checkFileSizes(files);
-  const sources = files.map((file) => readYaml(file, budget));
+  const parsedFiles = files.map((file) => readYaml(file, budget));
+  const sources = parsedFiles.filter((source, index) => index === 0 || !isMountList(source));
   const [version = latestMinorVersion, ...others] = sources.map(parseMinorVersion);
   const mismatchIndex = others.findIndex((item) => item !== version);
   if (mismatchIndex !== -1) {
@@ -267,7 +274,7 @@ export const loadStack = (
     const { file = '', line = 1 } = found.findLast((item) => item.depth === depth) ?? {};
     return { file, line };
   };
-  const { warn } = createDiagnostics(locate, budget, warnings);
+  const { warn, fail } = createDiagnostics(locate, budget, warnings);
   const chargedEnvironment = { ...environment, getVariable: chargeLookup(environment.getVariable, budget) };
   const readEnvFile = createReadEnvFile(chargedEnvironment, budget);
   const relativeSources: LoadedStack['relativeSources'] = new Map();
@@ -283,5 +290,7 @@ export const loadStack = (
       }),
     )
     .reduce((base, override) => mergeStackFiles(base, override, warn));
+  for (const list of parsedFiles.filter((source) => !sources.includes(source)))
+    replaceMounts(file, list, getFileResolver(environment), fail);
   return { file, version, isInterpolated: !skipInterpolation, warnings, budget, relativeSources, locate };
 };

@@ -159,8 +159,8 @@ export const readStack = (
 ): Stack => {
   const referenced = new Map<string, number>();
   // A file counts each time it is read, because each secret or config created from it is sent separately.
-  const read: LoadEnvironment['readFile'] = (path) => {
-    const bytes = environment.readFile(path);
+  const read: LoadEnvironment['readFile'] = (path, isEnvFile) => {
+    const bytes = environment.readFile(path, isEnvFile);
     referenced.set(path, (referenced.get(path) ?? 0) + bytes.length);
     return bytes;
   };

@@ -15,11 +15,15 @@ const referencePattern = /\$(?:\$|([a-z_]\w*)|\{([a-z_]\w*)(?:(:?)([-+?])([^{}]*
  * Messages never quote the text, which is often a password.
  * @throws Error
  */
-const expandReferences = (text: string, lookup: VariableLookup, onUnset: () => void): string =>
+const expandReferences = (text: string, name: string, lookup: VariableLookup, onUnset: () => void): string =>
   text.replace(referencePattern, (match, bare, braced, colon, operator, operand: string) => {
     if (match === '$$') return '$';
     if (match === '${') throw new Error('has a ${ that starts no variable; put the value in single quotes');
-    const value = lookup(bare ?? braced);
+    const value = lookup(bare ?? braced, {
+      path: [name],
+      text,
+      hasDefault: operator === '-' || operator === '+',
+    });
     const isSet = value !== null && (value !== '' || !colon);
     if (operator === '+') return isSet ? operand : '';
     if (isSet) return value;
@@ -65,14 +69,14 @@ export const parseVariablesFile = (
     message,
   });
   const expand = (name: string, value: string): string => {
-    const findValue: VariableLookup = (key) => {
-      const found = lookup(key) ?? variables.get(key) ?? null;
+    const findValue: VariableLookup = (key, use) => {
+      const found = lookup(key, use) ?? variables.get(key) ?? null;
       expandedLength += found?.length ?? 0;
       if (expandedLength > maxExpandedLength) throw new Error('expands to more than 16 MiB');
       return found;
     };
     const message = 'uses a variable that is not set; for a literal $, put the value in single quotes';
-    return expandReferences(value, findValue, () => warnings.push(toDiagnostic(name, message)));
+    return expandReferences(value, name, findValue, () => warnings.push(toDiagnostic(name, message)));
   };
   /** Returns the end of the value's last line. */
   const readValue = (name: string, start: number): number => {

@@ -2,8 +2,13 @@
 // https://github.com/docker/cli/blob/master/cli/compose/template/template.go and ../loader/interpolate.go
 import type { Path, YamlValue } from './value.ts';
 
-/** Returns null if the variable is not set. */
-export type VariableLookup = (namePattern: string) => string | null;
+/** Where a file refers to a variable. `text` is the whole value as written. */
+export type VariableUse = { path: Path; text: string; hasDefault: boolean };
+/**
+ * Returns null if the variable is not set.
+ * @param use absent if the file does not ask for the variable, and only inherits it if it is set
+ */
+export type VariableLookup = (name: string, use?: VariableUse) => string | null;
 type Report = (path: Path, message: string) => void;
 
 const namePattern = '[_a-z][_a-z0-9]*';
@@ -23,7 +28,12 @@ const maxQuotedLength = 200;
  */
 const operators = [':-', '-', ':?', '?'] as const;
 
-const interpolate = (text: string, lookup: VariableLookup, warn: (message: string) => void): string => {
+const interpolate = (
+  text: string,
+  path: Path,
+  lookup: VariableLookup,
+  warn: (message: string) => void,
+): string => {
   let problem: string | null = null;
   const replace = (match: string, escaped?: string, unbraced?: string, braced?: string): string => {
     if (escaped) return escaped;
@@ -38,7 +48,7 @@ const interpolate = (text: string, lookup: VariableLookup, warn: (message: strin
     problem = null;
     const operator = operators.find((item) => expression.includes(item));
     if (operator === undefined) {
-      const value = lookup(expression);
+      const value = lookup(expression, { path, text, hasDefault: false });
       if (value === null) warn(`the variable ${expression} is not set; it becomes empty`);
       return value ?? '';
     }
@@ -54,7 +64,7 @@ const interpolate = (text: string, lookup: VariableLookup, warn: (message: strin
     if (unbraced !== undefined)
       warn(`without braces, ${match} is one variable with all that follows; write \${${variable}}`);
     if (rest.includes('${')) warn(`variables inside others are not replaced: ${match}`);
-    const value = lookup(variable);
+    const value = lookup(variable, { path, text, hasDefault: operator.endsWith('-') });
     const isSet = value !== null && (value !== '' || !operator.startsWith(':'));
     if (isSet) return value;
     if (operator.endsWith('-')) return rest;
@@ -109,7 +119,7 @@ export const replaceVariables = (
   if (typeof value === 'string') {
     if (!value.includes('$')) return value;
     try {
-      const replaced = interpolate(value, lookup, (message) => warn(path, message));
+      const replaced = interpolate(value, path, lookup, (message) => warn(path, message));
       if (replaced === value) return value;
       // The second segment is an object name, which may itself contain dots.
       const genericPath = path.map((part, index) => (index === 1 ? '*' : part)).join('.');

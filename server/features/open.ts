@@ -78,7 +78,7 @@ export const openFeatures = async ({
   const { clusters, managers, services, registries, versions, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
   const usage = createUsage({ hosts, clock });
-  const { parseStack, writeStackFile, parseFleet, stop: stopParsers } = createParsers();
+  const { parseStack, collectSource, writeStackFile, parseFleet, stop: stopParsers } = createParsers();
   const planFleet = createFleetPlanner(
     {
       clusters,
@@ -141,6 +141,7 @@ export const openFeatures = async ({
     recordAccess: createRecordAccess({ events, audit, clock, log }),
     declarations,
     parseStack,
+    collectSource,
     writeStackFile,
     planFleet,
     usage,

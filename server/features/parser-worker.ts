@@ -1,14 +1,18 @@
-// Entry point of a parser worker thread. Each message parses a stack or fleet document, or writes a stack file.
+// Entry point of a parser worker thread. Each message parses a stack or fleet document, collects the inputs of a
+// followed stack, or writes a stack file.
 import { parentPort } from 'node:worker_threads';
 import type { Stack } from '../../stack-file/stack.ts';
 import { Failure, type FailureCode, type FailureDetails } from '../platform/failure.ts';
 import type { FleetDocument } from './fleet/document.ts';
+import { collectSource } from './git/inputs/collect-source.ts';
+import type { CollectRequest, CollectResponse } from './git/inputs/request.ts';
 import { type ExportedStackFile, toStackFile } from './stacks/export/to-stack-file.ts';
 import { parseSource } from './stacks/parse-source.ts';
 import type { SourceTexts } from './stacks/source.ts';
 
 export type ParserRequest =
   | { kind: 'stack'; name: string; source: SourceTexts }
+  | { kind: 'git'; request: CollectRequest }
   | { kind: 'export'; specs: string }
   | { kind: 'fleet'; text: string };
 
@@ -17,7 +21,7 @@ export type ParserRequest =
  */
 export type EncodedStack = Omit<Stack, 'services'> & { services: string[] };
 
-type ParserResult = EncodedStack | FleetDocument | ExportedStackFile;
+type ParserResult = EncodedStack | CollectResponse | FleetDocument | ExportedStackFile;
 
 export type ParserResponse =
   | { result: ParserResult }
@@ -26,6 +30,7 @@ export type ParserResponse =
 const parse = async (request: ParserRequest): Promise<ParserResult> => {
   // The schemas of fleet documents take time to load, and most servers never need them.
   if (request.kind === 'fleet') return (await import('./fleet/parse.ts')).parseDocument(request.text);
+  if (request.kind === 'git') return collectSource(request.request);
   if (request.kind === 'export') return toStackFile(JSON.parse(request.specs));
   const stack = parseSource(request.name, request.source);
   return { ...stack, services: stack.services.map((service) => JSON.stringify(service)) };

@@ -6,6 +6,7 @@ import { Failure } from '../platform/failure.ts';
 import { mapInSlices, yieldToEventLoop } from '../platform/time-slices.ts';
 import { createWorkerQueue, WorkerLimitError } from '../platform/worker-queue.ts';
 import type { FleetDocument } from './fleet/document.ts';
+import type { CollectResponse, CollectSource } from './git/inputs/request.ts';
 import type { EncodedStack, ParserRequest, ParserResponse } from './parser-worker.ts';
 import type { WriteStackFile } from './stacks/export/export-stack.ts';
 import type { ExportedStackFile } from './stacks/export/to-stack-file.ts';
@@ -81,8 +82,12 @@ export const createParsers = () => {
     return (await parse({ kind: 'export', specs }, specs.length, () => stack.name)) as ExportedStackFile;
   };
 
+  const collectSource: CollectSource = async (request, size) =>
+    (await parse({ kind: 'git', request }, size, () => request.options.paths.join(', '))) as CollectResponse;
+
   return {
     parseStack,
+    collectSource,
     writeStackFile,
     parseFleet: async (text: string): Promise<FleetDocument> =>
       (await parse({ kind: 'fleet', text }, text.length, () => 'document')) as FleetDocument,

@@ -23,7 +23,7 @@ import type { RequestCounts } from './request-counts.ts';
 
 /** The server dependencies that resolvers use. */
 export type Deps = Access &
-  Pick<Features, 'readLogs' | 'recordAccess' | 'parseStack' | 'whatIf' | 'writeStackFile'> &
+  Pick<Features, 'readLogs' | 'recordAccess' | 'parseStack' | 'collectSource' | 'whatIf' | 'writeStackFile'> &
   Pick<
     Swarm,
     | 'clusters'

@@ -125,6 +125,7 @@ export const wireApi = ({
     recordAccess,
     readLogs: features.readLogs,
     parseStack: features.parseStack,
+    collectSource: features.collectSource,
     writeStackFile: features.writeStackFile,
     planFleet: features.planFleet,
     whatIf: features.whatIf,

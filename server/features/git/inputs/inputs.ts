@@ -1,0 +1,58 @@
+// The result of collecting the inputs of a followed stack.
+import type { SourceInput } from '../../../../stack-file/collect.ts';
+import type { Diagnostic } from '../../../../stack-file/value.ts';
+import type { StackDependencies } from '../../stacks/order.ts';
+import type { DeployOptions, LocalFile } from './source-options.ts';
+import type { StoredValueUse } from './stored-values.ts';
+
+/** The input of `planStack` and `deployStack`, without `cluster`. `planStack` lacks some of the options. */
+export type DeployInput = SourceInput & DeployOptions & { stack: string; reuseAttachments: boolean };
+
+type CommonInputs = {
+  /**
+   * Changes exactly if the deployment or the obstacle does. It leaves out the content of local secrets, which is not
+   * stored. Never show it: it would let a reader test guesses of a variable.
+   */
+  hash: string;
+  /** The repository's variables that the files name and the stack does not override, confirmed or not. */
+  repositoryVariables: string[];
+  /** The subset of `repositoryVariables` that is not confirmed. */
+  unconfirmedVariables: string[];
+  /** The variables that have no value and no default. */
+  missingVariables: string[];
+};
+
+export type ReadyInputs = CommonInputs &
+  StackDependencies & {
+    status: 'READY';
+    input: DeployInput;
+    /** Without stored values. */
+    warnings: Diagnostic[];
+    /** Store these in place of the options' `localFiles`: they have no secrets and no unused files. */
+    localFiles: LocalFile[];
+    /** For `createStackMask`. */
+    storedValues: StoredValueUse[];
+  };
+
+/** The first two wait for a person. The others need another commit or other options. */
+export type ObstacleStatus =
+  | 'UNCONFIRMED_VARIABLES'
+  | 'MISSING_VARIABLES'
+  | 'MISSING_FILE'
+  | 'UNSUPPORTED_FILE'
+  | 'ENCRYPTED_FILE'
+  | 'RELATIVE_MOUNT'
+  | 'INVALID_FILE';
+
+/** The texts contain no stored values. */
+export type Obstacle = { status: ObstacleStatus; message: string; hint: string };
+export type BlockedInputs = CommonInputs & Obstacle;
+
+/** Plain JSON that lets `isUnchanged` skip a stack without reading a file. Like `hash`, it is not for display. */
+export type Fingerprint = {
+  /** Git's id of each path that was looked up, or null if it was missing. */
+  objectIds: [path: string, id: string | null][];
+  optionsHash: string;
+};
+
+export type CollectedInputs = (ReadyInputs | BlockedInputs) & { fingerprint: Fingerprint };
