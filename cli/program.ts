@@ -11,6 +11,7 @@ import { addExec } from './commands/exec.ts';
 import { addFleet } from './commands/fleet.ts';
 import { addHelp } from './commands/help.ts';
 import { addHost } from './commands/host.ts';
+import { addImport } from './commands/import.ts';
 import { addKey } from './commands/key.ts';
 import { addMaintenance } from './commands/maintenance.ts';
 import { addNetwork } from './commands/network.ts';
@@ -60,6 +61,7 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
     preflight: addPreflight,
     cluster: addCluster,
     fleet: addFleet,
+    import: addImport,
     key: addKey,
     account: addAccount,
     webhook: addWebhook,

@@ -11,20 +11,22 @@ import { CertificateError, verifyCertificate } from './verify-certificate.ts';
 /** Like Node's global agent, this closes an idle socket before the server would. */
 const keepAlive = { keepAlive: true, timeout: 5_000 };
 
-/** @param proxy null to connect directly, which is supported only for `https:` */
-export const createServerAgent = (
-  url: URL,
-  {
-    proxy,
-    pins,
-    onUntrusted,
-  }: { proxy: URL | null; pins: readonly string[]; onUntrusted: (error: CertificateError) => void },
-): Agent => {
+type AgentOptions = {
+  /** Null connects directly, which is supported only for `https:`. */
+  proxy: URL | null;
+  pins: readonly string[];
+  /** Certificates in PEM that replace the system's root certificates. */
+  ca?: string | undefined;
+  onUntrusted?: (error: CertificateError) => void;
+};
+
+export const createServerAgent = (url: URL, { proxy, pins, ca, onUntrusted }: AgentOptions): Agent => {
   if (proxy !== null && url.protocol === 'http:') return createTunnelAgent(url, proxy);
 
   const connectVerified = async (request: ClientRequest, options: AgentConnectOpts): Promise<Socket> => {
     // With pins, no root certificates are needed, and Node is slow to load them.
-    const tlsOptions = { ...options, rejectUnauthorized: false, ...(pins.length > 0 && { ca: [] }) };
+    const roots = pins.length > 0 ? [] : ca;
+    const tlsOptions = { ...options, rejectUnauthorized: false, ...(roots !== undefined && { ca: roots }) };
     const socket = (
       proxy === null ? connect(tlsOptions) : await openTunnel(proxy, request, tlsOptions)
     ) as TLSSocket;
@@ -35,7 +37,7 @@ export const createServerAgent = (
       return socket;
     } catch (error) {
       socket.destroy();
-      if (error instanceof CertificateError) onUntrusted(error);
+      if (error instanceof CertificateError) onUntrusted?.(error);
       throw error;
     } finally {
       clearTimeout(timer);

@@ -1,0 +1,56 @@
+// Imports a stack whose file Portainer stores: a deployment that changes nothing makes it a version in Skep.
+import { toCliWording } from '../cli-wording.ts';
+import { DeployStackDocument, PlanStackDocument, StackVersionsDocument } from '../generated/documents.ts';
+import { performAction } from '../run-action.ts';
+import type { PortainerStack } from './api.ts';
+import { describeChanges, type ImportContext, type ImportResult, skip } from './result.ts';
+
+/** The tasks run already, so only an unhealthy service needs this long. */
+const deadlineSeconds = 60;
+
+/** Whether the stack runs as Skep last deployed it. Its file may be newer than Portainer's then. */
+const isDeployedBySkep = async ({ session, cluster }: ImportContext, name: string): Promise<boolean> => {
+  const { versions } = await session.request(StackVersionsDocument, { cluster, name });
+  const last = versions?.find(({ cause }) => cause !== 'OBSERVED');
+  return last?.cause === 'DEPLOY' && last.differingServices?.length === 0;
+};
+
+export const importFileStack = async (
+  context: ImportContext,
+  stack: PortainerStack,
+): Promise<ImportResult> => {
+  const { session, portainer, cluster, options } = context;
+  if (await isDeployedBySkep(context, stack.name))
+    return { action: 'keep', note: 'Skep has its file already' };
+  if (stack.additionalFiles.length > 0)
+    return skip(`Portainer’s API does not return its other files: ${stack.additionalFiles.join(', ')}`);
+  const input = {
+    cluster,
+    stack: stack.name,
+    files: [{ name: stack.entryFile, content: await portainer.readEntryFile(stack) }],
+    variables: stack.variables,
+    folder: stack.folder,
+    // The files of secrets and configs are out of reach, so these keep their values.
+    reuseAttachments: true,
+    resolveImage: 'NEVER' as const,
+  };
+  const { planStack: plan } = await session.request(PlanStackDocument, { input });
+  if (!plan) return skip('the cluster no longer exists');
+  const changes = describeChanges(plan.steps);
+  if (changes) return skip(`it would ${changes}`);
+  const problems = plan.steps.flatMap((step) => step.problems);
+  if (problems.length > 0) return skip(toCliWording(problems.join('; ')));
+  if (options.dryRun) return { action: 'import', note: '' };
+
+  const deployInput = { ...input, baseVersion: plan.baseVersion, deadlineSeconds };
+  const { operation } = await performAction(session, DeployStackDocument, deployInput, options, {
+    reviewed: new Set(),
+  });
+  if (operation.state === 'SUCCEEDED') return { action: 'import', note: '' };
+  const reason = operation.failure
+    ? toCliWording(operation.failure.message)
+    : `operation ${operation.id} has not ended`;
+  return (await isDeployedBySkep(context, stack.name))
+    ? { action: 'import', note: `stored, but ${reason}` }
+    : skip(reason);
+};

@@ -1,0 +1,123 @@
+// Runs `skep import portainer`: decides what happens to each of Portainer's stacks, and prints the list.
+import { CliError } from '../cli-error.ts';
+import { toCliWording } from '../cli-wording.ts';
+import type { ExitStatus } from '../exit-codes.ts';
+import { type Column, printList } from '../print.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import type { ActionOptions } from '../run-action.ts';
+import type { Session } from '../session.ts';
+import type { PortainerApi, PortainerStack } from './api.ts';
+import { importFileStack } from './import-file.ts';
+import { type ImportContext, type ImportResult, skip } from './result.ts';
+import { getStackFolder, saveStack } from './save-stack.ts';
+
+export type ImportOptions = ActionOptions & { outputDir?: string };
+
+type Row = ImportResult & { stack: string; source: 'file' | 'git'; access: string[] };
+
+const columns: Column<Row>[] = [
+  ['ACTION', ({ action }) => action],
+  ['STACK', ({ stack }) => stack],
+  ['SOURCE', ({ source }) => source],
+  ['ACCESS', ({ access }) => access.join(', ')],
+  ['NOTE', ({ note }) => note],
+];
+
+const findReasonToIgnore = ({ type, swarmId }: PortainerStack, cluster: string): string | null => {
+  if (type !== 'swarm') return `a ${type === 'compose' ? 'Compose' : 'Kubernetes'} stack`;
+  return swarmId === cluster ? null : `a stack of the swarm ${swarmId}`;
+};
+
+const importStack = async (
+  context: ImportContext,
+  stack: PortainerStack,
+  outputDir?: string,
+): Promise<ImportResult> => {
+  const folder = outputDir === undefined ? null : getStackFolder(outputDir, stack);
+  if (folder !== null && !context.options.dryRun)
+    saveStack(folder, stack, await context.portainer.readEntryFile(stack));
+  const reasonToIgnore = findReasonToIgnore(stack, context.cluster);
+  if (reasonToIgnore) return { action: 'ignore', note: reasonToIgnore };
+  if (stack.isStopped)
+    return folder === null
+      ? skip('stopped; save its file with --output-dir')
+      : { action: 'save', note: `stopped; its file is in ${folder}` };
+  return importFileStack(context, stack);
+};
+
+/** An error about one stack must not hold up the others. One about the connection or a key ends the import. */
+const toSkipped = (error: unknown): ImportResult => {
+  const { name, code, message } = error as Error & { code?: string };
+  const isAboutStack =
+    error instanceof CliError
+      ? error.exitStatus === 'failed'
+      : name === 'SkepError' && code !== 'UNAUTHENTICATED';
+  if (!isAboutStack) throw error;
+  return skip(toCliWording(message).replaceAll('\n', '; '));
+};
+
+const createAccessLister = async (portainer: PortainerApi, stacks: readonly PortainerStack[]) => {
+  const users = stacks.some(({ access }) => access.userIds.length > 0)
+    ? await portainer.listUserNames()
+    : null;
+  const teams = stacks.some(({ access }) => access.teamIds.length > 0)
+    ? await portainer.listTeamNames()
+    : null;
+  return ({ access }: PortainerStack): string[] => [
+    ...(access.isPublic ? ['all users'] : []),
+    ...access.teamIds.flatMap((id) => (teams?.has(id) ? `team ${teams.get(id)}` : [])),
+    ...access.userIds.flatMap((id) => users?.get(id) ?? []),
+  ];
+};
+
+const printSummary = (session: Session, rows: readonly Row[], dryRun: boolean): void => {
+  const own = rows.filter(({ action }) => action !== 'ignore');
+  const inSkep = own.filter(({ action }) => action === 'import' || action === 'keep');
+  if (session.format === 'table' && !session.quiet)
+    session.out(
+      `\nSkep ${dryRun ? 'would have' : 'has'} ${inSkep.length} of the ${own.length} stacks that Portainer lists for this swarm.`,
+    );
+  if (inSkep.some(({ access }) => access.length > 0))
+    session.hint('the import grants nobody access; give grants with skep account create or skep key create');
+  if (inSkep.length > 0 && !dryRun)
+    session.hint('do not stop or delete these stacks in Portainer, because that removes their services');
+};
+
+export const importStacks = async (
+  session: Session,
+  portainer: PortainerApi,
+  options: ImportOptions,
+): Promise<ExitStatus> => {
+  const { id: cluster, name: clusterName } = await resolveCluster(session);
+  const stacks = await portainer.listStacks();
+  const listAccess = await createAccessLister(portainer, stacks);
+  const rows: Row[] = [];
+  for (const stack of stacks) {
+    const { idempotencyKey: key } = options;
+    const stackOptions = {
+      reason: 'imported from Portainer',
+      ...options,
+      ...(key && { idempotencyKey: `${key} ${stack.name}` }),
+    };
+    const context = { session, portainer, cluster, options: stackOptions };
+    const result = await importStack(context, stack, options.outputDir).catch(toSkipped);
+    rows.push({
+      ...result,
+      stack: stack.name,
+      source: stack.git ? 'git' : 'file',
+      access: listAccess(stack),
+    });
+  }
+  const isImported = ({ action }: Row): boolean => action === 'import';
+  printList(session, session.quiet ? rows.filter(isImported) : rows, columns, ({ stack }) => stack);
+  if (rows.every(({ action }) => action === 'ignore'))
+    throw new CliError(
+      'failed',
+      'NOT_FOUND',
+      `Portainer has no stack of the cluster ${clusterName}, whose swarm is ${cluster}.`,
+      'Choose another cluster with --cluster NAME',
+    );
+  printSummary(session, rows, options.dryRun === true);
+  if (!rows.some(({ action }) => action === 'skip')) return 'succeeded';
+  return options.dryRun ? 'differs' : 'failed';
+};
