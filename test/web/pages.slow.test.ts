@@ -1,5 +1,6 @@
 // Checks that every page renders without errors or axe-core violations, in light and dark mode, as an admin
 // and as a viewer.
+import { once } from 'node:events';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
@@ -209,6 +210,23 @@ describe.skipIf(browserSkipReason)(
       await page.getByRole('dialog', { name: 'Scale shop_api?' }).waitFor();
       expect(found).toEqual({});
       expect(faults).toEqual([]);
+    });
+
+    it('the search finds what was typed before the clusters had loaded', async () => {
+      const { page } = await openBrowserSession(browser);
+      const gate = new EventTarget();
+      const released = once(gate, 'release');
+      await page.route('**/graphql', async (route) => {
+        if (route.request().postData()?.includes('query Situation')) await released;
+        await route.continue();
+      });
+      await signIn(page, getConsoleUrl(system), system.server.adminKey);
+      await page.keyboard.press('Control+k');
+      const searched = page.waitForRequest((request) => !!request.postData()?.includes('query SearchNodes'));
+      await page.keyboard.type('scale shop');
+      await searched;
+      gate.dispatchEvent(new Event('release'));
+      await page.getByRole('option', { name: 'Scale shop_api' }).waitFor();
     });
 
     it('a viewer sees all pages', async () => {

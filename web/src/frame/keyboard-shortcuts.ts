@@ -1,6 +1,6 @@
 // Registers the global shortcuts: Ctrl+K to search, `/` to focus the page's filter, and `g` followed by a
 // page's letter to navigate.
-import { useEffect, useRef } from 'react';
+import { useLayoutEffect, useRef } from 'react';
 import { useLocation } from 'wouter';
 import { isPageShortcut } from '../ui/page-keys.ts';
 import { useClusterHref } from './cluster.ts';
@@ -13,7 +13,8 @@ export const useKeyboardShortcuts = ({ onSearch }: { onSearch: () => void }): vo
   const canOpenPage = useCanOpenPage();
   const latest = useRef({ onSearch, go, hrefOf, canOpenPage });
   latest.current = { onSearch, go, hrefOf, canOpenPage };
-  useEffect(() => {
+  // A passive effect would miss the keys that are pressed right after the first paint.
+  useLayoutEffect(() => {
     let previousKey = '';
     const onKey = (event: KeyboardEvent): void => {
       const { onSearch, go, hrefOf, canOpenPage } = latest.current;

@@ -39,7 +39,9 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
     return () => dialog?.close();
   }, []);
   const query = text.trim();
-  // biome-ignore lint/correctness/useExhaustiveDependencies: only a changed query should trigger a new search
+  // The user can type before the clusters have loaded.
+  const clusterIds = clusters.map((cluster) => cluster.id).join();
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a cluster's changed health must not repeat the search
   useEffect(() => {
     if (query === '' || text === initialText) return setServerResults([]);
     let isStale = false;
@@ -51,7 +53,7 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
       isStale = true;
       clearTimeout(timer);
     };
-  }, [query]);
+  }, [query, clusterIds]);
   const localResults = getLocalResults(clusters, getHref, canOpenPage).filter(({ kind, name }) =>
     matchesQuery(`${kind} ${name}`, query),
   );
