@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
-import { formatGrant, roleNames } from '../../shared/grants.ts';
+import { coversPlace, formatGrant, listPlaces, roleNames } from '../../shared/grants.ts';
 import type { Actor } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../operations/action-result.ts';
@@ -26,10 +26,15 @@ import {
   readNewGrants,
   stackNamesSchema,
 } from './grant-input.ts';
+import { type Grant, includesPermission } from './grants.ts';
 import type { Principals } from './principals.ts';
 import type { Tickets } from './tickets.ts';
 
 const maxKeyLifetimeMs = 365 * 24 * 3_600_000;
+
+/** `mayUseFormerObjects` bypasses revoked approvals, so whoever sets it must be able to use every object of the clusters. */
+const canGrantFormerObjects = (principals: Principals, actor: Actor, grant: Grant): boolean =>
+  hasPermissionThroughout(principals, actor, 'service:write', { ...grant, stacks: null });
 
 export const createApiKeyMutation = defineMutation(
   'createApiKey',
@@ -62,9 +67,7 @@ export const createApiKeyAction = (keys: ApiKeys, principals: Principals, clock:
     writesServerData: true,
     resolve: async (input, { actor }) => {
       const grants = readNewGrants(input).map((grant) =>
-        // This flag bypasses revoked approvals, so its creator must be able to use every object of the clusters.
-        input.stacks &&
-        hasPermissionThroughout(principals, actor, 'service:write', { ...grant, stacks: null })
+        input.stacks && canGrantFormerObjects(principals, actor, grant)
           ? { ...grant, mayUseFormerObjects: true }
           : grant,
       );
@@ -117,9 +120,14 @@ export const updateApiKeyAction = (keys: ApiKeys, principals: Principals) =>
     resolve: async ({ id, grants }, { actor }) => {
       const key = requireManagedKey(keys, principals, actor, id, 'change');
       // Otherwise, adding a permission to a pipeline's key could make its next rollback need an approval.
-      const keepsFormerObjects = key.grants.some((grant) => grant.mayUseFormerObjects);
+      const former = key.grants.find((grant) => grant.mayUseFormerObjects);
+      const keepsFormerObjects = (grant: Grant): boolean =>
+        former !== undefined &&
+        (canGrantFormerObjects(principals, actor, grant) ||
+          (includesPermission(former, 'service:write') &&
+            listPlaces(grant).every((place) => coversPlace(former, place))));
       const updated = normalizeGrants(grants).map((grant) =>
-        keepsFormerObjects && grant.stacks ? { ...grant, mayUseFormerObjects: true } : grant,
+        grant.stacks && keepsFormerObjects(grant) ? { ...grant, mayUseFormerObjects: true } : grant,
       );
       return {
         clusterId: getRecordedCluster(principals, actor, key.grants),

@@ -51,7 +51,7 @@ export type Principals = PrincipalStore & {
   isLimitedToStacks(actor: Actor): boolean;
   /** See the fields of `Grant` with these names. */
   hasLegacyStackLimits(actor: Actor): boolean;
-  mayUseFormerObjects(actor: Actor): boolean;
+  mayUseFormerObjects(actor: Actor, place: Place): boolean;
   /** The server itself counts as an owner, because its local commands need access to the data folder. */
   isOwner(actor: Actor): boolean;
   /** Returns the hint for a refusal that says how the actor gets these permissions. */
@@ -123,7 +123,8 @@ export const createPrincipals = ({
       listGrantedStacks(getGrants(actor), permission, clusterId),
     isLimitedToStacks: (actor) => hasStackOnlyClusters(getGrants(actor)),
     hasLegacyStackLimits: (actor) => getGrants(actor).some((grant) => grant.hasLegacyStackLimits),
-    mayUseFormerObjects: (actor) => getGrants(actor).some((grant) => grant.mayUseFormerObjects),
+    mayUseFormerObjects: (actor, place) =>
+      getGrants(actor).some((grant) => grant.mayUseFormerObjects && coversPlace(grant, place)),
     isOwner: (actor) => includesOwner(getValidGrants(actor)),
     getPermissionHint: (actor, permissions, place) => {
       const principal = findValidPrincipal(actor);

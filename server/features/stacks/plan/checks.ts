@@ -104,7 +104,7 @@ export const getCallerRights = (
     mayWrite: getWritableKinds(hasPermission),
     stackScope,
     approvals: deps.approvals.listUsable(actor, place.cluster, place.stack),
-    mayUseFormerObjects: deps.principals.mayUseFormerObjects(actor),
+    mayUseFormerObjects: deps.principals.mayUseFormerObjects(actor, place),
     objectScopes: {
       NETWORK: getObjectScope(writePermissions.NETWORK),
       SECRET: getObjectScope(writePermissions.SECRET),
