@@ -1,6 +1,12 @@
 // Parses `--grant`, turns it into the API's input, and formats the grants of keys and accounts.
 import type { Option } from 'commander';
-import { formatGrant, type GrantSpec, listPermissionsWithin, parseGrant } from '../shared/grants.ts';
+import {
+  coversPlace,
+  formatGrant,
+  type GrantSpec,
+  listPermissionsWithin,
+  parseGrant,
+} from '../shared/grants.ts';
 import { CliError, usageError } from './cli-error.ts';
 import { repeatableParsedOption } from './command.ts';
 import {
@@ -75,6 +81,22 @@ export const resolveGrants = async (session: Session, options: GrantOptions): Pr
     return { role: parseRole(role), permissions: [...permissions], clusters, stacks: stacks && [...stacks] };
   };
   return Promise.all((options.grant ?? []).map(resolveGrant));
+};
+
+/**
+ * The server reports a stack outside the caller's grants as missing, although it may still run.
+ * @throws CliError FORBIDDEN
+ */
+export const assertStackGranted = async (session: Session, cluster: string, stack: string): Promise<void> => {
+  const { viewer } = await session.request(ViewerDocument, {});
+  if (viewer.grants === undefined || viewer.grants.some((grant) => coversPlace(grant, { cluster, stack })))
+    return;
+  throw new CliError(
+    'denied',
+    'FORBIDDEN',
+    `Your grants do not include the stack ${stack}.`,
+    'See them: skep whoami',
+  );
 };
 
 type ReportedGrant = Parameters<typeof formatGrant>[0];

@@ -94,7 +94,7 @@ export const reportError = (error: unknown): ExitStatus => {
     // The API's own hint is about an HTTP header, which does not help a CLI user.
     if (code === 'UNAUTHENTICATED')
       printError(
-        'Hint: The key may be wrong, expired or revoked. See where it comes from: skep context show. To get in without a key, run this on the server: skep-server sign-in-link',
+        'Hint: The key may be wrong, expired or revoked, or its grants changed while this ran. See where it comes from: skep context show. To get in without a key, run this on the server: skep-server sign-in-link',
       );
     else if (hint) printError(formatHint(hint).join('\n'));
     // The CLI's queries are valid for the server version that it was built with, so this server has another

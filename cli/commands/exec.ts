@@ -117,6 +117,7 @@ const forwardInput = (socket: WebSocket, isTerminal: boolean): (() => void) => {
  * The server pings every 10 seconds. After this many checks without a ping, the connection counts as lost.
  */
 const maxMissedPings = 4;
+const forbiddenCloseCode = 4403;
 const pingCheckIntervalMs = 10_000;
 
 /**
@@ -157,7 +158,16 @@ const forwardOutput = (socket: WebSocket): Promise<number> =>
       else if (error)
         reject(new CliError(exitStatusFromError(error.code), error.code, error.message, error.hint));
     });
-    socket.on('error', onConnectionLost).on('close', onConnectionLost);
+    socket.on('error', onConnectionLost).on('close', (code) => {
+      if (code !== forbiddenCloseCode) return onConnectionLost();
+      reject(
+        new CliError(
+          'denied',
+          'FORBIDDEN',
+          'The key was revoked or its grants changed; the program is ended.',
+        ),
+      );
+    });
     socket.resume();
   });
 

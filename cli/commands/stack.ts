@@ -1,5 +1,6 @@
 // `skep stack`: manages stacks, with the commands and flags of the Docker CLI.
 // https://docs.docker.com/reference/cli/docker/stack/
+
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
 import { notFoundError } from '../cli-error.ts';
@@ -14,6 +15,7 @@ import {
   StacksDocument,
   StackTasksDocument,
 } from '../generated/documents.ts';
+import { assertStackGranted } from '../grants.ts';
 import { addTaskFlags, type ListOptions } from '../list-filters.ts';
 import { lacksDeployQueue } from '../older-server.ts';
 import { type Column, printList } from '../print.ts';
@@ -168,6 +170,7 @@ const addRemove = (runtime: CliRuntime, stack: Command): void => {
         }
         if (result.operation.failure?.code !== 'NOT_FOUND')
           return reportResult(session, result, () => [name]);
+        await assertStackGranted(session, cluster, name);
         // As in the Docker CLI, removing a stack that does not exist is not an error.
         session.err(`Nothing found in stack: ${name}`);
         return 'succeeded';

@@ -49,10 +49,9 @@ const widenGrants = (
     place.stack !== null
   ) {
     const clusters = target.clusters && place.cluster !== null ? [place.cluster] : null;
-    return [
-      ...usable,
-      addPermissions({ role: 'viewer', permissions: [], clusters, stacks: [place.stack] }, required),
-    ];
+    // A deployment also needs the operator's other permissions, such as the one for its default network.
+    const role = required.includes('service:write') ? 'operator' : 'viewer';
+    return [...usable, addPermissions({ role, permissions: [], clusters, stacks: [place.stack] }, required)];
   }
   const widened = addPermissions(target, required);
   const isUnchanged = formatGrant(widened) === formatGrant(addPermissions(target, []));

@@ -27,7 +27,11 @@ export const needsPermission = (
 
 /** The failure is the same for objects that do not exist and objects that the requester may not see. */
 export const notFoundOrHidden = (): Failure =>
-  new Failure('NOT_FOUND', 'the object does not exist, or you may not see it', 'list what you can see');
+  new Failure(
+    'NOT_FOUND',
+    'the object does not exist, or you may not see it',
+    'check its name, and your grants: skep whoami',
+  );
 
 /** The refusal for an actor that lacks the permission at this place. It names only what the actor may see. */
 export const refuseAt = (

@@ -155,3 +155,13 @@ it('approves the list that was shown, although the stack changed before the answ
     'wiki: network public',
   ]);
 });
+
+it('does not report the removal of a stack outside the grants as done', async () => {
+  const keyFile = join(system.dir, 'wiki.key');
+  await run(`key create wiki --grant operator:stack=wiki --output ${keyFile}`);
+  expect((await skep(`--key-file ${keyFile} stack rm wiki`)).code).toBe(0);
+  expect(await skep(`--key-file ${keyFile} stack rm shop`)).toMatchObject({
+    code: 5,
+    err: expect.stringContaining('Your grants do not include the stack shop'),
+  });
+});

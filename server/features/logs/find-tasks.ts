@@ -139,6 +139,15 @@ export const findSelectedStack = (
   }
 };
 
+/** Whether the cached state has the referenced object within the selection's stacks. */
+export const isSelectable = (state: SwarmState, clusterId: string, selection: LogSelection): boolean => {
+  try {
+    return selectTasks(state, clusterId, selection) !== null;
+  } catch (error) {
+    return ignoreFailure(error) ?? false;
+  }
+};
+
 export const createTaskFinder = (deps: TaskFinderDeps): TaskFinder => {
   const { clusters, services, lastKnown, clock } = deps;
   const toPlacedTasks = (state: SwarmState, clusterId: string, tasks: readonly Task[]): PlacedTask[] =>

@@ -6,8 +6,16 @@ import type { Explanation, Problem } from './problem.ts';
 /** Matches a `skep` command about nodes, hosts or anything else outside a stack. */
 const clusterCommandPattern = /(?:^|&& |; )skep (?!service |stack |network ls)/;
 
+/** Matches the updates that a grant for stacks allows only through a stack file. */
+const stackFileFlagPattern = /^skep service update --(mount|label-add) (.+) \S+$/;
+
 /** The command is left out, because only the problem of the whole cluster names its risks for other stacks. */
 const toStackStep = (step: NextStep): NextStep => {
+  const [, flag, value] = stackFileFlagPattern.exec(step.command ?? '') ?? [];
+  if (flag)
+    return nextStep(
+      `${step.text} in the stack file${flag === 'mount' ? '' : `, with ${value} under deploy.labels`}, and deploy it`,
+    );
   if (!clusterCommandPattern.test(step.command ?? '')) return step;
   if (step.text.startsWith('Wait ')) return nextStep(step.text);
   const [request = ''] = step.text.split('. ', 1);

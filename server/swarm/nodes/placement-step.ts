@@ -48,11 +48,15 @@ export const suggestStopFirst = ({ excluded }: Placement, serviceRef: ServiceRef
       )
     : null;
 
-/** @param lost ids of the nodes that had the label before, which should get it back. */
+/**
+ * @param lost ids of the nodes that had the label before, which should get it back.
+ * @param lastNodeId where the service ran last, and so where its data is.
+ */
 export const suggestPlacementStep = (
   { nodes: nodeCount, excluded, placed }: Placement,
   { cluster, service }: ServiceRef,
   lost: readonly string[] = [],
+  lastNodeId: string | null = null,
 ): NextStep => {
   // Observed on 28.5: a task that waited for a port is not rescheduled when the port becomes free.
   if (excluded.length < nodeCount)
@@ -62,7 +66,7 @@ export const suggestPlacementStep = (
     });
   const nearMisses = findNearMisses(excluded);
   const unlabelled = nearMisses.filter(({ label }) => label);
-  const [first] = unlabelled;
+  const first = unlabelled.find(({ node }) => node.id === lastNodeId) ?? unlabelled[0];
   if (first?.label) {
     const previouslyLabelled = unlabelled.filter(({ node }) => lost.includes(node.id));
     const nodes = previouslyLabelled.length > 0 ? previouslyLabelled : [first];

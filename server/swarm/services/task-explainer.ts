@@ -179,10 +179,14 @@ export const createTaskExplainer = ({
     const loss =
       label && stacks === null ? await findLabelLoss([...(clusterNodes?.values() ?? [])], label) : null;
     const lostNodeIds = loss?.nodes.map(({ id }) => id);
+    const serviceId = state.service(cluster, service)?.id;
+    const [lastRun] = (serviceId ? state.tasks(cluster, serviceId) : [])
+      .filter(({ containerId }) => containerId !== null)
+      .sort((a, b) => b.createdAt.localeCompare(a.createdAt));
     return {
       summary: explanation.summary,
       text: `${explanation.text}${loss && label ? `. ${formatLabelLoss(loss, label)}` : ''}`,
-      next: suggestPlacementStep(found, { cluster, service }, lostNodeIds),
+      next: suggestPlacementStep(found, { cluster, service }, lostNodeIds, lastRun?.nodeId),
       excluded,
       nodes,
     };

@@ -24,6 +24,7 @@ it.each<[Partial<HintRecipient>, Partial<Grant>[], string[], RegExp]>([
     ['log:read'],
     / --grant viewer --grant operator:stack=shop --grant viewer:stack=zebra,permission=log:read$/,
   ],
+  [{}, [{ role: 'viewer' }, { stacks: ['shop'] }], ['service:write'], / --grant operator:stack=zebra$/],
   [{}, [{ clusters: [] }], ['task:exec'], /not limited to clusters$/],
   [{}, [{ clusters: ['b'] }], ['log:read'], /not limited to clusters$/],
   [{ kind: 'account' }, [{}], ['task:exec'], /: skep account update ci --permission task:exec$/],

@@ -329,6 +329,12 @@ describe('a deployment that waits for a node', () => {
   });
 });
 
+it('names the missing permission for logs only to those who can see the service', async () => {
+  const query = `{ logs(cluster: "${cluster}", service: "zebra_db") { lines { text } } }`;
+  expect((await overHttp(system.server, lead.key, query)).code).toBe('FORBIDDEN');
+  expect((await overHttp(system.server, team.key, query)).code).toBe('NOT_FOUND');
+});
+
 it('leaves room for the silences of others', async () => {
   const silence = { stack: 'shop', seconds: 600, reason: 'known' };
   for (let count = 0; count < 100; count += 1)

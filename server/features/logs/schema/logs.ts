@@ -1,9 +1,11 @@
 // GraphQL types for log lines, and the arguments that select whose logs are read.
+
 import { builder, deprecateId, type FieldArgBuilder } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
+import { needsPermission } from '../../../operations/needs-permission.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { findCluster, listClustersInScope } from '../../../swarm/clusters/find.ts';
-import { findSelectedStack, type LogSelection, type PlacedTask } from '../find-tasks.ts';
+import { findSelectedStack, isSelectable, type LogSelection, type PlacedTask } from '../find-tasks.ts';
 import type { LogEntry, LogQuery } from '../read-logs.ts';
 import type { AuditedAccess } from '../record-access.ts';
 import type { LogNotice } from '../task-log.ts';
@@ -106,6 +108,16 @@ export const toLogQuery = (
     ref: kind === 'node' ? findNodes.one(ref, clusterId, requester).node.id : ref,
     stacks: principals.getStackScope(requester.actor, 'log:read', clusterId),
   };
+  const { actor } = requester;
+  const visible = { ...selection, stacks: principals.getStackScope(actor, 'cluster:read', clusterId) };
+  if (
+    selection.stacks !== null &&
+    !isSelectable(context.state, clusterId, selection) &&
+    isSelectable(context.state, clusterId, visible)
+  ) {
+    const place = { cluster: clusterId, stack: findSelectedStack(context.state, clusterId, visible) };
+    throw needsPermission(context, actor, place, `reading the logs of ${ref}`, 'log:read');
+  }
   return {
     query: {
       clusterId,

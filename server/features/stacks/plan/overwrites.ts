@@ -1,5 +1,6 @@
 import type { Json } from '../../../../shared/json.ts';
 import type { ServiceSpec } from '../../../../shared/service-spec.ts';
+import { namespaceLabel } from '../../../../stack-file/conversion.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import { rotationLabel } from '../../../swarm/secrets/secret-or-config.ts';
@@ -94,7 +95,12 @@ export const warnOfRevertedRotations = (
         const isOlder = existing !== undefined && existing.createdAt < rotated.createdAt;
         if (stored ? listNames(stored).includes(rotated.name) : !isOlder) return [];
         const noun = kind.toLowerCase();
-        const message = `${name} gets the ${noun} ${getName(replacement)} instead of the rotated ${rotated.name}; if it needs the rotated value, deploy a stack file with that value`;
+        const isExternal =
+          existing !== undefined && existing.labels[namespaceLabel] !== found.spec.Labels?.[namespaceLabel];
+        const remedy = isExternal
+          ? `set "name: ${rotated.name}" for that ${noun} in the stack file`
+          : 'deploy a stack file with that value';
+        const message = `${name} gets the ${noun} ${getName(replacement)} instead of the rotated ${rotated.name}; if it needs the rotated value, ${remedy}`;
         return [{ code: 'ROTATION_REVERTED', message, target: id }];
       });
     });

@@ -1,5 +1,8 @@
 // The scheduler's rules, on nodes and tasks as engines list them; real.test.ts compares them with the engine's own counts.
+
 import { expect, it } from 'vitest';
+import { toStackExplanation } from '../../../../server/features/problems/stack-view.ts';
+import { nextStep } from '../../../../server/operations/next-step.ts';
 import {
   type NodeObservation,
   nodeObservationSchema,
@@ -127,6 +130,21 @@ it('names what occupies a port of the node, and counts replicas that stay', () =
   const one = { Placement: { MaxReplicas: 1 } };
   expect(textsOf(one, node('a'), [task('a')])).toEqual(['MAX_REPLICAS: has 1 replica, its maximum']);
   expect(textsOf(one, node('a'), [task('a', { isEnding: true })])).toEqual([]);
+});
+
+it('suggests a missing label for the node on which the service ran last', () => {
+  const needs = getTaskRequirements(constraint('node.labels.disk==ssd') as never, []);
+  const placement = computePlacement(needs, 'web', computeCapacities([node('a'), node('b')], [web], []));
+  expect(suggestPlacementStep(placement, { cluster: 'c', service: 'web' }, [], 'b').command).toBe(
+    'skep node update --label-add disk=ssd b',
+  );
+});
+
+it('tells a team to correct a mount in its stack file', () => {
+  const next = nextStep('Correct it', 'skep service update --mount MOUNT shop_web');
+  expect(toStackExplanation({ cause: 'a mount is wrong', next }, []).next).toEqual(
+    nextStep('Correct it in the stack file, and deploy it'),
+  );
 });
 
 it('names the next step: a command that works verbatim', () => {

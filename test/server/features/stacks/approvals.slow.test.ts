@@ -184,6 +184,30 @@ it('lets a key from --for-stack return to the objects of its removed stack', asy
   await lab.deploy('blog', services, { top }, keys.former);
 });
 
+it('keeps that right in an update only for the stacks that had it, or through an operator of the cluster', async () => {
+  const services = { web: service('1', { networks: ['public'] }) };
+  const top = { networks: { public: { external: true } } };
+  const operatorOf = (...stacks: string[]) => ({ role: 'OPERATOR', stacks });
+  for (const stack of ['wiki', 'wiki2']) {
+    await lab.deploy(stack, services, { top });
+    await perform(undefined, 'removeStack', { stack });
+  }
+  const createKey = async (input: Fields) => (await lab.perform('createApiKey', input)).payload;
+  const { key } = await createKey({ name: 'wiki', ...operatorOf('wiki') });
+  const lead = await createKey({
+    name: 'wikiLead',
+    grants: [{ role: 'VIEWER', permissions: ['key:admin'] }, operatorOf('wiki', 'wiki2')],
+  });
+  const { viewer } = await lab.system.as(key)('{ viewer { id } }');
+  const update = { id: viewer.id, grants: [operatorOf('wiki'), operatorOf('wiki2')] };
+  const plan = (stack: string) => lab.tryDeploy(stack, services, { top }, key);
+  expect(await lab.perform('updateApiKey', update, lead.key)).toMatchObject(succeeded);
+  expect(await plan('wiki2')).toMatchObject({ state: 'REFUSED' });
+  expect(await plan('wiki')).toMatchObject(succeeded);
+  expect(await lab.perform('updateApiKey', update)).toMatchObject(succeeded);
+  expect(await plan('wiki2')).toMatchObject(succeeded);
+});
+
 it('approves the host network', async () => {
   const top = { networks: { host: { external: true } } };
   const deploy = () =>
@@ -197,6 +221,9 @@ it('approves the host network', async () => {
 
 it('gives the engine’s socket only to the key that its approval names', async () => {
   const services = { web: service('1', { volumes: [`${socket}:${socket}:ro`] }) };
+  expect((await lab.tryDeploy('proxy', services, {}, keys.proxy)).failure?.hint).toContain(
+    ` --root ${socket} --for KEY_OR_USER`,
+  );
   expect((await approve('proxy', [path(socket, true)])).failure?.code).toBe('INVALID_ARGUMENT');
   expect(await approve('proxy', [{ ...path(socket, true), grantees: ['proxy'] }])).toMatchObject(succeeded);
   for (const key of [keys.operator, keys.privileged])

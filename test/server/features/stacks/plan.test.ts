@@ -120,6 +120,18 @@ describe.concurrent(`the plan of a deployment, on ${enginesLabel}`, () => {
     );
   });
 
+  it('names the rotated secret for a stack file in which it is external', async () => {
+    const { cluster } = lab;
+    await lab.perform('createSecret', { cluster, name: 'token', value: 'old' });
+    const services = { web: service('1', { secrets: ['token'] }) };
+    const options = { top: { secrets: { token: { external: true } } } };
+    await lab.deploy('outside', services, options);
+    await lab.perform('rotateSecret', { cluster, secret: 'token', value: 'new' });
+    expect(JSON.stringify((await lab.plan('outside', services, options)).clusterWarnings)).toContain(
+      'name: token-v2',
+    );
+  });
+
   it('needs no upload of unchanged files, and refuses an outdated base version', async () => {
     const top = { secrets: { pw: { file: 'pw.txt' } }, configs: { site: { file: 'site.conf' } } };
     const attachments = ['pw.txt', 'site.conf', 'web.env'].map((path, index) => ({
