@@ -6,6 +6,7 @@ import { Failure } from '../../platform/failure.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { formatApproveVersionCommand } from '../stacks/approvals/approve-command.ts';
+import { listDependencies, type ObjectName, type StackDependencies } from '../stacks/order.ts';
 import { getWritableKinds, type StacksDeps } from '../stacks/plan/checks.ts';
 import { planStack } from '../stacks/plan/plan-stack.ts';
 import type { StackStep } from '../stacks/plan/step.ts';
@@ -15,7 +16,8 @@ import type { Difference, PlanOptions } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
 import { findUnfinishedRollouts, rolloutPath } from './unfinished-rollouts.ts';
 
-export type StackComparison = {
+/** `creates` leaves out the objects that a running stack has already. */
+export type StackComparison = StackDependencies & {
   entry: StackEntry;
   input: Record<string, unknown> | null;
   differences: Difference[];
@@ -31,6 +33,11 @@ const toDifferences = (name: string, { name: objectName, id, does, changes }: St
     declared: next,
     actual: old,
   }));
+};
+
+const ignoreInvalidFiles = (error: unknown): null => {
+  if (error instanceof Failure && error.code === 'BAD_USER_INPUT') return null;
+  throw error;
 };
 
 /**
@@ -74,8 +81,18 @@ export const compareStacks = async (
         declared: entry.files,
         actual: null,
       };
-      if (!exists || !stackFiles || clusterId === null)
-        return { entry, input, differences: exists ? [] : [{ ...missing, changeable: true }] };
+      if (!exists || !stackFiles || clusterId === null) {
+        // The deployment reports invalid files, together with the other refusals.
+        const parsed =
+          stackFiles && (await deps.parseStack(name, stackFiles.source).catch(ignoreInvalidFiles));
+        const dependencies = parsed ? listDependencies(parsed) : { creates: [], needs: [] };
+        return {
+          entry,
+          input,
+          ...dependencies,
+          differences: exists ? [] : [{ ...missing, changeable: true }],
+        };
+      }
       // An image tag that now points to another digest does not count as a difference.
       const { stack } = await loadStack(deps, clusterId, name, {
         ...stackFiles.source,
@@ -90,7 +107,11 @@ export const compareStacks = async (
         stackScope: null,
       });
       const differences = steps.flatMap((step) => toDifferences(name, step));
-      if (specsOnly || differences.length > 0) return { entry, input, differences };
+      const { creates, needs } = listDependencies(stack);
+      const isCreated = ({ kind, name }: ObjectName): boolean =>
+        steps.some((step) => step.does === 'CREATE' && step.kind === kind && step.name === name);
+      const comparison = { entry, input, needs, creates: creates.filter(isCreated) };
+      if (specsOnly || differences.length > 0) return { ...comparison, differences };
       const declaredNames = new Set(stack.services.map((service) => service.name));
       const rollouts = await findUnfinishedRollouts(
         deps,
@@ -98,8 +119,7 @@ export const compareStacks = async (
         services.filter((service) => declaredNames.has(service.name)),
       );
       return {
-        entry,
-        input,
+        ...comparison,
         differences: rollouts.map(({ id, name: service, state }) => ({
           kind: 'STACK',
           id,

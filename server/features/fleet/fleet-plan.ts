@@ -65,6 +65,8 @@ export type FleetStep = {
   name: string;
   /** False if `input` references something that does not exist yet. */
   ready: boolean;
+  /** A stack that is deployed before this one creates one of its external objects. */
+  needsEarlierStack?: boolean;
   differences: Difference[];
 };
 

@@ -1,4 +1,5 @@
 // Builds the steps that create or update networks, services and stacks.
+import { orderStacks, toObjectKey } from '../stacks/order.ts';
 import type { NetworkComparison } from './compare-networks.ts';
 import type { ServiceComparison } from './compare-services.ts';
 import type { StackComparison } from './compare-stacks.ts';
@@ -92,22 +93,23 @@ export const buildServiceSteps = (
 export const buildStackSteps = (
   clusterId: string | null,
   comparisons: readonly StackComparison[],
-): FleetStep[] =>
-  comparisons.flatMap(({ entry: { name }, input, differences }) =>
-    differences.length === 0
-      ? []
-      : [
-          {
-            key: `stack:${name}`,
-            stage: stepStages.services,
-            mutation: 'deployStack',
-            permission: 'service:write' as const,
-            input: { ...input, cluster: clusterId },
-            kind: 'STACK' as const,
-            id: null,
-            name,
-            ready: clusterId !== null && input !== null,
-            differences,
-          },
-        ],
-  );
+): FleetStep[] => {
+  const created = new Set(comparisons.flatMap(({ creates }) => creates.map(toObjectKey)));
+  return orderStacks(
+    comparisons
+      .filter(({ differences }) => differences.length > 0)
+      .map((comparison) => ({ ...comparison, name: comparison.entry.name })),
+  ).map(({ name, input, differences, needs }) => ({
+    key: `stack:${name}`,
+    stage: stepStages.services,
+    mutation: 'deployStack',
+    permission: 'service:write' as const,
+    input: { ...input, cluster: clusterId },
+    kind: 'STACK' as const,
+    id: null,
+    name,
+    ready: clusterId !== null && input !== null,
+    needsEarlierStack: needs.some((object) => created.has(toObjectKey(object))),
+    differences,
+  }));
+};

@@ -38,6 +38,7 @@ const membershipMutations: ReadonlySet<string> = new Set([
 /** Whether no earlier step changes the state that this step is validated against. */
 const canValidateNow = (step: FleetStep, steps: readonly FleetStep[]): boolean =>
   step.ready &&
+  !step.needsEarlierStack &&
   !steps.some(
     ({ stage, mutation }) =>
       stage < step.stage &&

@@ -85,4 +85,47 @@ describe('stacks of a fleet document', () => {
     await until(async () => (await drift()).length > 0, 'drift');
     expect(await drift()).toEqual([{ kind: 'STACK', name: 'shop', path: '' }]);
   });
+
+  const applyNetworks = (networksByStack: Record<string, object>, options: object = {}) => {
+    const web = {
+      image: 'bb:1',
+      entrypoint: gracefulCommand,
+      deploy: { update_config: { monitor: '10ms' } },
+    };
+    const entries = Object.keys(networksByStack).map((name) => ({ name, files: ['s.yml'] }));
+    return perform('applyFleet', {
+      document: document.replace(/^stacks: .*/m, `stacks: ${JSON.stringify(entries)}`),
+      stacks: Object.entries(networksByStack).map(([stack, networks]) => {
+        const content = JSON.stringify({
+          services: { web: { ...web, networks: Object.keys(networks) } },
+          networks,
+        });
+        return { stack, files: [{ name: 's.yml', content }], resolveImage: 'NEVER' };
+      }),
+      ...options,
+    });
+  };
+
+  it('are deployed after the stack that creates their external network', async () => {
+    const networks = {
+      app: { pub: { external: true }, data: { external: true, name: 'db_data' } },
+      db: { data: {}, pub: { external: true } },
+      proxy: { pub: { name: 'pub' } },
+    };
+    expect(await applyNetworks(networks, { dryRun: true })).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await applyNetworks(networks)).toMatchObject({
+      state: 'SUCCEEDED',
+      targets: ['proxy', 'db', 'app'].map((name) => ({ name: `deployStack ${name}` })),
+    });
+    expect((await engine.get('/services/app_web')).Spec.TaskTemplate.Networks).toHaveLength(2);
+  });
+
+  it('are refused before any change if no stack creates their external network', async () => {
+    const operation = await applyNetworks({ first: { own: {} }, second: { absent: { external: true } } });
+    expect(operation).toMatchObject({
+      state: 'REFUSED',
+      failure: { message: expect.stringContaining('the network absent is external') },
+    });
+    expect(JSON.stringify(await engine.get('/services'))).not.toContain('first_web');
+  });
 });
