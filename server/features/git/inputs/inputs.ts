@@ -30,7 +30,7 @@ export type ReadyInputs = CommonInputs &
     warnings: Diagnostic[];
     /** Store these in place of the options' `localFiles`: they have no secrets and no unused files. */
     localFiles: LocalFile[];
-    /** For `createStackMask`. */
+    /** For `createPlanMask`. */
     storedValues: StoredValueUse[];
   };
 

@@ -14,6 +14,7 @@ import {
   type SecretOrConfigKind,
 } from '../../../swarm/secrets/secret-or-config.ts';
 import type { Service } from '../../../swarm/services/swarm-service.ts';
+import { toObjectKey } from '../order.ts';
 import { getStackLabel, type StackState } from '../stack-state.ts';
 import { withLocation } from './step.ts';
 
@@ -28,6 +29,8 @@ export type ValueComparisonContext = {
   clusterId: string;
   /** A caller without write permission must not learn whether a value matches. */
   mayWrite: Readonly<Record<SecretOrConfigKind, boolean>>;
+  /** The objects, by `toObjectKey`, whose values are known to differ without a comparison. */
+  changedFiles?: ReadonlySet<string>;
   isRollback?: boolean | undefined;
 };
 
@@ -125,8 +128,9 @@ const resolveVersion = async (
   const [preferred, ...others] = findVersions(kind, [file.name, base], stack, current);
   if (!preferred) return file;
   if (file.missingFile !== undefined) return asExisting({ ...file, data: null }, preferred);
-  if (file.data === null || !context.mayWrite[kind]) return asExisting(file, preferred);
-  for (const object of [preferred, ...others])
+  const isChanged = context.changedFiles?.has(toObjectKey({ kind, name: file.name })) ?? false;
+  if (file.data === null || !(context.mayWrite[kind] || isChanged)) return asExisting(file, preferred);
+  for (const object of context.mayWrite[kind] ? [preferred, ...others] : [])
     if (await hasSameValue(context, kind, object, file.data)) return asExisting(file, object);
   if (!current[fileKinds[kind].listKey].some(({ name }) => name === file.name))
     return { ...file, replaces: preferred.name };

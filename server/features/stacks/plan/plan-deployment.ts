@@ -37,7 +37,13 @@ import {
   warnOfRevertedRotations,
   warnOfStoppedRuns,
 } from './overwrites.ts';
-import { type PlanStackOptions, planStack, readClusterState, type StackPlan } from './plan-stack.ts';
+import {
+  type ClusterState,
+  type PlanStackOptions,
+  planStack,
+  readClusterState,
+  type StackPlan,
+} from './plan-stack.ts';
 import { changesService, isCleanupStep } from './step.ts';
 import { warnOfChangedVolumes } from './volume-warnings.ts';
 
@@ -85,11 +91,12 @@ export const planDeployment = async (
   clusterId: string,
   source: LoadedSource,
   options: Omit<PlanStackOptions, 'approveCommand' | 'formerContents'> & { baseVersion: number | null },
+  knownState?: ClusterState,
 ): Promise<DeploymentPlan> => {
   const { stack, missingImages } = source;
   const deps = withConcurrencyLimits(unlimitedDeps);
   const [state, history] = await Promise.all([
-    readClusterState(deps, clusterId, stack.name),
+    knownState ?? readClusterState(deps, clusterId, stack.name),
     readStackHistory(deps.versions, clusterId, stack.name),
   ]);
   if (deps.versions.isEnabled) assertBaseVersion(history, options.baseVersion);

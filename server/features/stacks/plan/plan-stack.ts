@@ -57,7 +57,7 @@ export type StackPlan = {
 };
 
 export type PlanStackOptions = ServicePlanOptions &
-  Pick<ValueComparisonContext, 'mayWrite'> & {
+  Pick<ValueComparisonContext, 'mayWrite' | 'changedFiles'> & {
     hasPermission: (permission: string) => boolean;
     /** The stacks that the caller is limited to, or null if there is no limit. */
     stackScope: readonly string[] | null;
