@@ -4,6 +4,7 @@ import { rewriteOlderServerHint } from './older-server.ts';
 
 /** The CLI command for each mutation, or null if it has none. */
 export const commandByMutation: Readonly<Record<string, string | null>> = {
+  addRepository: 'repo add',
   adoptCluster: 'cluster adopt',
   applyFleet: 'fleet apply',
   approveStack: 'stack approve',
@@ -47,6 +48,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   removeNetwork: 'network rm',
   removeNodes: 'node rm',
   removeRegistryCredentials: 'registry rm',
+  removeRepository: 'repo rm',
   removeSecret: 'secret rm',
   removeService: 'service rm',
   removeStack: 'stack rm',
@@ -84,6 +86,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   updateCluster: 'swarm update',
   updateNodeLabels: 'node update',
   updateNotificationChannel: 'notify update',
+  updateRepository: 'repo update',
   updateService: 'service update',
   updateWebhook: 'webhook update',
 };
@@ -104,6 +107,7 @@ const toCliArgument = (text: string): string => {
 const flagByInputField: Readonly<Record<string, string>> = {
   waitSeconds: '--wait',
   updateServices: '--update-services',
+  skipCheck: '--skip-check',
 };
 
 /** Matches a name from the schema and the optional input after a mutation: `updateWebhook(enabled: true)`. */

@@ -42,7 +42,7 @@ const getPath = ({ url }: IncomingMessage): string => (url ?? '/').split('?', 1)
 /**
  * @param checkReadiness reports whether the server can serve requests, and any problem.
  * @param certificate null disables TLS. The unix socket never uses TLS.
- * @param routes the request handlers by path.
+ * @param routes the request handlers by path. One whose path ends with a slash also handles the names below it.
  * @param serveConsole handles all other paths, or is null if the console was not built.
  * @param upgrades the WebSocket endpoints by path.
  * @param sockets the maximum number of client WebSockets.
@@ -76,7 +76,7 @@ export const listen = async ({
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     timeOutSlowUpload(request, response);
     const path = getPath(request);
-    const handler = routes.get(path);
+    const handler = routes.get(path) ?? routes.get(path.slice(0, path.lastIndexOf('/') + 1));
     // By default, a proxy drops the Upgrade header of a handshake and forwards the other headers.
     if (path in upgrades && request.headers['sec-websocket-key'] !== undefined)
       sendText(

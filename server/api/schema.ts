@@ -18,6 +18,7 @@ import '../features/stacks/schema.ts';
 import '../features/versions/schema.ts';
 import '../features/logs/schema.ts';
 import '../features/fleet/schema.ts';
+import '../features/git/schema.ts';
 import '../features/maintenance/schema.ts';
 import '../features/rebalance/schema.ts';
 import '../features/adoption/schema.ts';

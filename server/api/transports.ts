@@ -10,6 +10,7 @@ import { createSessionEndpoint } from '../access/session-endpoint.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { createExportEndpoint } from '../audit/export-endpoint.ts';
 import type { Config } from '../config/config.ts';
+import { createGitWebhookEndpoint, gitWebhookPath } from '../features/git/repository/webhook-endpoint.ts';
 import { createMetricsEndpoint } from '../features/metrics/endpoint.ts';
 import type { Scrape } from '../features/metrics/scrape.ts';
 import { createShellEndpoint } from '../features/shell/endpoint.ts';
@@ -129,6 +130,7 @@ export const createTransports = ({
           ] as const)
         : []),
       ['/graphql', createHttpEndpoint(transportDeps)],
+      [gitWebhookPath, createGitWebhookEndpoint({ ...deps, log })],
       [
         '/session',
         createSessionEndpoint({

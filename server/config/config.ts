@@ -158,6 +158,10 @@ const environment = z.object({
   SKEP_WEBHOOK_DISABLE_HOURS: z.coerce.number().min(0).max(8_760).default(120),
   /** `yes`: allow webhooks to link-local addresses, where clouds serve credentials. */
   SKEP_WEBHOOK_LINK_LOCAL: yesNoSchema,
+  /** Timeout of a fetch of a git repository. */
+  SKEP_GIT_SECONDS: z.coerce.number().min(1).max(3_600).default(120),
+  /** Size limit of one commit of a git repository, compressed. */
+  SKEP_GIT_MAX_MIB: limitSchema.default(256),
   /** How long a problem is listed before notification channels get it. */
   SKEP_NOTIFY_DELAY_SECONDS: z.coerce.number().min(0).max(3_600).default(30),
   /** How long a problem is gone before they get its end. */

@@ -9,12 +9,14 @@ import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
 import type { DataPathFaults } from '../hosts/preflight/data-path-faults.ts';
 import type { Authorize } from '../operations/action.ts';
 import type { Operations } from '../operations/operations.ts';
+import { createSeal } from '../platform/seal.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import { startCleanUp } from '../swarm/drain/clean-up.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { createDeclarations } from './fleet/declarations.ts';
 import { createFleetPlanner } from './fleet/plan.ts';
 import { createDriftWatcher } from './fleet/watch.ts';
+import { type GitSettings, openRepositories } from './git/repository/repositories.ts';
 import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
 import { trackEngineOutages } from './maintenance/engine-outages.ts';
@@ -57,6 +59,7 @@ export const openFeatures = async ({
 }: AuditDeps &
   Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
     config: WebhookSettings &
+      GitSettings &
       NotificationSettings & {
         maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
         maintenanceHookSeconds: number;
@@ -105,6 +108,14 @@ export const openFeatures = async ({
     stop: stopAlarms,
     ...webhooks
   } = await openWebhooks({ db, events, audit, identity, settings: config, createSendToChannel, clock, log });
+  const repositories = await openRepositories({
+    settings: config,
+    clusters,
+    seal: createSeal(identity.derive('repositories')),
+    db,
+    clock,
+    log,
+  });
   const silences = await createSilences({ db, clock, hosts });
   const problems = await createProblems({
     db,
@@ -119,6 +130,7 @@ export const openFeatures = async ({
     dataPathFaults,
     dataTracker: swarm.dataTracker,
     nodeChanges: swarm.nodeChanges,
+    repositories,
     silences,
     diagnoseDisk: (host, space) => diagnoseDisk({ ...swarm, hosts, agentConnections, commands }, host, space),
     getServerCertificate,
@@ -146,6 +158,7 @@ export const openFeatures = async ({
     planFleet,
     usage,
     problems,
+    repositories,
     silences,
     consoleUrl,
     whatIf: createWhatIf(swarm),
@@ -185,6 +198,7 @@ export const openFeatures = async ({
       });
       const stopReleases = watchReleases({ ...swarm, commands, clock, log }, operations.listOpen);
       swarm.dataTracker.start();
+      repositories.start();
       problems.start(operations.listOpen);
       await watchAlarms({ hosts, clusters, declarations, problems });
       const notifier = await startNotifier({
@@ -203,6 +217,7 @@ export const openFeatures = async ({
         Promise.all([
           problems.stop(),
           usage.stop(),
+          repositories.stop(),
           drift.stop(),
           stopCleanUp(),
           stopReleases(),

@@ -23,7 +23,16 @@ import type { RequestCounts } from './request-counts.ts';
 
 /** The server dependencies that resolvers use. */
 export type Deps = Access &
-  Pick<Features, 'readLogs' | 'recordAccess' | 'parseStack' | 'collectSource' | 'whatIf' | 'writeStackFile'> &
+  Pick<
+    Features,
+    | 'readLogs'
+    | 'recordAccess'
+    | 'parseStack'
+    | 'collectSource'
+    | 'whatIf'
+    | 'writeStackFile'
+    | 'repositories'
+  > &
   Pick<
     Swarm,
     | 'clusters'

@@ -1,5 +1,18 @@
 // Validates the URLs that this server posts to: HTTPS to any host, plain HTTP only to this machine, and no
 // credentials in the URL.
+import { BlockList, isIP } from 'node:net';
+
+/**
+ * Cloud metadata services use link-local addresses, and give the machine's credentials to any program on it.
+ */
+const linkLocal = new BlockList();
+linkLocal.addSubnet('169.254.0.0', 16, 'ipv4');
+linkLocal.addSubnet('fe80::', 10, 'ipv6');
+
+export const isLinkLocal = (address: string): boolean => {
+  const version = isIP(address);
+  return version !== 0 && linkLocal.check(address, version === 4 ? 'ipv4' : 'ipv6');
+};
 
 export const isLoopbackUrl = ({ hostname }: URL): boolean =>
   ['127.0.0.1', '[::1]', 'localhost'].includes(hostname);

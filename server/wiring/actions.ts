@@ -20,6 +20,12 @@ import { applyFleetAction } from '../features/fleet/apply.ts';
 import type { ApplyFleetDeps } from '../features/fleet/execute-step.ts';
 import { forgetFleetAction } from '../features/fleet/forget.ts';
 import {
+  addRepositoryAction,
+  type RepositoryDeps,
+  removeRepositoryAction,
+  updateRepositoryAction,
+} from '../features/git/repository/actions.ts';
+import {
   pauseMaintenanceAction,
   proceedMaintenanceAction,
   resumeMaintenanceAction,
@@ -127,6 +133,7 @@ export type ActionDeps = AccountDeps &
   ServicesDeps &
   StacksDeps &
   SilenceDeps &
+  RepositoryDeps &
   ChannelDeps & {
     /** This is a function because the runner is created after its actions. */
     operations: () => Operations;
@@ -216,6 +223,9 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     rollbackStackAction(deps),
     approveStackAction(deps),
     revokeStackApprovalsAction(deps),
+    addRepositoryAction(deps),
+    updateRepositoryAction(deps),
+    removeRepositoryAction(deps),
     applyFleetAction(deps),
     forgetFleetAction(deps),
     undoOperationAction(deps),

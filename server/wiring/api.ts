@@ -130,6 +130,7 @@ export const wireApi = ({
     planFleet: features.planFleet,
     whatIf: features.whatIf,
     hooks: features.hooks,
+    repositories: features.repositories,
     silences: features.silences,
     webhooks: features.webhooks,
     deliveries: features.deliveries,

@@ -121,6 +121,7 @@ export const wireOperations = ({
     planFleet: features.planFleet,
     declarations: features.declarations,
     hooks: features.hooks,
+    repositories: features.repositories,
     engineOutages: features.engineOutages,
     problems: features.problems,
     silences: features.silences,

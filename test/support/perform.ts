@@ -20,6 +20,8 @@ export type Perform = {
 export const readinessFields =
   'ready hosts { id name address dataPathAddress engineVersion apiVersion clockAheadMs mtu findings { code } } links { from { name } to { name } port protocol result needed detail } findings { severity code message hostId remedy }';
 
+const savedRepositoryFields = 'webhookSecret repository { id name url deployKey webhookUrl head { id } }';
+
 /** The extra fields of mutations that return more than an operation. */
 const payloadFields: Record<string, string> = {
   revealJoinToken: 'token command',
@@ -32,6 +34,8 @@ const payloadFields: Record<string, string> = {
   createWebhook: 'secret webhook { id name url host alarms clusters disabledAt }',
   rotateWebhookSecret: 'secret webhook { id secretsUntil }',
   testWebhook: 'delivery { id type state body attempts { status error durationMs } }',
+  addRepository: savedRepositoryFields,
+  updateRepository: savedRepositoryFields,
   undoOperation: 'restored notRestored',
   pruneHosts: 'hosts { host containers volumes unusedVolumes buildCacheBytes images { name bytes } }',
   createEnrolment: 'secret command enrolment { id hostName expiresAt }',

@@ -7,6 +7,7 @@ export const databaseFileName = 'skep.db';
 export const movedDatabaseFileName = 'skep.db.before-move';
 export const serverKeyFileName = 'server-key.pem';
 export const sealedFolderName = 'sealed';
+export const gitCacheFolderName = 'git-cache';
 export const manifestFileName = 'manifest.json';
 
 /** Matches the keys and certificates of any subsystem. If one is lost, so is the data that it protects. */
@@ -19,12 +20,13 @@ export const isBackupPath = (path: string): boolean =>
 /**
  * Files that are deliberately not backed up: the live database files, which the copy replaces;
  * `generation.json`, which the server uses to detect an older database; copies from before a migration or a
- * restore; and the socket.
+ * restore; the cache of git repositories; and the socket.
  */
 const isExcluded = (name: string): boolean =>
   /^skep\.db(-wal|-shm|\.lock.*|\.before-.*)?$/.test(name) ||
   name === 'generation.json' ||
   name === 'lost+found' ||
+  name === gitCacheFolderName ||
   /\.(new|part|sock)$/.test(name) ||
   /^(before-restore|restore)[-.]/.test(name);
 

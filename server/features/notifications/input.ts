@@ -3,11 +3,10 @@
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isLoopbackUrl, parseOutboundUrl } from '../../platform/outbound-url.ts';
+import { isLinkLocal, isLoopbackUrl, parseOutboundUrl } from '../../platform/outbound-url.ts';
 import { stackNameSchema } from '../stacks/source.ts';
 import type { ChannelSettings, ChannelType } from '../webhooks/channel.ts';
 import { webhookClustersSchema } from '../webhooks/input.ts';
-import { isLinkLocal } from '../webhooks/post.ts';
 import { parseNtfyUrl } from './send.ts';
 
 const addressSchema = z

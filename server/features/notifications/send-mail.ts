@@ -1,10 +1,9 @@
 // Sends one e-mail over SMTP. The server's replies are discarded, because they may contain anything.
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { isLoopbackUrl } from '../../platform/outbound-url.ts';
+import { isLinkLocal, isLoopbackUrl } from '../../platform/outbound-url.ts';
 import type { ChannelSettings } from '../webhooks/channel.ts';
 import {
-  isLinkLocal,
   lookupAllowed,
   type PostError,
   type PostOptions,

@@ -11,6 +11,7 @@ import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { Declarations } from '../fleet/declarations.ts';
+import type { RepositoryService } from '../git/repository/repositories.ts';
 import type { Usage } from '../usage/usage.ts';
 import { addCutOffWriters } from './cut-off-writers.ts';
 import { detectAnonymousData } from './detect-anonymous-data.ts';
@@ -29,6 +30,7 @@ import { detectHostProblems, detectNodeProblems } from './detect-hosts.ts';
 import { createDrainedNodeDetector, detectTemporaryChanges } from './detect-leftovers.ts';
 import { createNetworkDetector } from './detect-network.ts';
 import { detectOutdatedAgents } from './detect-outdated-agents.ts';
+import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
@@ -39,6 +41,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   explainTask: TaskExplainer;
   usage: Usage;
   declarations: Declarations;
+  repositories: Pick<RepositoryService, 'listStored' | 'onChange'>;
   rejectedAgents: RejectedAgents;
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
@@ -85,6 +88,7 @@ export const createFindingCollector = (
   hosts.onRemove(disks.forget);
   rejectedAgents.onChange(wake);
   sources.dataPathFaults.onChange(wake);
+  sources.repositories.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
@@ -96,6 +100,7 @@ export const createFindingCollector = (
       findings.push(
         ...detectClusterProblems(cluster, hosts, declarations.find(cluster.id), now, connectionGraceMs),
       );
+      findings.push(...detectOverdueFetches(sources.repositories.listStored(cluster.id), connectionGraceMs));
       // There is no newer data for a cluster that cannot be read.
       if (cluster.readError) continue;
       await mapInSlices([...cluster.nodes.values()], (node) =>
@@ -157,7 +162,7 @@ export const createFindingCollector = (
     const isSettling = now.getTime() - startedAt.getTime() < settleMs;
     if (network.isUnknown({ kind, clusterId }, isSettling)) return true;
     // These kinds are derived from the stored reports.
-    if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED') return false;
+    if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
     if (subject.kind === 'HOST') return kind !== 'AGENT_SILENT' && isSettling;

@@ -59,12 +59,13 @@ export const problemKinds = {
   NODE_CERTIFICATE_EXPIRES: 'A node has been down for so long that its certificate may expire.',
   SERVER_CERTIFICATE_EXPIRES: 'The server’s TLS certificate expires within 14 days or has expired.',
   FLEET_DRIFT: 'A cluster differs from its fleet document.',
+  FETCH_OVERDUE: 'A git repository cannot be fetched, so its new commits are not deployed.',
   ...reminderCodes,
 } as const;
 export type ProblemKind = keyof typeof problemKinds;
 
 export type ProblemSubject = {
-  kind: 'CLUSTER' | 'SERVICE' | 'NODE' | 'HOST' | 'SERVER';
+  kind: 'CLUSTER' | 'SERVICE' | 'NODE' | 'HOST' | 'SERVER' | 'REPOSITORY';
   id: string;
   name: string;
 };

@@ -1,8 +1,7 @@
 // Input schemas that the webhook actions share.
 import * as z from 'zod';
-import { parseOutboundUrl } from '../../platform/outbound-url.ts';
+import { isLinkLocal, parseOutboundUrl } from '../../platform/outbound-url.ts';
 import { type AlarmKind, alarmKinds } from './alarms.ts';
-import { isLinkLocal } from './post.ts';
 
 export const webhookNameSchema = z.string().trim().min(1).max(100);
 

@@ -4,9 +4,10 @@ import { type LookupAddress, lookup, promises } from 'node:dns';
 import { once } from 'node:events';
 import { type RequestOptions, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
-import { BlockList, isIP, type LookupFunction } from 'node:net';
+import type { LookupFunction } from 'node:net';
 import { findProxy, ProxyError } from '../../../shared/proxy.ts';
 import { createHttpAgent, openTunnel } from '../../../shared/proxy-tunnel.ts';
+import { isLinkLocal } from '../../platform/outbound-url.ts';
 
 /** The reasons why no status was received, with descriptions for the delivery log. */
 export const postErrors = {
@@ -40,18 +41,6 @@ export type Post = (
   body: string,
   signal: AbortSignal,
 ) => Promise<PostResult>;
-
-/**
- * Cloud metadata services use link-local addresses, and give the machine's credentials to any program on it.
- */
-const linkLocal = new BlockList();
-linkLocal.addSubnet('169.254.0.0', 16, 'ipv4');
-linkLocal.addSubnet('fe80::', 10, 'ipv6');
-
-export const isLinkLocal = (address: string): boolean => {
-  const version = isIP(address);
-  return version !== 0 && linkLocal.check(address, version === 4 ? 'ipv4' : 'ipv6');
-};
 
 /** Accepts seconds or a date: https://www.rfc-editor.org/rfc/rfc9110#field.retry-after */
 const parseRetryAfter = (retryAfter: string | undefined, now: number): number | null => {

@@ -41,6 +41,11 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     networks: { permission: 'cluster:read', selection: `networks(cluster: "${unknownId}") { totalCount }` },
     network: { permission: 'cluster:read', selection: 'network(id: "nosuch", cluster: "nosuch") { id }' },
     registryCredentials: { permission: 'cluster:read', selection: 'registryCredentials { registry }' },
+    repositories: { permission: 'cluster:read', selection: 'repositories { name }' },
+    scanHostKeys: {
+      permission: 'repository:write',
+      selection: 'scanHostKeys(cluster: "nosuch", url: "x") { key }',
+    },
     operations: { permission: 'operation:read', selection: 'operations { edges { node { id } } }' },
     operation: { permission: 'operation:read', selection: 'operation(id: "nosuch") { id }' },
     operationByKey: {
@@ -305,6 +310,18 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'registry:write',
       selection: `removeRegistryCredentials(input: { cluster: "nosuch", registry: "r.test", ${dryRun} }) ${operation}`,
     },
+    addRepository: {
+      permission: 'repository:write',
+      selection: `addRepository(input: { cluster: "nosuch", name: "x", url: "https://127.0.0.1/x.git", ${dryRun} }) { operation ${operation} }`,
+    },
+    updateRepository: {
+      permission: 'repository:write',
+      selection: `updateRepository(input: { cluster: "nosuch", repository: "x", ${dryRun} }) { operation ${operation} }`,
+    },
+    removeRepository: {
+      permission: 'repository:write',
+      selection: `removeRepository(input: { cluster: "nosuch", repository: "x", ${dryRun} }) ${operation}`,
+    },
     decommissionNodes: {
       permission: 'node:remove',
       selection: `decommissionNodes(input: { ${nodes}, ${dryRun} }) ${operation}`,
@@ -511,6 +528,7 @@ const adminPermissions = [
   'webhook:read',
   'webhook:write',
   'registry:write',
+  'repository:write',
 ];
 
 export const rolePermissions = {

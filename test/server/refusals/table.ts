@@ -808,6 +808,17 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
   // registries/credentials.test.ts; two are warnings.
   saveRegistryCredentials: ['INVALID_ARGUMENT', 'REGISTRY_NOT_CHECKED', 'NOT_FOUND'],
   removeRegistryCredentials: ['NOT_FOUND', 'SERVICES_KEEP_CREDENTIALS'],
+  // features/git/repositories.test.ts and repository-transports.slow.test.ts; the last two are warnings.
+  addRepository: [
+    'NAME_TAKEN',
+    'TOO_MANY',
+    'FORBIDDEN',
+    'FETCH_FAILED',
+    'DEPLOY_KEY_NEEDED',
+    'REPOSITORY_NOT_FETCHED',
+  ],
+  updateRepository: ['NOT_FOUND', 'TOO_MANY', 'FETCH_FAILED', 'DEPLOY_KEY_NEEDED'],
+  removeRepository: ['NOT_FOUND', 'IN_USE'],
   // services/kernels.test.ts; two are warnings. The warning MTU_LOW: e2e/outages/overlay.long.real.test.ts.
   createNetwork: [
     'KERNEL_LACKS_ESP',

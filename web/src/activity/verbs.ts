@@ -8,6 +8,7 @@ import { formatEnum, formatNames } from '../ui/format.ts';
 type Verb = readonly [base: string, doing: string, done: string, what?: string];
 
 const verbs: Readonly<Record<string, Verb>> = {
+  addRepository: ['add', 'adding', 'added', 'the repository {}'],
   adoptCluster: ['adopt', 'adopting', 'adopted'],
   applyFleet: ['apply', 'applying', 'applied', 'a fleet document'],
   cancelOperation: ['cancel', 'cancelling', 'cancelled', 'an operation'],
@@ -51,6 +52,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   removeNetwork: ['remove', 'removing', 'removed', 'the network {}'],
   removeNodes: ['remove', 'removing', 'removed'],
   removeRegistryCredentials: ['remove', 'removing', 'removed', 'the credentials for {}'],
+  removeRepository: ['remove', 'removing', 'removed', 'the repository {}'],
   removeSecret: ['remove', 'removing', 'removed', 'the secret {}'],
   removeService: ['remove', 'removing', 'removed'],
   removeStack: ['remove', 'removing', 'removed', 'the stack {}'],
@@ -89,6 +91,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   updateCluster: ['change', 'changing', 'changed', 'the settings of {}'],
   updateNodeLabels: ['change', 'changing', 'changed', 'the labels of {}'],
   updateNotificationChannel: ['change', 'changing', 'changed', 'the notification channel {}'],
+  updateRepository: ['change', 'changing', 'changed', 'the repository {}'],
   updateService: ['update', 'updating', 'updated'],
   updateWebhook: ['change', 'changing', 'changed', 'the webhook {}'],
   // Events that Skep observed but that were not run as operations.

@@ -28,6 +28,7 @@ const activities: Readonly<Record<string, string>> = {
   'operation:undo': 'undo changes',
   'problem:silence': 'silence problems',
   'registry:write': 'change registries',
+  'repository:write': 'change repositories',
   'secret:reveal': 'read join tokens',
   'secret:rotate': 'rotate join tokens',
   'secret:write': 'change secrets',

@@ -27,7 +27,7 @@ export type CommitReader = {
   listFiles(folder?: string): Promise<readonly string[]>;
   /** Returns null if the path is missing or a folder. */
   readFile(path: string): Promise<Buffer | null>;
-  /** Returns git's id of a file or folder, or null if the path is missing. It starts no process. */
+  /** Returns git's id of a file or folder, or null if the path is missing. It reads only links. */
   getObjectId(path: string): Promise<string | null>;
 };
 

@@ -10,7 +10,7 @@ export type Repository = {
   name: string;
   /** It never contains a password. */
   url: string;
-  /** A branch or tag. Null follows the default branch. */
+  /** A branch, or a full ref such as `refs/tags/v1`. Null follows the default branch. */
   branch: string | null;
   intervalSeconds: number;
   /** Sorted. */

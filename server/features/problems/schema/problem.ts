@@ -16,7 +16,7 @@ const KindEnum = builder.enumType('ProblemKind', {
 const SubjectRef = builder.objectRef<ProblemSubject>('ProblemSubject').implement({
   description: 'The object that has a problem.',
   fields: (t) => ({
-    kind: t.exposeString('kind', { description: 'CLUSTER, SERVICE, NODE, HOST or SERVER.' }),
+    kind: t.exposeString('kind', { description: 'CLUSTER, SERVICE, NODE, HOST, SERVER or REPOSITORY.' }),
     id: t.exposeID('id', deprecateId('subjectId')),
     subjectId: t.exposeID('id'),
     name: t.exposeString('name'),

@@ -66,6 +66,8 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     rejectedAgents: unscoped,
     outageEvents: unscoped,
     registryCredentials: unscoped,
+    repositories: unscoped,
+    scanHostKeys: inCluster(({ cluster }) => ({ cluster, url: 'https://127.0.0.1/x.git' })),
     maintenanceHooks: unscoped,
     webhooks: unscoped,
     notificationChannels: unscoped,

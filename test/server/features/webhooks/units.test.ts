@@ -12,7 +12,8 @@ import {
 } from '../../../../server/features/webhooks/conditions.ts';
 import { computeNextAttemptAt } from '../../../../server/features/webhooks/delivery.ts';
 import type { WebhookMessage } from '../../../../server/features/webhooks/message.ts';
-import { createPost, isLinkLocal } from '../../../../server/features/webhooks/post.ts';
+import { createPost } from '../../../../server/features/webhooks/post.ts';
+import { isLinkLocal } from '../../../../server/platform/outbound-url.ts';
 import { createSeal } from '../../../../server/platform/seal.ts';
 
 const { webhookRetrySeconds } = readConfig({});

@@ -1,0 +1,87 @@
+// The reasons why a fetch fails, and how they are recognized in the output of git and ssh.
+import { redactText } from '../../../../shared/redact.ts';
+import { Failure } from '../../../platform/failure.ts';
+import type { ProgramResult } from './run-program.ts';
+
+export const fetchErrorKinds = {
+  NOT_INSTALLED: 'The server lacks git or ssh.',
+  UNREACHABLE: 'The git server cannot be reached, or reports an error.',
+  TIMEOUT: 'The fetch took longer than SKEP_GIT_SECONDS.',
+  TOO_LARGE: 'The commit is larger than SKEP_GIT_MAX_MIB, or has too many files.',
+  ACCESS_DENIED: 'The git server refused the credentials, or has no such repository.',
+  CERTIFICATE_INVALID: 'The TLS certificate of the git server is not trusted.',
+  HOST_KEY_CHANGED: 'The SSH host key is not one of the pinned keys.',
+  REDIRECTED: 'The git server redirects to another URL.',
+  REF_MISSING: 'The branch or tag does not exist.',
+  OTHER: 'See the message.',
+} as const;
+export type FetchErrorKind = keyof typeof fetchErrorKinds;
+
+export class FetchError extends Failure {
+  readonly kind: FetchErrorKind;
+
+  constructor(kind: FetchErrorKind, message: string) {
+    super('FETCH_FAILED', message);
+    this.kind = kind;
+  }
+}
+
+export const notInstalled = (program: 'git' | 'ssh'): FetchError =>
+  new FetchError('NOT_INSTALLED', `${program} is not installed on the Skep server`);
+
+export const refMissing = (ref: string): FetchError =>
+  new FetchError(
+    'REF_MISSING',
+    ref === 'HEAD'
+      ? 'the repository is empty, or has no default branch'
+      : `${ref.replace(/^refs\/heads\//, 'the branch ').replace(/^refs\/tags\//, 'the tag ')} does not exist`,
+  );
+
+/** Replaces control characters, which could forge lines or terminal output. */
+export const toPrintable = (text: string, maxLength: number): string =>
+  Buffer.from(text.slice(0, maxLength))
+    .toString()
+    .replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]+/gu, ' ')
+    .trim();
+
+/** The first match counts. */
+const knownErrors: readonly (readonly [pattern: RegExp, kind: FetchErrorKind, message: string])[] = [
+  [/Host key verification failed/, 'HOST_KEY_CHANGED', 'the host key is not one of the pinned keys'],
+  [/Permission denied \(/, 'ACCESS_DENIED', 'the git server refused the deploy key'],
+  [/Authentication failed|returned error: 40[13]/, 'ACCESS_DENIED', 'the git server refused access'],
+  [/could not read (Username|Password)/, 'ACCESS_DENIED', 'the git server asks for a user name and token'],
+  [
+    /repository .*not found|does not appear to be a git repo|could not be found|cannot find repository/i,
+    'ACCESS_DENIED',
+    'the repository does not exist, or the credentials may not read it',
+  ],
+  [/returned error: 30\d/, 'REDIRECTED', 'the git server redirects; use the URL that it shows for cloning'],
+  [
+    /certificate (verification|problem|subject name)|verification failed|no alternative certificate/i,
+    'CERTIFICATE_INVALID',
+    'the certificate of the git server is expired, for another name, or from an unknown CA',
+  ],
+];
+
+const findErrorLine = (stderr: string): string => {
+  const lines = stderr.split(/[\r\n]+/).filter((line) => line.trim() !== '');
+  const line = lines.find((text) => /^(fatal|error|ssh):/i.test(text)) ?? lines[0] ?? 'git failed';
+  // A duration would make every attempt look like a new error.
+  return line.replace(/^fatal: (unable to access '.*?': )?| after \d+ ms/g, '');
+};
+
+/** @param secrets are removed from the message, because a git server may repeat them. */
+export const toFetchError = (
+  { outcome, stderr }: ProgramResult,
+  ref: string,
+  secrets: readonly string[],
+): FetchError => {
+  if (outcome === 'notInstalled') return notInstalled('git');
+  if (/\bssh: (command )?not found/.test(stderr)) return notInstalled('ssh');
+  if (/couldn't find remote ref|not our ref|unadvertised object/i.test(stderr)) return refMissing(ref);
+  const known = knownErrors.find(([pattern]) => pattern.test(stderr));
+  if (known) return new FetchError(known[1], known[2]);
+  const isRemote = /unable to access|Could not read from remote|RPC failed|remote error/.test(stderr);
+  const message = toPrintable(findErrorLine(redactText(stderr, secrets)), 300);
+  return new FetchError(isRemote ? 'UNREACHABLE' : 'OTHER', message);
+};

@@ -1,0 +1,64 @@
+// Detects git repositories that cannot be fetched.
+import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import type { FetchErrorKind } from '../git/repository/fetch-error.ts';
+import type { StoredRepository } from '../git/repository/store.ts';
+import type { Finding } from './problem.ts';
+
+/** These do not end by themselves, so they get no grace period. */
+const permanentKinds: readonly FetchErrorKind[] = [
+  'NOT_INSTALLED',
+  'TOO_LARGE',
+  'HOST_KEY_CHANGED',
+  'REF_MISSING',
+];
+
+const getNextStep = ({ name, secrets }: StoredRepository, kind: FetchErrorKind): NextStep => {
+  const update = `skep repo update ${name}`;
+  const show = `skep repo show ${name}`;
+  switch (kind) {
+    case 'NOT_INSTALLED':
+      return nextStep('Install git and ssh on the Skep server', 'apt-get install git openssh-client');
+    case 'TOO_LARGE':
+      return nextStep('Remove large files from the branch, or raise SKEP_GIT_MAX_MIB', show);
+    case 'TIMEOUT':
+      return nextStep('Check the git server, or raise SKEP_GIT_SECONDS', show);
+    case 'HOST_KEY_CHANGED':
+      return nextStep('Verify the new host keys, then pin them', `${update} --scan-host-keys`);
+    case 'REF_MISSING':
+      return nextStep('Push the branch, or follow another', `${update} --branch BRANCH`);
+    case 'REDIRECTED':
+      return nextStep('Save the new URL', `${update} --url URL`);
+    case 'CERTIFICATE_INVALID':
+      return nextStep('Renew the certificate, or save its CA', `${update} --ca-file FILE`);
+    case 'ACCESS_DENIED':
+      return secrets?.deployKey
+        ? nextStep('Add the deploy key on the git server', show)
+        : nextStep('Save a new token', `${update} --password-stdin`);
+    default:
+      return nextStep('Check the URL and the git server', show);
+  }
+};
+
+/** @param connectionGraceMs a git server gets four times as long, so that one failed poll is no problem. */
+export const detectOverdueFetches = (
+  repositories: readonly StoredRepository[],
+  connectionGraceMs: number,
+): Finding[] =>
+  repositories.flatMap((repository): Finding[] => {
+    const { id, clusterId, name, status } = repository;
+    if (!status.failure) return [];
+    const { kind, message, since } = status.failure;
+    return [
+      {
+        kind: 'FETCH_OVERDUE',
+        severity: 'WARNING',
+        clusterId,
+        subject: { kind: 'REPOSITORY', id, name },
+        what: `${name} cannot be fetched, so new commits are not deployed`,
+        since,
+        cause: message,
+        next: getNextStep(repository, kind),
+        graceMs: permanentKinds.includes(kind) ? 0 : 4 * connectionGraceMs,
+      },
+    ];
+  });
