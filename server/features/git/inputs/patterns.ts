@@ -27,9 +27,11 @@ const matchesGlob = (text: string, glob: string): boolean => {
   return ends.has(text.length);
 };
 
-/** An exclusion names a stack, a file or one of its folders. */
+/** An exclusion names a stack, its file or, if it has a slash, a folder. */
 const isExcluded = ({ stack, paths: [path = ''] }: PatternMatch, glob: string): boolean =>
-  matchesGlob(stack, glob) || matchesGlob(path, glob) || matchesGlob(path, `${glob}/**`);
+  matchesGlob(stack, glob) ||
+  matchesGlob(path, glob) ||
+  (glob.includes('/') && matchesGlob(path, `${glob}/**`));
 
 /**
  * The first path selects the stacks. In a later path, `*` is the same name, and such a file is left out for the stacks

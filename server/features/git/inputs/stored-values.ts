@@ -72,17 +72,20 @@ const isWithin = (path: string, parent: string): boolean => `${path}.`.startsWit
 
 export const maskDiagnostic = (diagnostic: Diagnostic, allUses: readonly StoredValueUse[]): Diagnostic => {
   const { path, message } = diagnostic;
+  const [section = ''] = path.split('.');
   const inField = allUses.filter(({ object, field }) =>
     isWithin(path, field ? `${object}.${field}` : object),
   );
   const inObject = allUses.filter(
-    (use) => isDisplayed(use) && (isWithin(path, use.object) || !path.includes('.')),
+    (use) => isDisplayed(use) && (isWithin(path, use.object) || path === section),
   );
+  // A service names the networks, volumes, secrets and configs that other messages are about.
+  const inReferences = allUses.filter(({ field }) => field === section);
   // The rest of the path can be a name from a list, which is interpolated.
   const keyUse = inField.find(({ isInKey }) => isInKey);
   return {
     ...diagnostic,
-    path: keyUse ? `${keyUse.object}.${keyUse.field}` : path,
-    message: maskMessage(message, [...inField, ...inObject]),
+    path: keyUse ? `${keyUse.object}.${keyUse.field}` : (tryMask(path, inReferences) ?? section),
+    message: maskMessage(message, [...inField, ...inObject, ...inReferences]),
   };
 };

@@ -50,6 +50,17 @@ export type StackPreview = {
   requirements: Requirement[];
 };
 
+export const emptyPreview: StackPreview = {
+  isRunning: false,
+  hasChanges: false,
+  restarts: 0,
+  steps: [],
+  problems: [],
+  warnings: [],
+  clusterWarnings: [],
+  requirements: [],
+};
+
 const sourceSchema = z.object({ ...stackSourceFields, ...deployOptionFields });
 
 const parseDeployInput = ({ input }: ReadyInputs): z.output<typeof sourceSchema> => {
@@ -116,16 +127,6 @@ export const previewStack = async (deps: PreviewDeps, query: PreviewQuery): Prom
     const problems = [
       [mask.maskText(error.message), error.hint && mask.maskText(error.hint)].filter(Boolean).join('; '),
     ];
-    const warnings = inputs.warnings;
-    return {
-      isRunning,
-      hasChanges: false,
-      restarts: 0,
-      steps: [],
-      problems,
-      warnings,
-      clusterWarnings: [],
-      requirements: [],
-    };
+    return { ...emptyPreview, isRunning, problems, warnings: inputs.warnings };
   }
 };

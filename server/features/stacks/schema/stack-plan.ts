@@ -28,7 +28,7 @@ const StackStepReasonEnum = builder.enumType('StackStepReason', {
   values: Object.keys(stepReasons) as StepReason[],
 });
 
-const StackRemarkRef = builder.objectRef<Diagnostic>('StackRemark').implement({
+export const StackRemarkRef = builder.objectRef<Diagnostic>('StackRemark').implement({
   description: 'What is odd in a stack file.',
   fields: (t) => ({
     file: t.exposeString('file'),
@@ -38,7 +38,7 @@ const StackRemarkRef = builder.objectRef<Diagnostic>('StackRemark').implement({
   }),
 });
 
-const StackStepRef = builder.objectRef<StepSummary>('StackStep').implement({
+export const StackStepRef = builder.objectRef<StepSummary>('StackStep').implement({
   description: 'One step of a stack plan.',
   fields: (t) => ({
     kind: t.expose('kind', { type: StackStepKindEnum }),
