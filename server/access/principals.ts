@@ -1,4 +1,4 @@
-// A principal is an API key or a signed-in user. Code that checks permissions need not know which.
+// A principal is an API key, a signed-in user or a git source. Code that checks permissions need not know which.
 import { coversPlace, type Place, type StackScope } from '../../shared/grants.ts';
 import { sh } from '../../shared/shell-quote.ts';
 import type { Actor } from '../audit/actor.ts';
@@ -16,7 +16,7 @@ import {
 import { formatPermissionHint, type HintRecipient } from './permission-hint.ts';
 
 export type Principal = {
-  kind: 'API_KEY' | 'PERSON';
+  kind: 'API_KEY' | 'PERSON' | 'GIT_SOURCE';
   id: string;
   name: string;
   grants: Grants;
@@ -58,10 +58,14 @@ export type Principals = PrincipalStore & {
   getPermissionHint(actor: Actor, permissions: readonly string[], place: Place | 'anywhere'): string;
   /** Returns the hint for a refusal of something that an owner can do. */
   getOwnerHint(): string;
+  /** Sets the lookup of git sources, whose slice is created after this one. */
+  setGitSources(find: (id: string) => Principal | null): void;
 };
 
 /** The prefix of user ids. No key id has this form. */
 export const userIdPrefix = 'person_';
+
+export const gitSourceIdPrefix = 'source_';
 
 export const toActor = ({ kind, id, name }: Principal): Actor => ({ kind, id, name });
 
@@ -82,7 +86,18 @@ export const createPrincipals = ({
   hasOwner: () => boolean;
   dataDir: string;
 }): Principals => {
-  const getStore = (id: string): PrincipalStore => (id.startsWith(userIdPrefix) ? users : apiKeys);
+  let findGitSource = (_id: string): Principal | null => null;
+  // A git source has no credential, so no request can act as one.
+  const gitSources: PrincipalStore = {
+    find: (id) => findGitSource(id),
+    use: () => null,
+    isValid: (id) => findGitSource(id) !== null,
+    onEnd: () => () => undefined,
+  };
+  const getStore = (id: string): PrincipalStore => {
+    if (id.startsWith(gitSourceIdPrefix)) return gitSources;
+    return id.startsWith(userIdPrefix) ? users : apiKeys;
+  };
   const findPrincipal = ({ kind, id }: Actor): Principal | null => {
     const found = getStore(id).find(id);
     return found?.kind === kind ? found : null;
@@ -129,12 +144,17 @@ export const createPrincipals = ({
     getPermissionHint: (actor, permissions, place) => {
       const principal = findValidPrincipal(actor);
       if (!principal) return 'your access has ended; sign in again, or use another key';
+      if (principal.kind === 'GIT_SOURCE')
+        return `ask someone who has ${permissions.join(', ')} to follow the stack again`;
       return formatPermissionHint(
         toHintRecipient(principal),
         permissions,
         place,
         hasOwner() ? null : ownerSetupHint,
       );
+    },
+    setGitSources: (find) => {
+      findGitSource = find;
     },
     getOwnerHint: () =>
       `${hasOwner() ? 'ask an owner' : 'there is no owner yet'}. To sign in as one, run on the server: ${signInCommand}`,

@@ -162,10 +162,17 @@ const teamTypes: ReadonlySet<string> = new Set([
   'AuditRecordConnection',
   'AuditRecordEdge',
   'AuditTarget',
+  'Commit',
+  'GitSource',
+  'GitSourceEvent',
+  'GitSourceOptions',
+  'ServiceDrift',
+  'SyncIssue',
+  'SyncPause',
 ]);
 
 const teamFields: Readonly<Record<string, readonly string[]>> = {
-  Query: ['sessions', 'problems', 'silences', 'auditLog'],
+  Query: ['sessions', 'problems', 'silences', 'auditLog', 'gitSources'],
   Subscription: [
     'problemChanged',
     'auditRecorded',
@@ -173,6 +180,7 @@ const teamFields: Readonly<Record<string, readonly string[]>> = {
     'secretChanged',
     'configChanged',
     'networkChanged',
+    'gitSourceChanged',
   ],
 };
 

@@ -16,6 +16,7 @@ import type { Swarm } from '../swarm/open.ts';
 import { createDeclarations } from './fleet/declarations.ts';
 import { createFleetPlanner } from './fleet/plan.ts';
 import { createDriftWatcher } from './fleet/watch.ts';
+import { openGitSources } from './git/follow/open.ts';
 import { type GitSettings, openRepositories } from './git/repository/repositories.ts';
 import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
@@ -116,6 +117,22 @@ export const openFeatures = async ({
     clock,
     log,
   });
+  const following = await openGitSources({
+    ...swarm,
+    hosts,
+    commands,
+    scopeOf,
+    authorize,
+    principals,
+    repositories,
+    parseStack,
+    collectSource,
+    seal: createSeal(identity.derive('git sources')),
+    db,
+    events,
+    clock,
+    log,
+  });
   const silences = await createSilences({ db, clock, hosts });
   const problems = await createProblems({
     db,
@@ -131,6 +148,7 @@ export const openFeatures = async ({
     dataTracker: swarm.dataTracker,
     nodeChanges: swarm.nodeChanges,
     repositories,
+    gitSources: following.services.gitSources,
     silences,
     diagnoseDisk: (host, space) => diagnoseDisk({ ...swarm, hosts, agentConnections, commands }, host, space),
     getServerCertificate,
@@ -159,6 +177,7 @@ export const openFeatures = async ({
     usage,
     problems,
     repositories,
+    ...following.services,
     silences,
     consoleUrl,
     whatIf: createWhatIf(swarm),
@@ -198,6 +217,7 @@ export const openFeatures = async ({
       });
       const stopReleases = watchReleases({ ...swarm, commands, clock, log }, operations.listOpen);
       swarm.dataTracker.start();
+      following.start(operations);
       repositories.start();
       problems.start(operations.listOpen);
       await watchAlarms({ hosts, clusters, declarations, problems });
@@ -217,6 +237,7 @@ export const openFeatures = async ({
         Promise.all([
           problems.stop(),
           usage.stop(),
+          following.stop(),
           repositories.stop(),
           drift.stop(),
           stopCleanUp(),

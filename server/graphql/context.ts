@@ -32,6 +32,8 @@ export type Deps = Access &
     | 'whatIf'
     | 'writeStackFile'
     | 'repositories'
+    | 'gitSources'
+    | 'unsentFiles'
   > &
   Pick<
     Swarm,

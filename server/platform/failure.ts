@@ -76,6 +76,7 @@ export const failureCodes = {
   NOT_UNDOABLE: 'Nothing that this operation changed can be restored. See the message.',
   WEBHOOK_DISABLED: 'Enable the webhook first.',
   NOT_WAITING: 'The node does not wait for a go-ahead.',
+  SYNC_PAUSED: 'The stack follows git, and its syncs are paused: `skep stack resume`.',
   // Guards
   NO_FAULT_TOLERANCE: 'Afterwards the cluster could not lose a manager.',
   LAST_ACTIVE_NODE: 'No active node would be left to run tasks.',

@@ -19,6 +19,11 @@ import type { AuditSealer } from '../audit/sealer.ts';
 import { applyFleetAction } from '../features/fleet/apply.ts';
 import type { ApplyFleetDeps } from '../features/fleet/execute-step.ts';
 import { forgetFleetAction } from '../features/fleet/forget.ts';
+import type { FollowDeps } from '../features/git/follow/deps.ts';
+import { followStackAction } from '../features/git/follow/follow.ts';
+import { pauseStackAction, resumeStackAction, unfollowStackAction } from '../features/git/follow/pause.ts';
+import { withPause, withPauseCheck } from '../features/git/follow/stack-hooks.ts';
+import { syncRepositoryAction } from '../features/git/follow/sync-repository.ts';
 import {
   addRepositoryAction,
   type RepositoryDeps,
@@ -134,6 +139,7 @@ export type ActionDeps = AccountDeps &
   StacksDeps &
   SilenceDeps &
   RepositoryDeps &
+  FollowDeps &
   ChannelDeps & {
     /** This is a function because the runner is created after its actions. */
     operations: () => Operations;
@@ -213,19 +219,24 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     createServiceAction(deps),
     updateServiceAction(deps),
     scaleServiceAction(deps),
-    rollbackServiceAction(deps),
+    withPause(deps, rollbackServiceAction(deps), 'a service was rolled back'),
     removeServiceAction(deps),
     acceptDataMoveAction(deps),
     rotateSecretOrConfigAction(deps, 'SECRET'),
     rotateSecretOrConfigAction(deps, 'CONFIG'),
-    deployStackAction(deps),
-    removeStackAction(deps),
-    rollbackStackAction(deps),
+    withPauseCheck(deps, deployStackAction(deps)),
+    withPause(deps, removeStackAction(deps), 'the stack was removed'),
+    withPause(deps, rollbackStackAction(deps), 'the stack was rolled back'),
     approveStackAction(deps),
     revokeStackApprovalsAction(deps),
     addRepositoryAction(deps),
     updateRepositoryAction(deps),
     removeRepositoryAction(deps),
+    syncRepositoryAction(deps),
+    followStackAction(deps),
+    pauseStackAction(deps),
+    resumeStackAction(deps),
+    unfollowStackAction(deps),
     applyFleetAction(deps),
     forgetFleetAction(deps),
     undoOperationAction(deps),

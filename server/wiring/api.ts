@@ -131,6 +131,8 @@ export const wireApi = ({
     whatIf: features.whatIf,
     hooks: features.hooks,
     repositories: features.repositories,
+    gitSources: features.gitSources,
+    unsentFiles: features.unsentFiles,
     silences: features.silences,
     webhooks: features.webhooks,
     deliveries: features.deliveries,

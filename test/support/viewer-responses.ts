@@ -106,7 +106,11 @@ const buildEventSelection = (type: unknown, depth: number): string =>
     })
     .join(' ');
 
-const topics: Readonly<Record<string, string>> = { auditRecorded: 'AUDIT', driftChanged: 'FLEET' };
+const topics: Readonly<Record<string, string>> = {
+  auditRecorded: 'AUDIT',
+  driftChanged: 'FLEET',
+  gitSourceChanged: 'GIT_SOURCE',
+};
 
 /** @returns all stored events after the cursor, by the name of their subscription. */
 export const readAllEvents = async (

@@ -10,6 +10,7 @@ export const ActorKindEnum = builder.enumType('ActorKind', {
     SYSTEM: { description: 'The Skep server.' },
     EXTERNAL: { description: 'Someone who changed the engine without Skep. Docker does not report who.' },
     ANONYMOUS: { description: 'A caller without a valid key.' },
+    GIT_SOURCE: { description: 'The sync of a stack that follows a git repository.' },
   } as const,
 });
 

@@ -2,3 +2,6 @@
 import './schema/commit.ts';
 import './schema/repository.ts';
 import './schema/repository-mutations.ts';
+import './schema/deployed-commits.ts';
+import './schema/follow-mutations.ts';
+import './schema/git-source.ts';

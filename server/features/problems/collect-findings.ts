@@ -11,6 +11,7 @@ import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { TaskExplainer } from '../../swarm/services/task-explainer.ts';
 import type { Declarations } from '../fleet/declarations.ts';
+import type { GitSources } from '../git/follow/store.ts';
 import type { RepositoryService } from '../git/repository/repositories.ts';
 import type { Usage } from '../usage/usage.ts';
 import { addCutOffWriters } from './cut-off-writers.ts';
@@ -34,6 +35,7 @@ import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
+import { addSyncFindings } from './detect-syncs.ts';
 import type { Finding, Problem } from './problem.ts';
 
 export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
@@ -41,7 +43,8 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   explainTask: TaskExplainer;
   usage: Usage;
   declarations: Declarations;
-  repositories: Pick<RepositoryService, 'listStored' | 'onChange'>;
+  repositories: Pick<RepositoryService, 'get' | 'listStored' | 'onChange'>;
+  gitSources: Pick<GitSources, 'list' | 'onChange'>;
   rejectedAgents: RejectedAgents;
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
@@ -89,6 +92,7 @@ export const createFindingCollector = (
   rejectedAgents.onChange(wake);
   sources.dataPathFaults.onChange(wake);
   sources.repositories.onChange(wake);
+  sources.gitSources.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
@@ -151,7 +155,11 @@ export const createFindingCollector = (
         ...detectContainerProblems(host, usage.getHostTasks(host.id), getServiceTasks, connectionGraceMs),
       );
     });
-    return detectFlapping(network.addFindings(findings, now), clusters.list(), operations, now);
+    const followed = sources.gitSources
+      .list()
+      .filter(({ clusterId }) => !clusters.find(clusterId)?.dissolvedAt);
+    const withSyncs = addSyncFindings(sources, followed, operations, findings);
+    return detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
   };
 
   /**
@@ -163,6 +171,7 @@ export const createFindingCollector = (
     if (network.isUnknown({ kind, clusterId }, isSettling)) return true;
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
+    if (kind === 'SYNC_FAILED') return false;
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
     if (subject.kind === 'HOST') return kind !== 'AGENT_SILENT' && isSettling;

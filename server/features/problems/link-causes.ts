@@ -126,7 +126,7 @@ export const linkCauses = (
     const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
     if (!cluster) return rest;
     const service = subject.kind === 'SERVICE' ? deps.state.service(cluster.id, subject.id) : null;
-    const stack = service && getStackName(service);
+    const stack = service ? getStackName(service) : finding.stack;
     const nodeIds = listAbsentNodeIds(finding, cluster, deps);
     const unplannedIds = nodeIds.filter((id) => !inMaintenance.has(id));
     const causedBy =

@@ -60,12 +60,13 @@ export const problemKinds = {
   SERVER_CERTIFICATE_EXPIRES: 'The server’s TLS certificate expires within 14 days or has expired.',
   FLEET_DRIFT: 'A cluster differs from its fleet document.',
   FETCH_OVERDUE: 'A git repository cannot be fetched, so its new commits are not deployed.',
+  SYNC_FAILED: 'A commit of a stack that follows git failed to deploy, or waits for something.',
   ...reminderCodes,
 } as const;
 export type ProblemKind = keyof typeof problemKinds;
 
 export type ProblemSubject = {
-  kind: 'CLUSTER' | 'SERVICE' | 'NODE' | 'HOST' | 'SERVER' | 'REPOSITORY';
+  kind: 'CLUSTER' | 'SERVICE' | 'NODE' | 'HOST' | 'SERVER' | 'REPOSITORY' | 'STACK';
   id: string;
   name: string;
 };

@@ -4,7 +4,8 @@ import { formatNames } from '../../platform/format-names.ts';
 import type { Explanation, Problem } from './problem.ts';
 
 /** Matches a `skep` command about nodes, hosts or anything else outside a stack. */
-const clusterCommandPattern = /(?:^|&& |; )skep (?!service |stack |network ls)/;
+const clusterCommandPattern =
+  /(?:^|&& |; )skep (?!service |stack (?!follow )|network ls|repo sync |op wait )/;
 
 /** Matches the updates that a grant for stacks allows only through a stack file. */
 const stackFileFlagPattern = /^skep service update --(mount|label-add) (.+) \S+$/;

@@ -55,7 +55,13 @@ const inputSchema = z.object({
   rollbackOnFailure: flagSchema,
   deadlineSeconds: deadlineSchema,
 });
-type Input = z.output<typeof inputSchema>;
+/** The API has no field for the commit, so that only a sync can name one. */
+const actionInputSchema = inputSchema.extend({
+  commit: z
+    .object({ id: z.string(), subject: z.string(), author: z.string(), committedAt: z.string() })
+    .optional(),
+});
+type Input = z.output<typeof actionInputSchema>;
 
 type Targets = ResolvedAction<DeployPlan>['targets'];
 /**
@@ -113,6 +119,7 @@ export const deployStackAction = (
   };
   return {
     ...deployStackMutation,
+    input: actionInputSchema,
     secrets: stackSourceSecretFields,
     namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
     resolve: async (input, requester) => {
@@ -146,6 +153,7 @@ export const deployStackAction = (
         deadlineSeconds,
         ...getHostAccessGrants(deps, requester, { cluster: clusterId, stack }),
         queue: input.queue,
+        ...(input.commit && { commit: input.commit }),
         kept: [],
         done: [],
       };

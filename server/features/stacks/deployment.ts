@@ -2,6 +2,7 @@
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { HostAccessGrants } from '../../swarm/services/privileged.ts';
+import type { DeployedCommit } from '../../swarm/versions/version.ts';
 import type { StacksDeps } from './plan/checks.ts';
 import type { StackPlan } from './plan/plan-stack.ts';
 import type { StackStep } from './plan/step.ts';
@@ -44,6 +45,8 @@ export type DeployPlan = StackOperationPlan & {
   done: AppliedChange[];
   /** Set once the deployment has begun to roll itself back. */
   restored?: boolean;
+  /** Set by the sync of a stack that follows git. */
+  commit?: DeployedCommit;
 };
 
 export type RollbackPlan = StackOperationPlan & {

@@ -33,6 +33,9 @@ const stackActions: ReadonlySet<string> = new Set([
   'rollbackStack',
   'approveStack',
   'revokeStackApprovals',
+  'pauseStack',
+  'resumeStack',
+  'unfollowStack',
 ]);
 /** These authorize their targets themselves. Each step of an undo is an operation with its own checks. */
 const selfAuthorizingPermissions: ReadonlySet<string> = new Set([

@@ -11,6 +11,7 @@ export type Topic =
   | 'SECRET'
   | 'CONFIG'
   | 'FLEET'
+  | 'GIT_SOURCE'
   | 'PROBLEM';
 export type EventKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 

@@ -20,12 +20,13 @@ export const toSubject = ({ clusterId, kind, name }: VersionSubject): VersionSub
   name,
 });
 
-export const fromRow = ({ actorJson, imagesJson, ...row }: MetadataRow): Version => ({
+export const fromRow = ({ actorJson, imagesJson, commitJson, ...row }: MetadataRow): Version => ({
   ...row,
   kind: row.kind as Version['kind'],
   cause: row.cause as VersionCause,
   outcome: row.outcome as VersionOutcome,
   actor: JSON.parse(actorJson),
+  commit: JSON.parse(commitJson ?? 'null'),
   images: JSON.parse(imagesJson),
 });
 

@@ -10,6 +10,7 @@ import { getSpecImage } from './content.ts';
 import { createVersionFiles, deleteUnusedFiles, type SplitContent } from './files.ts';
 import { contentColumns, fromRow, listExpiredNumbers, readVersions, toSubject } from './rows.ts';
 import type {
+  DeployedCommit,
   ObservedOutcome,
   Version,
   VersionCause,
@@ -26,6 +27,7 @@ type NewVersion = {
   cause: VersionCause;
   content: VersionContent;
   restoredFrom?: number | null;
+  commit?: DeployedCommit | undefined;
   /** Defaults to IN_PROGRESS. */
   outcome?: VersionOutcome;
   /** An earlier version that stays, even if it is beyond the limit. */
@@ -102,6 +104,7 @@ export const createVersionStore = async ({
       cause,
       content,
       restoredFrom = null,
+      commit,
       outcome = 'IN_PROGRESS',
       retainedNumber,
       expectedNewest,
@@ -115,6 +118,7 @@ export const createVersionStore = async ({
       const existing = earlier.find((item) => item.operationId === operationId && item.cause === cause);
       if (existing && cause !== 'OBSERVED') return existing;
       const key = { ...where, number: (earlier[0]?.number ?? 0) + 1 };
+      const deployedCommit = commit ?? earlier.find(({ number }) => number === restoredFrom)?.commit;
       await files.insertMissing(tx, subject, split.files);
       const row = await tx.version.create({
         data: {
@@ -126,6 +130,7 @@ export const createVersionStore = async ({
           reason,
           operationId,
           restoredFrom,
+          commitJson: deployedCommit ? JSON.stringify(deployedCommit) : null,
           createdAt: clock.now(),
           ...toContentColumns(key, content, split),
         },

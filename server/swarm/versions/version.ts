@@ -14,6 +14,9 @@ export type VersionOutcome = 'IN_PROGRESS' | 'SUCCEEDED' | 'FAILED' | 'CANCELLED
 
 export type ObservedOutcome = Extract<VersionOutcome, 'SUCCEEDED' | 'FAILED' | 'UNVERIFIED'>;
 
+/** The git commit whose files were deployed. `committedAt` is in ISO 8601. */
+export type DeployedCommit = { id: string; subject: string; author: string; committedAt: string };
+
 /** The part of a version that is not encrypted. It contains nothing that a viewer may not read. */
 export type Version = VersionSubject & {
   /** Counts from 1 for each subject. */
@@ -28,6 +31,8 @@ export type Version = VersionSubject & {
   operationId: string;
   /** The number of the version that a rollback or undo deployed again. */
   restoredFrom: number | null;
+  /** A rollback has the commit of the version that it restored. */
+  commit: DeployedCommit | null;
   images: { service: string; image: string }[];
   createdAt: Date;
 };

@@ -110,6 +110,7 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'webhook:read',
       selection: 'notificationChannel(id: "nosuch") { id }',
     },
+    gitSources: { permission: 'cluster:read', selection: 'gitSources { id }' },
     stackApprovals: { permission: 'cluster:read', selection: 'stackApprovals { id }' },
     stackRequirements: {
       permission: 'cluster:read',
@@ -157,6 +158,26 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     deleteNotificationChannel: {
       permission: 'webhook:write',
       selection: `deleteNotificationChannel(input: { id: "nosuch", ${dryRun} }) ${operation}`,
+    },
+    followStack: {
+      permission: 'service:write',
+      selection: `followStack(input: { cluster: "nosuch", repository: "x", stacks: [{ stack: "shop", paths: ["x"] }], ${dryRun} }) ${operation}`,
+    },
+    syncRepository: {
+      permission: 'service:write',
+      selection: `syncRepository(input: { cluster: "nosuch", repository: "x", ${dryRun} }) ${operation}`,
+    },
+    pauseStack: {
+      permission: 'service:write',
+      selection: `pauseStack(input: { cluster: "nosuch", stack: "shop", ${dryRun} }) ${operation}`,
+    },
+    resumeStack: {
+      permission: 'service:write',
+      selection: `resumeStack(input: { cluster: "nosuch", stack: "shop", ${dryRun} }) ${operation}`,
+    },
+    unfollowStack: {
+      permission: 'service:write',
+      selection: `unfollowStack(input: { cluster: "nosuch", stack: "shop", ${dryRun} }) ${operation}`,
     },
     approveStack: {
       permission: 'service:write',
@@ -480,6 +501,7 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       selection: `logLines(cluster: "${unknownId}", service: "x", after: $after) { cursor }`,
     },
     problemChanged: { permission: 'cluster:read', selection: 'problemChanged(after: $after) { cursor }' },
+    gitSourceChanged: { permission: 'cluster:read', selection: 'gitSourceChanged(after: $after) { cursor }' },
     driftChanged: { permission: 'cluster:read', selection: 'driftChanged(after: $after) { cursor }' },
     auditRecorded: { permission: 'audit:read', selection: 'auditRecorded(after: $after) { cursor }' },
   },

@@ -21,6 +21,11 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   applyFleet: ({ cluster, host }) => ({
     document: `{skepFleet: 1, cluster: ${cluster}, nodes: [{host: ${host}, role: manager}]}`,
   }),
+  followStack: ({ cluster }) => ({ cluster, repository: 'x', stacks: [{ stack: 'shop', paths: ['x'] }] }),
+  syncRepository: ({ cluster }) => ({ cluster, repository: 'x' }),
+  pauseStack: ({ cluster }) => ({ cluster, stack: 'shop' }),
+  resumeStack: ({ cluster }) => ({ cluster, stack: 'shop' }),
+  unfollowStack: ({ cluster }) => ({ cluster, stack: 'shop' }),
   approveStack: ({ cluster }) => ({ cluster, stack: 'shop', resources: [{ kind: 'VOLUME', name: 'media' }] }),
   revokeStackApprovals: ({ cluster }) => ({ cluster, stack: 'shop', ids: ['nosuch'] }),
   forgetFleet: ({ cluster }) => ({ cluster }),

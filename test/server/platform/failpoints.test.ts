@@ -4,13 +4,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import * as agent from '../../../agent/failpoints.ts';
 import { readLog } from '../../../lab/processes.ts';
 import * as server from '../../../server/platform/failpoints.ts';
 import { at } from '../../support/at.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
+import { startGitServer } from '../../support/git/http-server.ts';
 import { startOperation, waitForAgents } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import { startSystem } from '../../support/system.ts';
@@ -122,6 +123,15 @@ describe('failpoints, on SIMULATED engines', () => {
         for (const engine of system.machines.world?.engines() ?? [])
           engine.fault({ match: 'POST /nodes/*/update', times: 1, kind: 'status', status: 500 });
         await perform('updateNodeLabels', { cluster, nodes, set: [{ key: 'l', value: '2' }] });
+        const gitServer = await startGitServer();
+        onTestFinished(gitServer.close);
+        const origin = await gitServer.createRepository('infra');
+        await origin.commit({ 'stack.yml': 'services: {web: {image: bb:1, cap_add: [ALL]}}' });
+        await perform('addRepository', { name: 'infra', url: origin.url });
+        await perform('followStack', {
+          repository: 'infra',
+          stacks: [{ stack: 'shop', paths: ['stack.yml'] }],
+        });
         await perform('sealAudit', { before: system.now().toISOString() });
         await system.server.stop();
         await system.server.start();

@@ -760,6 +760,19 @@ export const codesTestedElsewhere: Record<string, readonly string[]> = {
     'LOCAL_DATA',
   ],
   // In test/server/features/stacks/approvals.slow.test.ts.
+  // features/git/follow*.test.ts
+  followStack: [
+    'INVALID_ARGUMENT',
+    'NOT_FOUND',
+    'FETCH_FAILED',
+    'TOO_MANY',
+    'MISSING_VARIABLES',
+    'UNCONFIRMED_VARIABLES',
+  ],
+  syncRepository: ['NOT_FOUND', 'FETCH_FAILED', 'SYNC_PAUSED'],
+  pauseStack: ['NOT_FOUND', 'SYNC_IN_PROGRESS'],
+  resumeStack: ['NOT_FOUND', 'OUT_OF_SYNC'],
+  unfollowStack: ['NOT_FOUND'],
   approveStack: ['INVALID_ARGUMENT', 'NOT_FOUND'],
   revokeStackApprovals: ['NOT_FOUND'],
   removeStack: ['NOT_FOUND', 'SECRETS_NOT_STORED'],

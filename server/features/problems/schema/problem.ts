@@ -16,7 +16,9 @@ const KindEnum = builder.enumType('ProblemKind', {
 const SubjectRef = builder.objectRef<ProblemSubject>('ProblemSubject').implement({
   description: 'The object that has a problem.',
   fields: (t) => ({
-    kind: t.exposeString('kind', { description: 'CLUSTER, SERVICE, NODE, HOST, SERVER or REPOSITORY.' }),
+    kind: t.exposeString('kind', {
+      description: 'CLUSTER, SERVICE, NODE, HOST, SERVER, REPOSITORY or STACK.',
+    }),
     id: t.exposeID('id', deprecateId('subjectId')),
     subjectId: t.exposeID('id'),
     name: t.exposeString('name'),
@@ -43,7 +45,7 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
     kind: t.expose('kind', { type: KindEnum }),
     severity: t.expose('severity', { type: SeverityEnum }),
     clusterId: t.exposeID('clusterId', { nullable: true }),
-    stack: t.exposeString('stack', { nullable: true, description: 'The stack of its service, or null.' }),
+    stack: t.exposeString('stack', { nullable: true, description: 'The stack of its subject, or null.' }),
     subject: t.expose('subject', { type: SubjectRef }),
     what: t.exposeString('what', { description: 'What is wrong, such as `api has 0 of 3 tasks`.' }),
     summary: t.string({

@@ -19,14 +19,16 @@ import { executeSteps, toVersionOutcome } from './execute-steps.ts';
 export const getDeployDeadline = (run: Run, { detach, deadlineSeconds, turnAt }: DeployPlan): Date | null =>
   detach ? null : computeDeadline(run.clock, new Date(turnAt ?? run.operation.startedAt), deadlineSeconds);
 
-/** The same files again are the same version, unless that version failed. */
+/** The same files again are the same version, unless that version failed or has another commit. */
 const findRepeatedVersion = async (
   { history, drift, steps }: DeploymentPlan,
   content: VersionContent,
+  { commit }: DeployPlan,
 ): Promise<Version | null> => {
   const [newest] = history.versions;
   const isRepeated =
     (newest?.outcome === 'SUCCEEDED' || newest?.outcome === 'UNVERIFIED') &&
+    (!commit || commit.id === newest.commit?.id) &&
     drift.newest !== null &&
     !steps.some(changesService) &&
     isDeepStrictEqual(drift.newest.source, content.source) &&
@@ -45,12 +47,13 @@ export const executeDeployment = async (
   const { targets } = run.operation;
   await saveBaseline(deps, run, history, baseline);
   const content = await withConfigData(deps, history.subject, { ...plannedContent, kinds: baseline.kinds });
-  const repeated = await findRepeatedVersion(planned, content);
+  const repeated = await findRepeatedVersion(planned, content, plan);
   const version =
     repeated ??
     (await deps.versions.begin(history.subject, run.operation, {
       cause: 'DEPLOY',
       content,
+      commit: plan.commit,
       retainedNumber: baseline.retainedNumber,
     }));
   updateReport(run, { version: version?.number ?? null });

@@ -24,7 +24,7 @@ export const StackVariableInput = builder.inputType('StackVariableInput', {
   fields: (t) => ({ name: t.string({ required: true }), value: t.string({ required: true }) }),
 });
 
-const ResolveImageEnum = builder.enumType('ResolveImage', {
+export const ResolveImageEnum = builder.enumType('ResolveImage', {
   description: 'When registries are asked for the digests of images, so that all nodes run the same one.',
   values: {
     ALWAYS: {},

@@ -111,6 +111,7 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     logs: [inStack(byService, 'log'), inStack(byStack, 'log')],
     stackVersions: inStack(byStack),
     serviceVersions: { ...inStack(byService), mayBeEmpty: true },
+    gitSources: open,
     stackApprovals: [open, inStack(byStack, 'name')],
     stackRequirements: [
       { ...listOfCluster, target: 'list', args: ({ cluster }) => ({ input: { cluster } }), shows: [] },
@@ -132,6 +133,7 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     hostChanged: unscoped,
     clusterChanged: unscoped,
     driftChanged: unscoped,
+    gitSourceChanged: open,
     operationChanged: listOfAll,
     auditRecorded: listOfAll,
     serviceChanged: listOfAll,

@@ -1,0 +1,38 @@
+// Creates what makes stacks follow git. The sync loop starts once the operations exist.
+import type { Operations } from '../../../operations/operations.ts';
+import type { FollowDeps } from './deps.ts';
+import { checkRepositoryChange, toSourcePrincipal } from './rights.ts';
+import { createGitSources } from './store.ts';
+import { createSyncLoop, type SyncLoopDeps } from './sync-loop.ts';
+import { createUnsentFiles } from './unsent-files.ts';
+
+type Deps = Omit<SyncLoopDeps, 'gitSources' | 'unsentFiles' | 'operations'> &
+  Parameters<typeof createGitSources>[0];
+
+export const openGitSources = async (deps: Deps) => {
+  const gitSources = await createGitSources(deps);
+  const unsentFiles = createUnsentFiles(gitSources);
+  let operations: Operations | undefined;
+  const syncLoop = createSyncLoop({
+    ...deps,
+    gitSources,
+    unsentFiles,
+    operations: () => {
+      if (!operations) throw new Error('the sync loop has not been started');
+      return operations;
+    },
+  });
+  deps.principals.setGitSources((id) => {
+    const source = gitSources.get(id);
+    return source && toSourcePrincipal(deps, source);
+  });
+  deps.repositories.addChangeCheck((change) => checkRepositoryChange({ ...deps, gitSources }, change));
+  return {
+    services: { gitSources, unsentFiles, syncLoop } satisfies Partial<FollowDeps>,
+    start: (started: Operations): void => {
+      operations = started;
+      syncLoop.start();
+    },
+    stop: syncLoop.stop,
+  };
+};

@@ -1,0 +1,118 @@
+// The actions pauseStack, resumeStack and unfollowStack. None of them changes a service.
+import * as z from 'zod';
+import { sh } from '../../../../shared/shell-quote.ts';
+import type { Requester } from '../../../audit/actor.ts';
+import type { GetClusterScope } from '../../../hosts/actions.ts';
+import { defineAction, type Run } from '../../../operations/action.ts';
+import { defineMutation, type Mutation } from '../../../operations/mutation.ts';
+import { Failure, toFailureInfo } from '../../../platform/failure.ts';
+import { findCluster } from '../../../swarm/clusters/find.ts';
+import type { Clusters } from '../../../swarm/clusters/registry.ts';
+import { stackNameSchema } from '../../stacks/source.ts';
+import { stackLockKey } from '../../stacks/stack-lock.ts';
+import type { RightsDeps } from './rights.ts';
+import { dropRequest, type GitSource } from './source.ts';
+import type { GitSources } from './store.ts';
+import { hasNewInputs } from './sync-state.ts';
+
+type Deps = { gitSources: GitSources; clusters: Clusters; scopeOf: GetClusterScope };
+
+const inputSchema = z.object({ cluster: z.string().min(1).max(255), stack: stackNameSchema });
+type Input = z.output<typeof inputSchema>;
+
+/** Held while a source is added, replaced or removed. */
+export const getSourceLock = (clusterId: string, stack: string): string => `git-source:${clusterId}:${stack}`;
+
+export const createPausedFailure = (stack: string): Failure =>
+  new Failure('SYNC_PAUSED', `the syncs of ${stack} are paused`, sh`resume them: skep stack resume ${stack}`);
+
+/** An earlier pause keeps its author and reason. A sync that was requested and has not begun is dropped. */
+export const pauseSource = (
+  gitSources: GitSources,
+  id: string,
+  { operation }: Run,
+  reason: string | null,
+): Promise<void> =>
+  gitSources.update(id, ({ stack, pause, status }) => ({
+    pause: pause ?? {
+      by: operation.actor.name,
+      reason,
+      at: operation.startedAt.toISOString(),
+      operationId: operation.id,
+    },
+    status: { ...status, ...dropRequest(status, toFailureInfo(createPausedFailure(stack))) },
+  }));
+
+const defineSourceAction = (
+  deps: Deps,
+  mutation: Mutation<typeof inputSchema>,
+  change: (run: Run, source: GitSource) => Promise<void>,
+  listLocks: (source: GitSource) => string[] = () => [],
+) =>
+  defineAction({
+    ...mutation,
+    affectsTasks: false,
+    writesServerData: true,
+    namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
+    resolve: async ({ cluster, stack }: Input, requester: Requester) => {
+      const { id: clusterId } = findCluster(deps.clusters, cluster, deps.scopeOf, requester);
+      const source = deps.gitSources.find(clusterId, stack);
+      if (!source)
+        throw new Failure('NOT_FOUND', `${stack} does not follow a repository`, 'see: skep stack ls');
+      return {
+        clusterId,
+        stacks: [stack],
+        plan: { id: source.id },
+        targets: [{ kind: 'STACK', id: stack, name: stack }],
+        locks: listLocks(source),
+      };
+    },
+    execute: (run, { id }) =>
+      run.forEachTarget(async () => {
+        const source = deps.gitSources.get(id);
+        if (source) await change(run, source);
+      }),
+  });
+
+export const pauseStackMutation = defineMutation('pauseStack', 'service:write', inputSchema);
+export const resumeStackMutation = defineMutation('resumeStack', 'service:write', inputSchema);
+export const unfollowStackMutation = defineMutation('unfollowStack', 'service:write', inputSchema);
+
+export const pauseStackAction = (deps: Deps) =>
+  defineSourceAction(deps, pauseStackMutation, async (run, { id, stack, pause }) => {
+    await pauseSource(deps.gitSources, id, run, run.operation.reason);
+    if (!pause) run.changed(stack, [{ path: 'paused', old: false, new: true }]);
+    const attempt = deps.gitSources.get(id)?.status.attempt;
+    if (attempt?.isOpen && attempt.operationId)
+      run.warn({
+        code: 'SYNC_IN_PROGRESS',
+        message: `a sync of ${stack} has already begun; to stop it: skep op cancel ${attempt.operationId}`,
+        target: stack,
+      });
+  });
+
+export const resumeStackAction = (deps: Deps & Pick<RightsDeps, 'repositories'>) =>
+  defineSourceAction(deps, resumeStackMutation, async (run, source) => {
+    const { id, stack, pause, repositoryId, status } = source;
+    await deps.gitSources.update(id, () => ({ pause: null }));
+    if (pause) run.changed(stack, [{ path: 'paused', old: true, new: false }]);
+    const repository = deps.repositories.get(repositoryId)?.name ?? repositoryId;
+    if (status.isOverridden && !hasNewInputs(status))
+      run.warn({
+        code: 'OUT_OF_SYNC',
+        message: `${stack} stays as it is until its files change; to deploy them now: ${sh`skep repo sync ${repository} ${stack}`}`,
+        target: stack,
+      });
+  });
+
+/** It waits for an open sync, which would otherwise lose the rights for its rollback. */
+export const unfollowStackAction = (deps: Deps) =>
+  defineSourceAction(
+    deps,
+    unfollowStackMutation,
+    async (run, { id, stack }) => {
+      await deps.gitSources.remove(id);
+      run.changed(stack, [{ path: 'followed', old: true, new: false }]);
+    },
+    ({ clusterId, stack }) => [getSourceLock(clusterId, stack), stackLockKey(clusterId, stack)],
+  );

@@ -1,0 +1,101 @@
+// The rights of a source. Whoever decides what it deploys gains them, and so must have them already.
+
+import { gitSourceIdPrefix, type Principal, type Principals, toActor } from '../../../access/principals.ts';
+import type { Actor } from '../../../audit/actor.ts';
+import { needsPermission } from '../../../operations/needs-permission.ts';
+import type { Permission } from '../../../operations/permissions.ts';
+import { Failure } from '../../../platform/failure.ts';
+import { formatNames } from '../../../platform/format-names.ts';
+import { uuidv7 } from '../../../platform/ids.ts';
+import { describeResource, mayUseApproval } from '../../../swarm/approvals/approval.ts';
+import type { ApprovalStore } from '../../../swarm/approvals/store.ts';
+import { writePermissions } from '../../stacks/plan/checks.ts';
+import type { Repositories, RepositoryChange } from '../repository/repository.ts';
+import type { GitSource } from './source.ts';
+import type { GitSources } from './store.ts';
+
+export type RightsDeps = {
+  principals: Principals;
+  approvals: ApprovalStore;
+  repositories: Pick<Repositories, 'get'>;
+};
+
+type SourceIdentity = Pick<GitSource, 'id' | 'clusterId' | 'stack' | 'repositoryId' | 'permissions'>;
+
+/** An id is never used again, so a later source of the same stack gains no approval that names this one. */
+export const createSourceId = (): string => `${gitSourceIdPrefix}${uuidv7()}`;
+
+/** A source never gets a permission for host access. It has only the approvals of its stack. */
+export const listSourcePermissions = (
+  { principals }: Pick<RightsDeps, 'principals'>,
+  creator: Actor,
+  place: { cluster: string; stack: string },
+): Permission[] =>
+  Object.values(writePermissions).filter((permission) => principals.authorize(creator, permission, place));
+
+export const toSourcePrincipal = (
+  { repositories }: Pick<RightsDeps, 'repositories'>,
+  { id, clusterId, stack, repositoryId, permissions }: SourceIdentity,
+): Principal => ({
+  kind: 'GIT_SOURCE',
+  id,
+  name: `git:${repositories.get(repositoryId)?.name ?? stack}`,
+  grants: [{ role: 'viewer', permissions, clusters: [clusterId], stacks: [stack] }],
+  expiresAt: null,
+});
+
+export const toSourceActor = (deps: Pick<RightsDeps, 'repositories'>, source: SourceIdentity): Actor =>
+  toActor(toSourcePrincipal(deps, source));
+
+/**
+ * @param activity starts the message.
+ * @throws Failure FORBIDDEN if the source can deploy anything that the actor cannot.
+ */
+export const assertHasSourceRights = (
+  deps: RightsDeps,
+  actor: Actor,
+  source: GitSource,
+  activity: string,
+): void => {
+  const { clusterId, stack } = source;
+  const place = { cluster: clusterId, stack };
+  const subject = `${activity} decides what the stack ${stack} deploys, and so`;
+  const missing = source.permissions.filter((name) => !deps.principals.authorize(actor, name, place));
+  if (missing.length > 0) throw needsPermission(deps, actor, place, subject, ...missing);
+  if (deps.principals.authorize(actor, 'service:engine', place)) return;
+  const root = deps.approvals
+    .listUsable(toSourceActor(deps, source), clusterId, stack)
+    .find((approval) => !mayUseApproval(actor, approval));
+  if (root)
+    throw needsPermission(
+      deps,
+      actor,
+      place,
+      `${stack} may use the ${describeResource(root)}, which amounts to root. ${activity}`,
+      'service:engine',
+    );
+};
+
+/** @throws Failure IN_USE or FORBIDDEN */
+export const checkRepositoryChange = (
+  deps: RightsDeps & { gitSources: GitSources },
+  change: RepositoryChange,
+): void => {
+  const { repository, requester } = change;
+  const followers = deps.gitSources
+    .list(repository.clusterId)
+    .filter(({ repositoryId }) => repositoryId === repository.id);
+  if (change.kind === 'remove') {
+    const stacks = followers.map(({ stack }) => stack);
+    if (stacks.length === 0) return;
+    throw new Failure(
+      'IN_USE',
+      `${formatNames(stacks, 5)} still ${stacks.length === 1 ? 'follows' : 'follow'} ${repository.name}`,
+      `unfollow each first, which leaves it running: skep stack unfollow ${stacks[0]}`,
+    );
+  }
+  const isOnlyVariables = change.fields.every((field) => field === 'variables');
+  for (const source of change.fields.length === 0 ? [] : followers)
+    if (!isOnlyVariables || source.options?.confirmedVariables.length !== 0)
+      assertHasSourceRights(deps, requester.actor, source, `this change of ${repository.name}`);
+};

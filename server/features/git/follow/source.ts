@@ -1,0 +1,123 @@
+// The types of a git source, which makes a stack follow files of a repository.
+import type { Permission } from '../../../operations/permissions.ts';
+import type { FailureInfo } from '../../../platform/failure.ts';
+import type { DeployedCommit } from '../../../swarm/versions/version.ts';
+import type { ObjectName } from '../../stacks/order.ts';
+import type { SourceOptions } from '../inputs/source-options.ts';
+import type { Commit } from '../repository/commit.ts';
+
+export type SyncIssueKind = 'FAILED' | 'RETRYING' | 'NEEDS_APPROVAL' | 'NEEDS_INPUT' | 'NEEDS_OBJECT';
+
+/** Why the files of a commit do not run. Times in the status are in ISO 8601, because it is stored as JSON. */
+export type SyncIssue = {
+  kind: SyncIssueKind;
+  failure: FailureInfo;
+  commit: DeployedCommit;
+  since: string;
+  /** A command that ends the wait. */
+  command?: string;
+  isRolledBack?: boolean;
+  /** The services that the failed deployment left as it wrote them. */
+  services?: string[];
+  missingObjects?: ObjectName[];
+};
+
+/** One deployment. It is stored before it is requested, so that a restarted server finds its operation. */
+export type SyncAttempt = {
+  idempotencyKey: string;
+  /** Null until the operation is recorded. */
+  operationId: string | null;
+  inputHash: string;
+  commit: DeployedCommit;
+  /** Whether the tags of unchanged images are resolved again. */
+  pull: boolean;
+  /** An earlier attempt with the same inputs may have run jobs. */
+  isRepeated: boolean;
+  /** How many attempts with the same inputs ended in a transient failure before this one. */
+  retries: number;
+  /** Identifies the approvals with which it started. */
+  approvalsHash: string;
+  /** Whether it has the source's `unsentFiles`. Newer ones reset this. */
+  hasUnsentFiles: boolean;
+  isOpen: boolean;
+  /** An open attempt has the issue of the one before it, so that a problem lasts until a sync succeeds. */
+  issue: SyncIssue | null;
+  /** Set after a transient failure. */
+  retryAt: string | null;
+  /** Its operation passed validation. */
+  hasBegun?: boolean;
+  /** It was cancelled in favour of newer inputs. */
+  isSuperseded?: boolean;
+};
+
+/** A sync that a user asked for. It deploys even if the inputs are unchanged. */
+export type SyncRequest = {
+  operationId: string;
+  /** A manual source deploys no other commit. */
+  commitId: string;
+  pull: boolean;
+  isPending: boolean;
+  /** Why it ended without an attempt. */
+  failure?: FailureInfo;
+};
+
+export type SyncStatus = {
+  /** The hash of the inputs at the head of the branch. Null until they could be collected. */
+  inputHash: string | null;
+  /** Why the inputs at the head of the branch cannot be collected. */
+  inputIssue: SyncIssue | null;
+  attempt: SyncAttempt | null;
+  /** The last successful attempt. */
+  synced: { commit: DeployedCommit; at: string } | null;
+  /** A user rolled the stack back or removed it after that attempt. */
+  isOverridden: boolean;
+  request: SyncRequest | null;
+  /** The local files that are held only in memory until a sync succeeds. */
+  unsentFiles: string[];
+};
+
+export type SourcePause = { by: string; reason: string | null; at: string; operationId: string };
+
+export type GitSource = {
+  /** Also the id of its actor. */
+  id: string;
+  clusterId: string;
+  stack: string;
+  repositoryId: string;
+  /** Null if they were encrypted with another server key. */
+  options: SourceOptions | null;
+  isManual: boolean;
+  /** What its actor may write in the stack: those of `sourcePermissions` that its creator had. */
+  permissions: readonly Permission[];
+  followedBy: string;
+  followedAt: Date;
+  pause: SourcePause | null;
+  status: SyncStatus;
+};
+
+export const initialStatus: SyncStatus = {
+  inputHash: null,
+  inputIssue: null,
+  attempt: null,
+  synced: null,
+  isOverridden: false,
+  request: null,
+  unsentFiles: [],
+};
+
+export const dropRequest = ({ request }: SyncStatus, failure: FailureInfo): Partial<SyncStatus> =>
+  request?.isPending ? { request: { ...request, isPending: false, failure } } : {};
+
+export const toDeployedCommit = ({ id, subject, author, committedAt }: Commit): DeployedCommit => ({
+  id,
+  subject,
+  author,
+  committedAt: committedAt.toISOString(),
+});
+
+export const fromDeployedCommit = (commit: DeployedCommit): Commit => ({
+  ...commit,
+  committedAt: new Date(commit.committedAt),
+});
+
+export const shortenCommitId = (id: string): string => id.slice(0, 7);

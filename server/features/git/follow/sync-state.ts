@@ -1,0 +1,26 @@
+// Derives from the stored status of a source what it shows, and whether it has inputs to deploy.
+import type { GitSource, SyncIssue, SyncStatus } from './source.ts';
+
+export type SyncState = 'SYNCED' | 'PENDING' | 'SYNCING' | 'OUT_OF_SYNC' | 'WAITING' | 'FAILED';
+
+export const getIssue = ({ inputIssue, attempt }: SyncStatus): SyncIssue | null =>
+  inputIssue ?? attempt?.issue ?? null;
+
+/** Each hash is tried once. Only the last attempt counts, so that a revert deploys. */
+export const hasNewInputs = ({ inputHash, inputIssue, attempt }: SyncStatus): boolean =>
+  inputIssue === null && inputHash !== null && inputHash !== attempt?.inputHash;
+
+/** Whether it deploys without waiting for time, approvals or objects. */
+export const isSyncDue = ({ pause, isManual, status }: GitSource): boolean =>
+  pause === null && (status.request?.isPending === true || (!isManual && hasNewInputs(status)));
+
+export const getSyncState = (source: GitSource): SyncState => {
+  const { attempt, inputHash, isOverridden } = source.status;
+  if (attempt?.isOpen) return 'SYNCING';
+  if (isSyncDue(source)) return 'PENDING';
+  if (hasNewInputs(source.status)) return 'OUT_OF_SYNC';
+  const issue = getIssue(source.status);
+  if (issue) return issue.kind === 'FAILED' ? 'FAILED' : 'WAITING';
+  if (inputHash === null) return 'PENDING';
+  return isOverridden ? 'OUT_OF_SYNC' : 'SYNCED';
+};

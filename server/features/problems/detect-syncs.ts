@@ -1,0 +1,119 @@
+// Detects stacks whose sync failed or waits. What a bad commit does to its services is listed under that problem.
+import { sh } from '../../../shared/shell-quote.ts';
+import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import type { Operation } from '../../operations/operation.ts';
+import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
+import { type GitSource, type SyncAttempt, type SyncIssue, shortenCommitId } from '../git/follow/source.ts';
+import { getIssue } from '../git/follow/sync-state.ts';
+import type { Repositories } from '../git/repository/repository.ts';
+import type { DeployPlan } from '../stacks/deployment.ts';
+import { isFailedTarget } from '../stacks/rollout/execute-steps.ts';
+import { type Finding, getProblemId } from './problem.ts';
+
+type Deps = { repositories: Pick<Repositories, 'get'>; connectionGraceMs: number };
+type Details = Pick<Finding, 'severity' | 'what' | 'since' | 'cause' | 'next' | 'graceMs'>;
+
+/** Tasks may fail at first and then run. */
+const stallGraceMs = 30_000;
+
+const capitalize = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+
+const describeCommit = ({ commit }: Pick<SyncIssue, 'commit'>): string =>
+  `commit ${shortenCommitId(commit.id)}`;
+
+const suggestFix = (
+  { repositories }: Deps,
+  source: GitSource,
+  { kind, failure, command }: SyncIssue,
+): NextStep => {
+  const { stack, repositoryId, status } = source;
+  if (command)
+    return nextStep(capitalize(failure.hint?.replace(`: ${command}`, '') ?? 'Follow it again'), command);
+  if (failure.hint && (status.inputIssue || kind === 'NEEDS_OBJECT' || kind === 'NEEDS_APPROVAL'))
+    return nextStep(capitalize(failure.hint));
+  return nextStep(
+    kind === 'RETRYING' ? 'Wait for the next try, or sync now' : 'Push a fix, or try the same commit again',
+    sh`skep repo sync ${repositories.get(repositoryId)?.name ?? repositoryId} ${stack}`,
+  );
+};
+
+const describeIssue = (deps: Deps, source: GitSource, issue: SyncIssue): Details => {
+  const { kind, failure, isRolledBack, commit } = issue;
+  const outcome = isRolledBack ? 'failed and was rolled back' : 'failed';
+  return {
+    severity: kind === 'FAILED' ? 'ERROR' : 'WARNING',
+    what: `the sync of ${source.stack} to ${describeCommit(issue)} ${kind === 'FAILED' ? outcome : 'is waiting'}`,
+    since: new Date(issue.since),
+    cause: `${failure.message} (${JSON.stringify(commit.subject)} by ${commit.author})`,
+    next: suggestFix(deps, source, issue),
+    graceMs: kind === 'RETRYING' || kind === 'NEEDS_OBJECT' ? 4 * deps.connectionGraceMs : 0,
+  };
+};
+
+/** Without this, the problem of a service would be sent first, and that of the sync after the deadline. */
+const describeFailingSync = (
+  { stack }: GitSource,
+  attempt: SyncAttempt,
+  operation: Operation,
+): Details | null => {
+  const stalledSinceMs = getStalledSinceMs(operation);
+  const failure = operation.targets.find(isFailedTarget)?.failure;
+  const hasFailed = failure && failure.code !== 'INTERRUPTED' && !failure.retryable;
+  if (!hasFailed && stalledSinceMs === null) return null;
+  const stalled = operation.steps.find(({ state, stalledSince }) => state === 'RUNNING' && stalledSince);
+  return {
+    severity: 'ERROR',
+    what: `the sync of ${stack} to ${describeCommit(attempt)} is failing`,
+    since: hasFailed ? null : new Date(stalledSinceMs ?? 0),
+    cause: (hasFailed ? failure.message : stalled?.detail) ?? 'its new tasks do not start',
+    next: nextStep('Push a fix, or wait for the result', `skep op wait ${operation.id}`),
+    graceMs: hasFailed ? 0 : stallGraceMs,
+  };
+};
+
+const findDetails = (deps: Deps, source: GitSource, operation: Operation | undefined): Details | null => {
+  const { attempt, inputIssue } = source.status;
+  const failing = attempt && operation && describeFailingSync(source, attempt, operation);
+  // Nobody expects a manual stack to deploy the newest commit.
+  const issue = source.isManual && inputIssue ? attempt?.issue : getIssue(source.status);
+  return issue && !source.pause ? describeIssue(deps, source, issue) : (failing ?? null);
+};
+
+/** Returns the names of the services that an open sync wrote, or that a failed one left as it wrote them. */
+const listSuspects = (
+  { status: { attempt } }: GitSource,
+  operation: Operation | undefined,
+): readonly string[] =>
+  operation ? (operation.plan as DeployPlan).done.map(({ name }) => name) : (attempt?.issue?.services ?? []);
+
+/** Adds the findings of the sources to the others, and links their symptoms. */
+export const addSyncFindings = (
+  deps: Deps,
+  sources: readonly GitSource[],
+  operations: readonly Operation[],
+  others: readonly Finding[],
+): Finding[] => {
+  const causes = new Map<string, string>();
+  const findings = sources.flatMap((source): Finding[] => {
+    const { id, clusterId, stack, status } = source;
+    const operation = operations.find((open) => open.id === status.attempt?.operationId);
+    const details = findDetails(deps, source, operation);
+    if (!details) return [];
+    const subject = { kind: 'STACK', id, name: stack } as const;
+    const finding: Finding = { ...details, kind: 'SYNC_FAILED', clusterId, stack, subject };
+    for (const service of listSuspects(source, operation))
+      causes.set(`${clusterId} ${service}`, getProblemId(finding));
+    return [finding];
+  });
+  const withCause = (finding: Finding): Finding => {
+    if (finding.subject.kind !== 'SERVICE') return finding;
+    // A lost node explains a service better than its last commit does.
+    const causedBy =
+      finding.causedBy ??
+      (finding.unavailableNodeIds?.length
+        ? undefined
+        : causes.get(`${finding.clusterId} ${finding.subject.name}`));
+    return causedBy ? { ...finding, causedBy } : finding;
+  };
+  return [...others.map(withCause), ...findings];
+};
