@@ -21,6 +21,7 @@ import { addOperation } from './commands/operation.ts';
 import { addPreflight } from './commands/preflight.ts';
 import { addProblems } from './commands/problems.ts';
 import { addRegistry } from './commands/registry.ts';
+import { addRepo } from './commands/repo.ts';
 import { addConfig, addSecret } from './commands/secrets-and-configs.ts';
 import { addService } from './commands/services.ts';
 import { addSilence } from './commands/silence.ts';
@@ -61,6 +62,7 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
     preflight: addPreflight,
     cluster: addCluster,
     fleet: addFleet,
+    repo: addRepo,
     import: addImport,
     key: addKey,
     account: addAccount,

@@ -8,6 +8,8 @@ import {
   HostsDocument,
   NodesDocument,
   ProblemsDocument,
+  RepositoriesDocument,
+  type RepositoryFieldsFragment,
   SilencesDocument,
   type WebhookFieldsFragment,
   WebhooksDocument,
@@ -112,6 +114,19 @@ export const resolveWebhook = async (session: Session, name: string): Promise<We
     'webhook',
     'skep webhook ls',
   );
+
+export const resolveRepository = async (
+  session: Session,
+  cluster: string,
+  reference: string,
+): Promise<RepositoryFieldsFragment> => {
+  const { repositories } = await session.request(RepositoriesDocument, { cluster });
+  const found = repositories.find(
+    ({ id, name }) => id === reference || name.toLowerCase() === reference.toLowerCase(),
+  );
+  if (!found) throw notFoundError(`There is no repository ${reference}.`, 'List repositories: skep repo ls');
+  return found;
+};
 
 export const resolveChannel = async (session: Session, name: string): Promise<ChannelFieldsFragment> =>
   pickByName(

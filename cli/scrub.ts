@@ -3,7 +3,7 @@ import { scrubSecrets as scrubKnownFormats } from '../shared/secrets.ts';
 import { toPrintable } from './printable.ts';
 
 /** A truncated or mistyped secret matches no known format, so everything after its prefix is hidden too. */
-const secretPrefix = /\b(skep_(?:key|enr|ticket|session|signin)_|SWMTKN-|SWMKEY-|whsec_)[^\s'"]+/g;
+const secretPrefix = /\b(skep_(?:key|enr|ticket|session|signin|hook)_|SWMTKN-|SWMKEY-|whsec_)[^\s'"]+/g;
 
 /** Control characters are escaped after the first pass, because they separate the lines of a private key. */
 export const scrubSecrets = (text: string): string =>

@@ -13,6 +13,11 @@ VOLUME /var/lib/skep-agent
 ENTRYPOINT ["node", "/usr/local/lib/skep/agent.cjs"]
 
 FROM ${BASE} AS server
+# Stacks that follow git need these. Everything else works without them, so another BASE may leave them out.
+RUN if command -v apt-get > /dev/null; then \
+    apt-get update && apt-get install --yes --no-install-recommends ca-certificates git openssh-client \
+    && rm -rf /var/lib/apt/lists/*; \
+  fi
 # Unpacks into the folder `package`.
 ADD dist/npm/skep-server-*.tgz /opt/skep/
 COPY packages/docker/healthy.cjs /opt/skep/healthy.cjs

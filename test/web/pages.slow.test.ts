@@ -129,6 +129,7 @@ describe.skipIf(browserSkipReason)(
         ['/settings/notifications', 'Settings'],
         ['/settings/webhooks', 'Settings'],
         ['/settings/registries', 'Settings'],
+        ['/settings/repositories', 'Settings'],
         ['/nowhere', 'Page not found'],
       ];
       browser = await openBrowser();

@@ -30,6 +30,7 @@ const Keys = lazyComponent(() => import('./settings/keys.tsx'));
 const Notifications = lazyComponent(() => import('./settings/notifications.tsx'));
 const Webhooks = lazyComponent(() => import('./settings/webhooks.tsx'));
 const Registries = lazyComponent(() => import('./settings/registries.tsx'));
+const Repositories = lazyComponent(() => import('./settings/repositories.tsx'));
 const Readiness = lazyComponent(() => import('./readiness/readiness.tsx'));
 const Graphiql = lazyComponent(() => import('./graphiql/graphiql.tsx'));
 const WhatIf = lazyComponent(() => import('./impact/what-if.tsx'));
@@ -98,6 +99,7 @@ const Pages = () => (
       <Route path="/settings/notifications" component={Notifications} />
       <Route path="/settings/webhooks" component={Webhooks} />
       <Route path="/settings/registries" component={Registries} />
+      <Route path="/settings/repositories" component={Repositories} />
       <Route path="/graphiql" component={Graphiql} />
       <Route path="/fleet" component={Fleet} />
       <Route path="/activity" component={Activity} />

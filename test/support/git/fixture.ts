@@ -1,6 +1,7 @@
 // A system with one cluster, and the calls that tests of repositories share.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { readAudit } from '../audit-log.ts';
 import { createPerform } from '../perform.ts';
 import { startSystem } from '../system.ts';
 import { until } from '../until.ts';
@@ -47,11 +48,11 @@ export const startRepositoryFixture = async (options: Partial<Parameters<typeof 
         .map((name) => join(dataDir, name))
         .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
       const records = await system.graphql(
-        `{ operations(first: 500) { edges { node { input failure { message } warnings { message } } } }
+        `{ operations(first: 100) { edges { node { failure { message } warnings { message } } } }
            problems { what cause } repositories { ${repositoryFields} } }`,
       );
       const contents = [system.server.logPath, ...files].map((path) => readFileSync(path, 'latin1'));
-      return [JSON.stringify(records), ...contents].join('\n');
+      return [JSON.stringify([records, await readAudit(system.graphql)]), ...contents].join('\n');
     },
   };
 };

@@ -30,6 +30,7 @@ export const getSubjectHref = ({
   clusterId,
 }: Pick<ProblemSummary, 'subject' | 'clusterId'>): string | null => {
   if (kind === 'NODE' || kind === 'HOST') return `/nodes/${id}`;
+  if (kind === 'REPOSITORY') return '/settings/repositories';
   if (kind === 'SERVICE') return `/services/${clusterId}/${encodeURIComponent(name)}`;
   return null;
 };

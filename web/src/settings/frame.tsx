@@ -9,6 +9,7 @@ const pages = [
   { title: 'Notifications', href: '/settings/notifications' },
   { title: 'Webhooks', href: '/settings/webhooks' },
   { title: 'Registries', href: '/settings/registries' },
+  { title: 'Repositories', href: '/settings/repositories' },
 ];
 
 export const SettingsLayout = ({ children }: { children: ReactNode }) => (

@@ -1,0 +1,71 @@
+// `skep repo`: manages the git repositories that stacks can follow.
+import type { Command } from 'commander';
+import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { formatRepository, repositoryColumns } from '../format-repository.ts';
+import { RemoveRepositoryDocument, RepositoriesDocument } from '../generated/documents.ts';
+import { printList } from '../print.ts';
+import { resolveCluster, resolveRepository } from '../resolve-names.ts';
+import { runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
+import { addRepoAdd, addRepoUpdate } from './repo-save.ts';
+
+export const addRepo = (runtime: CliRuntime, program: Command): void => {
+  const repo = addGroup(program, 'repo', 'Manage the git repositories that stacks follow');
+
+  addSubcommand(
+    runtime,
+    repo,
+    'ls',
+    { summary: 'List git repositories', aliases: ['list'], examples: ['repo ls'] },
+    noOptions,
+    async (session) => {
+      const { id: cluster } = await resolveCluster(session);
+      const { repositories } = await session.request(RepositoriesDocument, { cluster });
+      printList(session, repositories, repositoryColumns);
+      return 'succeeded';
+    },
+  );
+
+  addSubcommand(
+    runtime,
+    repo,
+    'show <repository>',
+    {
+      summary: 'Show a git repository: its commit, deploy key and variable names',
+      aliases: ['inspect'],
+      examples: ['repo show infra'],
+    },
+    noOptions,
+    async (session, [reference = '']) => {
+      const { id: cluster } = await resolveCluster(session);
+      const repository = await resolveRepository(session, cluster, reference);
+      if (session.format === 'json') session.out(JSON.stringify(repository, null, 2));
+      else session.out(session.quiet ? repository.id : formatRepository(repository));
+      return 'succeeded';
+    },
+  );
+
+  addRepoAdd(runtime, repo);
+  addRepoUpdate(runtime, repo);
+
+  addSubcommand(
+    runtime,
+    repo,
+    'rm <repository...>',
+    {
+      summary: 'Remove git repositories, with their credentials and variables',
+      isAction: true,
+      aliases: ['remove'],
+      examples: ['repo rm infra'],
+    },
+    noOptions,
+    async (session, names, options) => {
+      const { id: cluster } = await resolveCluster(session);
+      return runForEach(session, names, options, (repository, actionOptions) =>
+        runAction(session, RemoveRepositoryDocument, { cluster, repository }, actionOptions, () => [
+          repository,
+        ]),
+      );
+    },
+  );
+};
