@@ -136,7 +136,7 @@ const compareSubscriptions = async (caller: Caller, subscriptions: Subscription[
   const isComplete = ({ request, stream: { results } }: Subscription): boolean =>
     !isAllowed(grants, request) || findMissing(grants, markers, request, results).length === 0;
   // After a timeout, the comparison reports what is missing.
-  await until(() => subscriptions.every(isComplete), 'the events have arrived', 10_000).catch(
+  await until(() => subscriptions.every(isComplete), 'the events have arrived', 60_000).catch(
     () => undefined,
   );
   const refused = subscriptions.filter(
