@@ -163,7 +163,7 @@ export const assertNoDataLeftBehind = async (
   if (messages.length === 0) return;
   throw new Failure(
     'LOCAL_DATA',
-    `${messages.join('; ')}; this node has its earlier availability`,
+    `${messages.join('; ')}; the maintained node has its earlier availability`,
     areAllBack
       ? 'check what it wrote there, then start the maintenance again for the remaining nodes'
       : wayBackHint,

@@ -20,6 +20,7 @@ import { getExpectedServices, waitForServices } from './await-services.ts';
 import { assertNoDataLeftBehind, recordDataHomes } from './data-homes.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import { isRestartDisproved, recordRestartMarkers } from './detect-restart.ts';
+import { guardLateNodes } from './late-nodes.ts';
 import {
   hasTrafficSteps,
   restoreTraffic,
@@ -141,6 +142,13 @@ export const maintainNode = async (
     await waitForServices(deps, run, plan, node);
   };
 
+  /** @returns false if cancelled before the node's return. */
+  const bringBack = async (): Promise<boolean> => {
+    while (work.phase === 'GO_AHEAD' || work.phase === 'BACK') if (!(await waitForReturn())) return false;
+    await restoreWorkload();
+    return true;
+  };
+
   const runPhases = async (): Promise<void> => {
     if (work.causesOutage) work.clusterBaseline ??= await readBaseline(deps, run, clusterId, null);
     if (work.phase === 'DRAIN') {
@@ -159,10 +167,8 @@ export const maintainNode = async (
       await enterPhase('GO_AHEAD');
     }
     onDrained();
-    while (work.phase === 'GO_AHEAD' || work.phase === 'BACK')
-      if (!(await waitForReturn())) return skipAsCancelled(await revert());
     if (work.phase !== 'TRAFFIC') {
-      await restoreWorkload();
+      if (!(await guardLateNodes(deps, run, plan, node, bringBack))) return skipAsCancelled(await revert());
       if (!hasTrafficSteps(plan, node)) return;
       await enterPhase('TRAFFIC');
     }

@@ -51,7 +51,7 @@ const toNotPinnedWarning = (
   reason: string,
 ): Warning => ({
   code: 'NOT_PINNED',
-  message: `${name} is not pinned for the manager outage: ${reason}. If its node reconnects late, Swarm starts it elsewhere without its data. To give nodes more time, first run: ${sh`skep swarm update --cluster ${requireCluster(clusters, clusterId).name} --dispatcher-heartbeat 20s`}`,
+  message: `${name} is not pinned for the manager outage: ${reason}. If its node reconnects late, Swarm starts it elsewhere without its data. To give nodes more time, an admin can first run: ${sh`skep swarm update --cluster ${requireCluster(clusters, clusterId).name} --dispatcher-heartbeat 20s`}`,
   target: id,
 });
 

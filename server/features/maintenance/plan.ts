@@ -101,6 +101,9 @@ export type NodeMaintenance = {
   absence?: string;
   /** All services of the cluster before an outage. */
   clusterBaseline?: Baseline;
+  /** The other nodes that are paused because they reconnected late, and the number of writes for that. */
+  lateNodeIds?: string[];
+  lateNodeWrites?: number;
   /** When and why the node proceeded: a go-ahead or an observed restart. Null while it waits. */
   wentOn: { at: string; why: string } | null;
   /** When the wait for its services started. */

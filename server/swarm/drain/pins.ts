@@ -24,7 +24,7 @@ type PinDeps = ServicesDeps & { read: ClusterReader };
 type PinScope = { nodeId: string; includesOtherNodes: boolean };
 
 export const wayBackHint =
-  'see the way back: skep problems; then start the maintenance again for the remaining nodes';
+  'within a minute, this shows the way back: skep problems; then start the maintenance again for any remaining nodes';
 
 /** How long a node that is active again may take to start its pinned services. */
 const startTimeoutMs = 60_000;
@@ -141,7 +141,7 @@ export const removePins = async (
   if (moved.length > 0)
     throw new Failure(
       'LOCAL_DATA',
-      `a change outside Skep removed the pin of ${moved.map(({ name }) => name).join(', ')}, which started on another node without its data; this node has its earlier availability`,
+      `a change outside Skep removed the pin of ${moved.map(({ name }) => name).join(', ')}, which started on another node without its data; the maintained node has its earlier availability`,
       wayBackHint,
     );
 };

@@ -17,19 +17,23 @@ const inputSchema = nodesInputSchema.extend({ availability: z.enum(['ACTIVE', 'P
 export const toEngineAvailability = (availability: Availability): 'active' | 'pause' | 'drain' =>
   availability === 'ACTIVE' ? 'active' : availability === 'PAUSE' ? 'pause' : 'drain';
 
-/** Requests the availability and waits until a manager shows it. */
+/**
+ * Requests the availability and waits until a manager shows it.
+ * @param stepKey distinguishes this write from an equal one of the same operation.
+ */
 export const setAvailability = (
   { change }: { change: NodeUpdater },
   run: Run,
   clusterId: string,
   nodeId: string,
   desired: Availability,
+  stepKey?: string,
 ): Promise<void> =>
   change.apply(
     run,
     clusterId,
     nodeId,
-    { availability: toEngineAvailability(desired) },
+    { availability: toEngineAvailability(desired), ...(stepKey && { stepKey }) },
     ({ availability }) => availability === desired,
   );
 

@@ -20,6 +20,8 @@ export type NodeChange = {
   availability?: 'active' | 'pause' | 'drain';
   setLabels?: readonly { key: string; value: string }[];
   removeLabels?: readonly string[];
+  /** Distinguishes this write from an equal one of the same operation, which would not be sent again. */
+  stepKey?: string;
 };
 
 /** Hooks that interpret the reads while a change is awaited. */
@@ -63,7 +65,7 @@ const toExpectations = (clusterId: string, nodeId: string, change: NodeChange) =
 const toUpdateCommand = (
   clusterId: string,
   nodeId: string,
-  change: NodeChange,
+  { stepKey = '1', ...change }: NodeChange,
 ): ManagerChange<'UpdateNode'> => {
   // The step name includes the availability, because a drain and its reversal are two steps of one operation.
   const changeKey = Object.keys(change)
@@ -71,7 +73,7 @@ const toUpdateCommand = (
     .map((field) => (field === 'availability' ? `availability=${change.availability}` : field))
     .join('+');
   return {
-    step: `update:${nodeId}:${changeKey}:1`,
+    step: `update:${nodeId}:${changeKey}:${stepKey}`,
     body: {
       kind: 'UpdateNode',
       node: nodeId,

@@ -62,6 +62,58 @@ describe(`local data in a maintenance, on ${enginesLabel}`, () => {
     expect((await lab.getTasks('db')).map(({ NodeID }) => NodeID)).toEqual([lab.ids[2], lab.ids[2]]);
   });
 
+  it('starts no second task on a late node until the old one has ended, each time', async () => {
+    // The old task outlasts the node's return, as a database does while it shuts down.
+    const slowStop = { Command: ['sh', '-c', 'sleep 86400 & wait'], StopGracePeriod: 3e9, ...localVolume };
+    await lab.create('db', [2], { ...database, container: slowStop });
+    const { host } = at(lab.system.members, 2);
+    const id = await startUntilGoAhead(toOutageInput({ graceful: true }));
+    const overlaps: unknown[] = [];
+    for (const round of [1, 2]) {
+      await host.cut();
+      await waitForNodes('db', []);
+      await until(
+        async () => (await lab.getAvailabilities())[2] === 'pause',
+        `it is paused in round ${round}`,
+      );
+      await host.heal();
+      await until(async () => {
+        const placed = (await lab.getTasks('db')).filter(
+          ({ NodeID, Status }) => NodeID && !['shutdown', 'failed'].includes(Status.State),
+        );
+        if (placed.length > 1) overlaps.push(placed);
+        return (await lab.getNodes('db')).length === 1;
+      }, 'the database runs again');
+    }
+    await proceed(id);
+    expect(await lab.finish(id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(overlaps).toEqual([]);
+    expect(await lab.getAvailabilities()).toEqual(['active', 'active', 'active']);
+  });
+
+  it('leaves a late node paused, and says so, if it is still away at a cancellation', async () => {
+    await lab.create('db', [2], database);
+    const { host } = at(lab.system.members, 2);
+    const id = await startUntilGoAhead(toOutageInput({ graceful: true }));
+    await host.cut();
+    await until(async () => (await lab.getAvailabilities())[2] === 'pause', 'the node is paused');
+    await lab.cancel(id);
+    await lab.finish(id);
+    const { operation } = await lab.system.graphql(
+      `{ operation(id: "${id}") { warnings { code message } } }`,
+    );
+    await host.heal();
+    await until(
+      async () =>
+        (await lab.system.graphql('{ clusters { counts { ready } } }')).clusters[0].counts.ready === 3,
+      'the worker is back',
+    );
+    expect(operation.warnings).toContainEqual({
+      code: 'TWO_WRITERS',
+      message: expect.stringContaining(`skep node update --availability active ${host.hostname}`),
+    });
+  });
+
   it('restarts no task for the pin, and removes it after a cancellation', async () => {
     const spec = await lab.create('db', [2], database);
     const id = await startUntilGoAhead(toOutageInput({ graceful: true }));
@@ -109,7 +161,7 @@ describe(`local data in a maintenance, on ${enginesLabel}`, () => {
     await proceed(id);
     expect((await lab.finish(id)).failure).toMatchObject({
       code: 'LOCAL_DATA',
-      message: expect.stringMatching(/^db ran for a while on [^;]*; this node/),
+      message: expect.stringMatching(/^db ran for a while on [^;]*; the maintained node/),
     });
   });
 
