@@ -7,6 +7,7 @@ import { printList } from '../print.ts';
 import { resolveCluster, resolveRepository } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
+import { addRepoPlan } from './repo-plan.ts';
 import { addRepoAdd, addRepoUpdate } from './repo-save.ts';
 
 export const addRepo = (runtime: CliRuntime, program: Command): void => {
@@ -47,6 +48,7 @@ export const addRepo = (runtime: CliRuntime, program: Command): void => {
 
   addRepoAdd(runtime, repo);
   addRepoUpdate(runtime, repo);
+  addRepoPlan(runtime, repo);
 
   addSubcommand(
     runtime,

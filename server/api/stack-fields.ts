@@ -166,13 +166,15 @@ const teamTypes: ReadonlySet<string> = new Set([
   'GitSource',
   'GitSourceEvent',
   'GitSourceOptions',
+  'GitSourcePlan',
+  'RepositoryPlan',
   'ServiceDrift',
   'SyncIssue',
   'SyncPause',
 ]);
 
 const teamFields: Readonly<Record<string, readonly string[]>> = {
-  Query: ['sessions', 'problems', 'silences', 'auditLog', 'gitSources'],
+  Query: ['sessions', 'problems', 'silences', 'auditLog', 'gitSources', 'planRepository'],
   Subscription: [
     'problemChanged',
     'auditRecorded',

@@ -96,6 +96,14 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'service:write',
       selection: `planStack(input: { cluster: "${unknownId}", stack: "x", ${stackFiles} }) { steps { name } }`,
     },
+    planRepository: {
+      permission: 'service:write',
+      selection: `planRepository(cluster: "${unknownId}", repository: "x") { commit { id } }`,
+    },
+    planFollow: {
+      permission: 'repository:write',
+      selection: `planFollow(input: { cluster: "${unknownId}", repository: "x", paths: ["*"] }) { commit { id } }`,
+    },
     planFleet: {
       permission: 'cluster:read',
       selection:

@@ -2,11 +2,13 @@
 // variable anywhere, so a change is hidden by where the variable is used and not by what the change contains.
 import { isObject } from '../../../../shared/json.ts';
 import { imageLabel } from '../../../../stack-file/conversion.ts';
+import type { Diagnostic } from '../../../../stack-file/value.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import type { StepSummary } from '../../stacks/plan/step.ts';
 import {
   hiddenValue,
   isDisplayed,
+  maskDiagnostic,
   maskMessage,
   replaceValues,
   type StoredValueUse,
@@ -31,11 +33,17 @@ const changeRootsByField: ReadonlyMap<string, readonly string[]> = new Map(
     configs: ['Configs'],
     // With `--mounts-as-configs`, a mount becomes configs.
     volumes: ['Mounts', 'Configs'],
+    working_dir: ['Dir'],
+    cap_add: ['CapabilityAdd', 'CapabilityDrop'],
+    stop_grace_period: ['StopGracePeriod'],
     logging: ['LogDriver'],
     extra_hosts: ['Hosts'],
     'deploy.labels': ['Labels'],
     'deploy.replicas': ['Replicas', 'MaxConcurrent', 'TotalCompletions'],
     'deploy.resources': ['Resources'],
+    'deploy.restart_policy': ['RestartPolicy'],
+    'deploy.update_config': ['UpdateConfig'],
+    'deploy.rollback_config': ['RollbackConfig'],
     'deploy.placement': ['Placement'],
   }),
 );
@@ -65,6 +73,8 @@ const toServiceUse = (use: StoredValueUse): StoredValueUse[] => {
   return section !== 'services' && reachesServices ? [{ ...use, field: section, isInKey: false }] : [];
 };
 
+export type PlanMask = ReturnType<typeof createPlanMask>;
+
 /** @param allUses where the planned files and the deployed ones use stored values. */
 export const createPlanMask = (allUses: readonly StoredValueUse[]) => {
   const uses = allUses.filter(isDisplayed);
@@ -76,31 +86,37 @@ export const createPlanMask = (allUses: readonly StoredValueUse[]) => {
 
   const maskChange = ({ path, ...change }: Change, stepUses: readonly StoredValueUse[]): Change => {
     const affecting = stepUses.filter((use) => affectsChange(use, path));
-    const maskValue = (value: unknown): unknown =>
-      affecting.length === 0 || value === null || value === 'hidden'
-        ? mapStrings(value, maskKnown)
-        : hiddenValue;
-    const hasStoredKey = affecting.some(({ isInKey, field }) => isInKey && field !== 'image');
+    const isShown = (value: unknown): boolean =>
+      affecting.length === 0 || value === null || value === 'hidden';
+    // Searching what the branch wrote would tell it which of its guesses is a stored value.
+    const shownPath = change.old === null ? path : maskKnown(path);
     return {
-      path: hasStoredKey ? path.replace(/\..*/s, `.${hiddenValue}`) : maskKnown(path),
-      old: maskValue(change.old),
-      new: maskValue(change.new),
+      path: affecting.some(({ isInKey }) => isInKey) ? path.replace(/\..*/s, `.${hiddenValue}`) : shownPath,
+      old: isShown(change.old) ? mapStrings(change.old, maskKnown) : hiddenValue,
+      new: isShown(change.new) ? change.new : hiddenValue,
     };
   };
 
+  const listStepUses = ({ kind, name }: StepSummary, stack: string): StoredValueUse[] => {
+    if (kind === 'SERVICE')
+      return [
+        ...uses.filter(({ object }) => object === `services.${name.slice(stack.length + 1)}`),
+        ...declarationUses,
+      ];
+    const section = `${kind.toLowerCase()}s`;
+    return uses.filter(
+      ({ object, field }) =>
+        object.startsWith(`${section}.`) || field === section || (kind === 'CONFIG' && field === 'volumes'),
+    );
+  };
+
+  const maskStepText = (text: string, step: StepSummary | undefined, stack: string): string =>
+    maskKnown(maskMessage(text, step ? listStepUses(step, stack) : uses));
+
   const maskStep = (step: StepSummary, stack: string): StepSummary => {
     const isService = step.kind === 'SERVICE';
-    const section = `${step.kind.toLowerCase()}s.`;
-    const stepUses = isService
-      ? [
-          ...uses.filter(({ object }) => object === `${section}${step.name.slice(stack.length + 1)}`),
-          ...declarationUses,
-        ]
-      : uses.filter(
-          ({ object, field }) =>
-            object.startsWith(section) || (step.kind === 'CONFIG' && field === 'volumes'),
-        );
-    const maskText = (text: string): string => maskKnown(maskMessage(text, stepUses));
+    const stepUses = listStepUses(step, stack);
+    const maskText = (text: string): string => maskStepText(text, step, stack);
     const maskChanges = (changes: readonly Change[]): Change[] =>
       changes.map((change) =>
         maskChange(change, isService ? stepUses : stepUses.map((use) => ({ ...use, field: '' }))),
@@ -117,11 +133,26 @@ export const createPlanMask = (allUses: readonly StoredValueUse[]) => {
       image:
         step.image && (stepUses.some(({ field }) => field === 'image') ? hiddenValue : maskKnown(step.image)),
       changes: maskChanges(step.changes),
-      overwrites: maskChanges(step.overwrites),
+      // Both sides of these come from the cluster.
+      overwrites: maskChanges(step.overwrites).map((change) => ({
+        ...change,
+        path: maskKnown(change.path),
+        new: mapStrings(change.new, maskKnown),
+      })),
       problems: step.problems.map(maskText),
       waits: step.waits && maskText(step.waits),
     };
   };
 
-  return { maskStep, maskKnown, maskText: (text: string): string => maskKnown(maskMessage(text, uses)) };
+  const maskWarning = (warning: Diagnostic): Diagnostic => {
+    const masked = maskDiagnostic(warning, allUses);
+    return { ...masked, message: maskKnown(maskMessage(masked.message, declarationUses)) };
+  };
+
+  return {
+    maskStep,
+    maskStepText,
+    maskWarning,
+    maskText: (text: string): string => maskStepText(text, undefined, ''),
+  };
 };

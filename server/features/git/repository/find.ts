@@ -2,6 +2,9 @@
 import { Failure } from '../../../platform/failure.ts';
 import type { Repositories, Repository } from './repository.ts';
 
+export const matchesRepository = ({ id, name }: Repository, reference: string): boolean =>
+  id === reference || name.toLowerCase() === reference.toLowerCase();
+
 /**
  * @param clusterIds the clusters to search. The caller must be allowed to see them.
  * @throws Failure NOT_FOUND or AMBIGUOUS_REFERENCE
@@ -13,7 +16,7 @@ export const findRepository = (
 ): Repository => {
   const matches = clusterIds
     .flatMap((clusterId) => repositories.list(clusterId))
-    .filter(({ id, name }) => id === reference || name.toLowerCase() === reference.toLowerCase());
+    .filter((repository) => matchesRepository(repository, reference));
   const [repository, other] = matches;
   if (!repository) throw new Failure('NOT_FOUND', `no repository ${reference}`, 'see: skep repo ls');
   if (other)

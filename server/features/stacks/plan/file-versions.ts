@@ -29,8 +29,8 @@ export type ValueComparisonContext = {
   clusterId: string;
   /** A caller without write permission must not learn whether a value matches. */
   mayWrite: Readonly<Record<SecretOrConfigKind, boolean>>;
-  /** The objects, by `toObjectKey`, whose values are known to differ without a comparison. */
-  changedFiles?: ReadonlySet<string>;
+  /** For a preview: whether a value changes, by `toObjectKey`, where that is known without asking the cluster. */
+  knownChanges?: ReadonlyMap<string, boolean>;
   isRollback?: boolean | undefined;
 };
 
@@ -128,7 +128,7 @@ const resolveVersion = async (
   const [preferred, ...others] = findVersions(kind, [file.name, base], stack, current);
   if (!preferred) return file;
   if (file.missingFile !== undefined) return asExisting({ ...file, data: null }, preferred);
-  const isChanged = context.changedFiles?.has(toObjectKey({ kind, name: file.name })) ?? false;
+  const isChanged = context.knownChanges?.get(toObjectKey({ kind, name: file.name })) ?? false;
   if (file.data === null || !(context.mayWrite[kind] || isChanged)) return asExisting(file, preferred);
   for (const object of context.mayWrite[kind] ? [preferred, ...others] : [])
     if (await hasSameValue(context, kind, object, file.data)) return asExisting(file, object);
@@ -200,7 +200,7 @@ export const withVersions = async (
 export const warnOfUncomparedValues = (
   stack: Stack,
   current: StackState,
-  mayWrite: ValueComparisonContext['mayWrite'],
+  { mayWrite, knownChanges }: Pick<ValueComparisonContext, 'mayWrite' | 'knownChanges'>,
 ): Diagnostic[] =>
   kinds
     .filter((kind) => !mayWrite[kind])
@@ -208,11 +208,16 @@ export const warnOfUncomparedValues = (
       const { listKey } = fileKinds[kind];
       const existing = new Set(current[listKey].map(({ name }) => name));
       return stack[listKey]
-        .filter(({ name, data }) => data !== null && existing.has(name))
+        .filter(
+          ({ name, data }) =>
+            data !== null && existing.has(name) && !knownChanges?.has(toObjectKey({ kind, name })),
+        )
         .map(({ key, name, place }) => ({
           ...place,
           path: `${listKey}.${key}`,
-          message: `${name} keeps its current value, even if the file has changed; comparing and replacing it needs the permission ${kind.toLowerCase()}:write`,
+          message: knownChanges
+            ? `${name} may also change; comparing it needs the permission ${kind.toLowerCase()}:write`
+            : `${name} keeps its current value, even if the file has changed; comparing and replacing it needs the permission ${kind.toLowerCase()}:write`,
         }));
     });
 

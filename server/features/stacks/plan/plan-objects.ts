@@ -1,6 +1,7 @@
 // Computes the steps for the networks, secrets and configs of a stack by comparing them with the cluster.
 import type { Stack } from '../../../../stack-file/stack.ts';
 import { indexByName } from '../by-name.ts';
+import type { ObjectName } from '../order.ts';
 import { getStackLabel, type StackState } from '../stack-state.ts';
 import { createStep, type StackStep } from './step.ts';
 
@@ -68,6 +69,14 @@ const planSecretsOrConfigs = (
   });
 };
 
+export const describeMissingObject = ({ kind, name }: ObjectName): string => {
+  const noun = kind.toLowerCase();
+  // `docker compose` creates host-local networks, which the cluster does not list.
+  const missingText = kind === 'NETWORK' ? 'no overlay network of this name' : 'none';
+  const createArgs = kind === 'NETWORK' ? name : `${name} FILE`;
+  return `the ${noun} ${name} is external, and the cluster has ${missingText}; create it first: skep ${noun} create ${createArgs}`;
+};
+
 const planMissingExternals = (
   { external }: Stack,
   current: StackState,
@@ -82,13 +91,10 @@ const planMissingExternals = (
     .filter(({ kind, name }) => !existing[kind].has(name))
     .map(({ kind, name, place }) => {
       const noun = kind.toLowerCase();
-      // `docker compose` creates host-local networks, which the cluster does not list.
-      const missingText = kind === 'NETWORK' ? 'no overlay network of this name' : 'none';
-      const createArgs = kind === 'NETWORK' ? name : `${name} FILE`;
       // A key for stacks must not learn whether an object outside its stacks exists.
       const problem = approveCommand
         ? `the external ${noun} ${name} is missing, or not allowed for this key; ask an operator of the cluster to create it if necessary, and to approve it: ${approveCommand}`
-        : `the ${noun} ${name} is external, and the cluster has ${missingText}; create it first: skep ${noun} create ${createArgs}`;
+        : describeMissingObject({ kind, name });
       return { ...createStep(kind, name, place), does: 'KEEP', problems: [problem] };
     });
 };

@@ -57,7 +57,7 @@ export type StackPlan = {
 };
 
 export type PlanStackOptions = ServicePlanOptions &
-  Pick<ValueComparisonContext, 'mayWrite' | 'changedFiles'> & {
+  Pick<ValueComparisonContext, 'mayWrite' | 'knownChanges'> & {
     hasPermission: (permission: string) => boolean;
     /** The stacks that the caller is limited to, or null if there is no limit. */
     stackScope: readonly string[] | null;
@@ -202,7 +202,7 @@ export const planStack = async (
   steps.push(...unused.map((object) => createRemoveStep(object.kind, object)));
   const fileWarnings = [
     ...stack.warnings,
-    ...warnOfUncomparedValues(stack, current, options.mayWrite),
+    ...warnOfUncomparedValues(stack, current, options),
     ...(await collectDeployWarnings(stack, current)),
     ...warnOfSharedNames(stack, sharedNetworks, (service) => isInStacks(stackScope, service)),
   ];

@@ -17,7 +17,7 @@ import { stackNameSchema, stackSourceFields } from '../source.ts';
 import { ApprovalKindEnum, StackApprovalRef } from './approvals.ts';
 import { StackFileInput, StackVariableInput } from './inputs.ts';
 
-const RequirementRef = builder.objectRef<Requirement>('StackRequirement').implement({
+export const RequirementRef = builder.objectRef<Requirement>('StackRequirement').implement({
   description:
     'Something outside a stack that its services use. To approve it, pass its `kind`, `name`, `readOnly` and `objectId` to `approveStack`.',
   fields: (t) => ({

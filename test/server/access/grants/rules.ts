@@ -112,6 +112,13 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     stackVersions: inStack(byStack),
     serviceVersions: { ...inStack(byService), mayBeEmpty: true },
     gitSources: open,
+    planRepository: {
+      ...listOfCluster,
+      target: 'list',
+      args: ({ cluster }) => ({ cluster, repository: 'x' }),
+      shows: [],
+    },
+    planFollow: inCluster(({ cluster }) => ({ input: { cluster, repository: 'x', paths: ['*'] } })),
     stackApprovals: [open, inStack(byStack, 'name')],
     stackRequirements: [
       { ...listOfCluster, target: 'list', args: ({ cluster }) => ({ input: { cluster } }), shows: [] },

@@ -7,6 +7,8 @@ import type { ReadyInputs } from '../inputs/inputs.ts';
 
 type ParsedInputs = { stack: Stack; inputs: ReadyInputs };
 
+const valueFields = ['file', 'content', 'environment'];
+
 /** Returns null if the value is not entirely in git. */
 const getCommittedData = (
   { storedValues, localFiles }: ReadyInputs,
@@ -16,14 +18,15 @@ const getCommittedData = (
   if (file.data === null) return null;
   const data = Buffer.from(file.data);
   const isStored =
-    storedValues.some(({ object, field }) => object === `${section}.${file.key}` && field !== 'name') ||
-    localFiles.some(({ content }) => content !== null && data.equals(Buffer.from(content, 'base64')));
+    storedValues.some(
+      ({ object, field }) => object === `${section}.${file.key}` && valueFields.includes(field),
+    ) || localFiles.some(({ content }) => content !== null && data.equals(Buffer.from(content, 'base64')));
   return isStored ? null : data;
 };
 
-/** @returns the keys of `toObjectKey`. */
-export const findChangedFiles = (branch: ParsedInputs, head: ParsedInputs): Set<string> => {
-  const changed = new Set<string>();
+/** @returns whether each object changes, by `toObjectKey`. One whose value is stored on both sides is left out. */
+export const compareFiles = (branch: ParsedInputs, head: ParsedInputs): Map<string, boolean> => {
+  const changes = new Map<string, boolean>();
   for (const kind of ['SECRET', 'CONFIG'] as const) {
     const { listKey } = fileKinds[kind];
     const before = new Map(
@@ -32,9 +35,9 @@ export const findChangedFiles = (branch: ParsedInputs, head: ParsedInputs): Set<
     for (const file of branch.stack[listKey]) {
       const [old, data] = [before.get(file.name), getCommittedData(branch.inputs, listKey, file)];
       // A value that moves into or out of git counts as changed, whatever it is.
-      if (old !== undefined && (old && data ? !old.equals(data) : old !== data))
-        changed.add(toObjectKey({ kind, name: file.name }));
+      if (old !== undefined && (old ?? data) !== null)
+        changes.set(toObjectKey({ kind, name: file.name }), !(old && data && old.equals(data)));
     }
   }
-  return changed;
+  return changes;
 };

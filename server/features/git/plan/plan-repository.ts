@@ -1,0 +1,114 @@
+// Shows what a branch would change in the stacks that follow a repository. The branch is untrusted.
+import type { Actor } from '../../../audit/actor.ts';
+import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
+import { type ObjectName, orderStacks } from '../../stacks/order.ts';
+import { readClusterState } from '../../stacks/plan/plan-stack.ts';
+import { type RightsDeps, toSourceActor } from '../follow/rights.ts';
+import type { GitSource } from '../follow/source.ts';
+import { collectInputs, isUnchanged } from '../inputs/collect-inputs.ts';
+import type { CollectedInputs, ReadyInputs } from '../inputs/inputs.ts';
+import type { CollectSource } from '../inputs/request.ts';
+import type { Commit, CommitReader } from '../repository/commit.ts';
+import type { Repositories, Repository } from '../repository/repository.ts';
+import {
+  emptyPreview,
+  type PreviewDeps,
+  previewStack,
+  type StackPreview,
+  toBlockedPreview,
+} from './preview-stack.ts';
+
+export type SourcePlan = StackPreview & { stack: string };
+
+export type RepositoryPlan = { commit: Commit; stacks: SourcePlan[] };
+
+type Deps = PreviewDeps & RightsDeps & { repositories: Repositories; collectSource: CollectSource };
+
+/** `inputs` is null if the branch leaves the stack as the followed branch has it. */
+type Candidate = { source: GitSource; inputs: CollectedInputs | null; headInputs: ReadyInputs | null };
+
+const maxConcurrentPlans = 4;
+
+const collectCandidate = async (
+  deps: Deps,
+  source: GitSource,
+  branch: CommitReader,
+  head: CommitReader,
+): Promise<Candidate> => {
+  const { stack, options, repositoryId } = source;
+  if (!options) return { source, inputs: null, headInputs: null };
+  const query = { stack, options, repositoryVariables: deps.repositories.getVariables(repositoryId) };
+  const atHead = await collectInputs(deps, { ...query, reader: head });
+  const headInputs = atHead.status === 'READY' ? atHead : null;
+  if (branch.commit.id === head.commit.id) return { source, inputs: atHead, headInputs };
+  const branchQuery = { ...query, reader: branch };
+  const inputs = (await isUnchanged(atHead.fingerprint, branchQuery))
+    ? atHead
+    : await collectInputs(deps, branchQuery);
+  return { source, inputs: inputs.hash === atHead.hash ? null : inputs, headInputs };
+};
+
+const planCandidate = async (
+  deps: Deps,
+  caller: Actor,
+  { source, inputs, headInputs }: Candidate,
+  created: readonly ObjectName[],
+): Promise<StackPreview> => {
+  const { stack, clusterId } = source;
+  if (!source.options)
+    return toBlockedPreview({
+      message: 'its options were encrypted with another server key',
+      hint: 'follow the stack again',
+    });
+  if (!inputs) return emptyPreview;
+  if (inputs.status !== 'READY') return toBlockedPreview(inputs);
+  const deployer = toSourceActor(deps, source);
+  const approvals = deps.approvals.listUsable(deployer, clusterId, stack);
+  // The caller may be a key for stacks, which must not learn whether an outside object exists.
+  const explainUnusable = ({ kind, name }: ObjectName): string | null =>
+    [approvals, created].every((list) => list.some((object) => object.kind === kind && object.name === name))
+      ? null
+      : `the external ${kind.toLowerCase()} ${name} is missing, or not approved for this stack`;
+  const state = await readClusterState(deps, clusterId, stack);
+  return previewStack(deps, { clusterId, state, inputs, headInputs, caller, deployer, explainUnusable });
+};
+
+/**
+ * Compares the stacks whose inputs differ from the followed branch with the cluster, with the rights of their syncs.
+ * For the followed branch itself, it compares all of them.
+ * @param sources the caller must have service:write for each.
+ * @throws Failure as `openRef` does, or if the cluster cannot be read.
+ */
+export const planRepository = async (
+  deps: Deps,
+  caller: Actor,
+  { repository, ref, sources }: { repository: Repository; ref: string | null; sources: readonly GitSource[] },
+): Promise<RepositoryPlan> => {
+  // A fetch of the followed branch would start its syncs.
+  const openFollowed = (): Promise<CommitReader> =>
+    deps.repositories.openRef(repository.id, repository.branch ?? 'HEAD');
+  const branch = await (ref === null ? openFollowed() : deps.repositories.openRef(repository.id, ref));
+  const head = ref === null ? branch : await openFollowed();
+  const limit = createConcurrencyLimit(maxConcurrentPlans);
+  const candidates = await Promise.all(
+    sources.map((source) => limit(() => collectCandidate(deps, source, branch, head))),
+  );
+  const ordered = orderStacks(
+    candidates.map((candidate) => {
+      const { creates = [], needs = [] } = candidate.inputs?.status === 'READY' ? candidate.inputs : {};
+      return { ...candidate, name: candidate.source.stack, creates, needs };
+    }),
+  );
+  const stacks = await Promise.all(
+    ordered.map((candidate) => {
+      const created = ordered
+        .filter(({ name }) => candidate.after.includes(name))
+        .flatMap(({ creates }) => creates);
+      return limit(async () => ({
+        stack: candidate.name,
+        ...(await planCandidate(deps, caller, candidate, created)),
+      }));
+    }),
+  );
+  return { commit: branch.commit, stacks };
+};
