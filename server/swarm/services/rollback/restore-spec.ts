@@ -73,6 +73,7 @@ export const validateRestore = async (
     throw cannotRollBack(
       name,
       `cannot roll back, because that spec needs objects that no longer exist: ${missing.join(', ')}`,
+      current ? undefined : 'deploy its stack file again, or create the service again',
     );
   const stored = { spec: current?.stored.spec ?? {}, hostNetworks: target.hostNetworks };
   const place = getServicePlace(clusterId, current?.service ?? parseSettableFields(target.spec));

@@ -29,11 +29,12 @@ export type RollbackMethod = 'NATIVE' | 'REPLACE' | 'CREATE' | 'NONE';
 
 type Subject = { clusterId: string; name: string };
 
-export const cannotRollBack = (name: string, problem: string): Failure =>
+export const cannotRollBack = (name: string, problem: string, hint?: string): Failure =>
   new Failure(
     'NO_PREVIOUS_SPEC',
     `${name} ${problem}`,
-    `choose a version from skep service history ${name} and pass it with --to, or update it instead: skep service update ${name}`,
+    hint ??
+      `choose a version from skep service history ${name} and pass it with --to, or update it instead: skep service update ${name}`,
   );
 
 /** @throws Failure NOT_FOUND, FORBIDDEN, NO_PREVIOUS_SPEC */
