@@ -1,4 +1,5 @@
 // Finds the files that a stack references, in the commit or among its local files, and notes what is wrong with them.
+import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import { isAbsolute } from '../../../../stack-file/path.ts';
 import { isSopsEncrypted } from '../../../../stack-file/sops.ts';
@@ -37,17 +38,30 @@ export const createCommitFiles = ({ options, entries }: CollectRequest) => {
     return entries.get(location) ?? null;
   };
 
+  const refuse = (location: string, obstacle: Obstacle): null => {
+    obstacles.set(location, obstacle);
+    return null;
+  };
+
+  /** A local file is the decrypted form of one version of a committed file. A later version must not go unnoticed. */
+  const withEncryptedHash = (location: string, local: LocalFile): LocalFile => {
+    const entry = getEntry(location);
+    if (entry?.kind !== 'file' || !isSopsEncrypted(entry.bytes)) return local;
+    const encryptedHash = hash('sha256', entry.bytes);
+    if (local.kind === undefined) return { ...local, encryptedHash };
+    const message = `${location} is encrypted with SOPS, and has changed since its local file was given`;
+    if (local.encryptedHash !== encryptedHash)
+      refuse(location, { status: 'ENCRYPTED_FILE', message, hint: sopsHint });
+    return local;
+  };
+
   const findLocalFile = (location: string): LocalFile | undefined => {
     const found =
       options.localFiles.find(({ path }) => locateFile(path) === location) ??
       options.localFiles.find(({ path }) => normalizeRepositoryPath(path) === location);
-    if (found) usedLocalFiles.set(location, found);
+    if (found && !usedLocalFiles.has(location))
+      usedLocalFiles.set(location, withEncryptedHash(location, found));
     return found;
-  };
-
-  const refuse = (location: string, obstacle: Obstacle): null => {
-    obstacles.set(location, obstacle);
-    return null;
   };
 
   const refuseEncrypted = (location: string, bytes: Uint8Array): Uint8Array | null =>

@@ -10,14 +10,15 @@ export const classifyLocalFiles = (
   { stack, attachments }: CollectedStack,
   used: ReadonlyMap<string, LocalFile>,
 ): { localFiles: LocalFile[]; secretPaths: Set<string> } => {
-  const classify = (location: string, { path, content, kind }: LocalFile): LocalFile => {
-    if (kind !== undefined || content === null) return { path, content, kind: kind ?? 'SECRET' };
+  const classify = (location: string, file: LocalFile): LocalFile => {
+    const { content, kind } = file;
+    if (kind !== undefined || content === null) return { ...file, kind: kind ?? 'SECRET' };
     const bytes = Buffer.from(content, 'base64');
     if (stack.secrets.some(({ data }) => data !== null && bytes.equals(data)))
-      return { path, content: null, kind: 'SECRET' };
-    if (stack.envFiles?.includes(location)) return { path, content, kind: 'ENV_FILE' };
+      return { ...file, content: null, kind: 'SECRET' };
+    if (stack.envFiles?.includes(location)) return { ...file, kind: 'ENV_FILE' };
     const isAttached = attachments.some((attachment) => attachment.location === location);
-    return { path, content, kind: isAttached ? 'CONFIG' : 'VARIABLES' };
+    return { ...file, kind: isAttached ? 'CONFIG' : 'VARIABLES' };
   };
   const classified = new Map([...used].map(([location, file]) => [location, classify(location, file)]));
   const secrets = attachments.filter(({ location }) => classified.get(location)?.kind === 'SECRET');

@@ -10,6 +10,8 @@ export type LocalFile = {
   content: string | null;
   /** What the file was used for when it was given. Absent until then. */
   kind?: 'ENV_FILE' | 'VARIABLES' | 'CONFIG' | 'SECRET';
+  /** The hash of the committed SOPS file that it replaced when it was given. */
+  encryptedHash?: string;
 };
 
 /** Fields of `deployStack`. */

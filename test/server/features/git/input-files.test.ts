@@ -230,6 +230,16 @@ describe('local files', () => {
     expect(later.parsed.secrets).toMatchObject([{ data: null, missingFile: '/root/key' }]);
   });
 
+  it('must be given again when the encrypted file changes', async () => {
+    const stored = (await collectReady(files, { localFiles })).localFiles;
+    const changed = { ...files, 'apps/shop/.enc.env': encrypted.replace('KEY', 'NEW') };
+    expect(await collect(changed, { localFiles: stored })).toMatchObject({
+      status: 'ENCRYPTED_FILE',
+      message: expect.stringContaining('has changed since its local file was given'),
+    });
+    await collectReady(changed, { localFiles });
+  });
+
   it('cannot be turned into an env file, whose errors would quote them', async () => {
     const config = { path: 'site.conf', content: toBase64('password is hunter2'), kind: 'CONFIG' as const };
     const inputs = await collect(toShopFile({ env_file: 'site.conf' }), { localFiles: [config] });
