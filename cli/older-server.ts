@@ -23,6 +23,7 @@ const newestFields = [
   'lastService',
   'anonymousPath',
   'isShared',
+  'commit',
 ];
 
 /** 0: the server has all fields. 1: it is 0.2.0. 2: it is older. */

@@ -1,6 +1,7 @@
 // `skep stack history` and `skep service history`: list the stored versions, print one, or compare two.
 
 import type { Command } from 'commander';
+import { shortenCommitId } from '../../shared/git-wording.ts';
 import { shortenDigest } from '../../shared/short-digest.ts';
 import { notFoundError } from '../cli-error.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
@@ -21,7 +22,9 @@ type Noun = 'stack' | 'service';
 /** Accepts `3` and `v3`. */
 export const parseVersionNumber = (text: string): number => parsePositiveCount(text.replace(/^v(?=\d)/i, ''));
 
-const columns: Column<VersionRowFragment>[] = [
+type Version = VersionRowFragment & { differingServices?: string[] | null; commit?: { id: string } | null };
+
+const columns: Column<Version>[] = [
   ['VERSION', ({ number }) => String(number)],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['USER', ({ actor }) => actor.name],
@@ -33,6 +36,9 @@ const columns: Column<VersionRowFragment>[] = [
   ['IMAGES', ({ images }) => [...new Set(images.map(({ image }) => shortenDigest(image)))].join(', ')],
   ['REASON', ({ reason }) => reason ?? ''],
 ];
+
+/** The reason of a sync has the subject and the author of its commit. */
+const withCommit = columns.toSpliced(3, 0, ['COMMIT', ({ commit }) => shortenCommitId(commit?.id ?? '')]);
 
 const formatDriftWarning = (
   stack: string,
@@ -48,7 +54,7 @@ export const fetchVersions = async (
   noun: Noun,
   cluster: string,
   name: string,
-): Promise<(VersionRowFragment & { differingServices?: string[] | null })[]> => {
+): Promise<Version[]> => {
   const document = noun === 'stack' ? StackVersionsDocument : ServiceVersionsDocument;
   return (await session.request(document, { cluster, name })).versions ?? [];
 };
@@ -84,7 +90,7 @@ export const addHistory = (runtime: CliRuntime, group: Command, noun: Noun): voi
             : 'For a service of a stack, see: skep stack history STACK',
         );
       if (requested === undefined && from === undefined) {
-        printList(session, versions, columns);
+        printList(session, versions, versions.some(({ commit }) => commit) ? withCommit : columns);
         const drifted = versions.findLast(({ differingServices }) => differingServices?.length);
         if (drifted?.differingServices && !session.quiet)
           session.err(formatDriftWarning(name, drifted, drifted.differingServices));

@@ -9,6 +9,7 @@ import { runAction } from '../run-action.ts';
 import { runForEach } from '../run-sequence.ts';
 import { addRepoPlan } from './repo-plan.ts';
 import { addRepoAdd, addRepoUpdate } from './repo-save.ts';
+import { addRepoSync } from './stack-follow-controls.ts';
 
 export const addRepo = (runtime: CliRuntime, program: Command): void => {
   const repo = addGroup(program, 'repo', 'Manage the git repositories that stacks follow');
@@ -48,6 +49,7 @@ export const addRepo = (runtime: CliRuntime, program: Command): void => {
 
   addRepoAdd(runtime, repo);
   addRepoUpdate(runtime, repo);
+  addRepoSync(runtime, repo);
   addRepoPlan(runtime, repo);
 
   addSubcommand(

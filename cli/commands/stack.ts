@@ -15,6 +15,7 @@ import {
   StacksDocument,
   StackTasksDocument,
 } from '../generated/documents.ts';
+import { fetchGitSources, type GitSource, gitSourceColumns, printSyncIssues } from '../git/sources.ts';
 import { assertStackGranted } from '../grants.ts';
 import { addTaskFlags, type ListOptions } from '../list-filters.ts';
 import { lacksDeployQueue } from '../older-server.ts';
@@ -33,6 +34,8 @@ import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
 import { addStackApprovals } from './stack-approvals.ts';
 import { addStackConfig, addStackExport } from './stack-files.ts';
+import { addFollow } from './stack-follow.ts';
+import { addFollowControls } from './stack-follow-controls.ts';
 import { addFileOption, addImageOptions, type FileOptions, type ImageOptions } from './stack-options.ts';
 
 type DeployOptions = FileOptions &
@@ -45,7 +48,9 @@ type DeployOptions = FileOptions &
     deadline?: number;
   };
 
-const stackColumns: Column<{ name: string; services: ServiceRowFragment[] }>[] = [
+type StackRow = { name: string; services: ServiceRowFragment[]; gitSource?: GitSource | undefined };
+
+const stackColumns: Column<StackRow>[] = [
   ['NAME', ({ name }) => name],
   ['SERVICES', ({ services }) => String(services.length)],
 ];
@@ -55,6 +60,24 @@ const fetchStacks = async (session: Session) => {
   const stacks = (await session.request(StacksDocument, { cluster })).stacks ?? [];
   if (stacks.some(({ isStale }) => isStale)) warnStale(session, name);
   return { cluster, stacks: stacks.map(({ isStale: _, ...stack }) => stack) };
+};
+
+/** Docker's two columns stay alone unless a stack follows git. Such a stack is listed even without services. */
+const printStacks = async (session: Session): Promise<void> => {
+  const { cluster, stacks } = await fetchStacks(session);
+  const sources = await fetchGitSources(session, cluster);
+  if (sources.length === 0) return printList(session, stacks, stackColumns);
+  const rows = new Map<string, StackRow>(stacks.map((row) => [row.name, row]));
+  for (const gitSource of sources)
+    rows.set(gitSource.stack, {
+      name: gitSource.stack,
+      services: [],
+      ...rows.get(gitSource.stack),
+      gitSource,
+    });
+  const sorted = [...rows.values()].sort((a, b) => a.name.localeCompare(b.name, 'en'));
+  printList(session, sorted, [...stackColumns, ...gitSourceColumns]);
+  printSyncIssues(session, sources);
 };
 
 const addDeploy = (runtime: CliRuntime, stack: Command): void => {
@@ -248,7 +271,7 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
     { summary: 'List stacks', aliases: ['list'], template: true, examples: ['stack ls'] },
     noOptions,
     async (session) => {
-      printList(session, (await fetchStacks(session)).stacks, stackColumns);
+      await printStacks(session);
       return 'succeeded';
     },
   );
@@ -288,4 +311,6 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
   addStackConfig(runtime, stack);
   addStackExport(runtime, stack);
   addStackApprovals(runtime, stack);
+  addFollow(runtime, stack);
+  addFollowControls(runtime, stack);
 };

@@ -1,0 +1,94 @@
+// `skep stack pause`, `resume` and `unfollow`, and `skep repo sync`: control the stacks that follow git.
+import type { Command } from 'commander';
+import { sh } from '../../shared/shell-quote.ts';
+import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import {
+  type OperationFieldsFragment,
+  PauseStackDocument,
+  type PauseStackInput,
+  ResumeStackDocument,
+  SyncRepositoryDocument,
+  UnfollowStackDocument,
+} from '../generated/documents.ts';
+import { reportSyncs } from '../git/sources.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { performAction, runAction } from '../run-action.ts';
+import { runForEach } from '../run-sequence.ts';
+
+const controls = [
+  {
+    name: 'pause',
+    summary: 'Stop deploying the commits of followed stacks; their services keep running',
+    example: "stack pause shop --reason 'hotfix by hand'",
+    document: PauseStackDocument,
+  },
+  {
+    name: 'resume',
+    summary: 'Deploy the commits of paused stacks again',
+    example: 'stack resume shop',
+    document: ResumeStackDocument,
+  },
+  {
+    name: 'unfollow',
+    summary: 'Stop following git, and forget the stored variables; services and approvals stay',
+    example: 'stack unfollow shop',
+    document: UnfollowStackDocument,
+  },
+] as const;
+
+export const addFollowControls = (runtime: CliRuntime, group: Command): void => {
+  for (const { name, summary, example, document } of controls)
+    addSubcommand(
+      runtime,
+      group,
+      `${name} <stack...>`,
+      { summary, isAction: true, examples: [example] },
+      noOptions,
+      async (session, names, options) => {
+        const { id: cluster } = await resolveCluster(session);
+        return runForEach(session, names, options, (stack, actionOptions) =>
+          runAction<PauseStackInput, OperationFieldsFragment>(
+            session,
+            document,
+            { cluster, stack },
+            actionOptions,
+            () => [stack],
+          ),
+        );
+      },
+    );
+};
+
+export const addRepoSync = (runtime: CliRuntime, repo: Command): void => {
+  addSubcommand<{ pull?: boolean; commit?: string }>(
+    runtime,
+    repo,
+    'sync <repository> [stack...]',
+    {
+      summary: 'Fetch a repository and deploy its stacks now, also manual and failed ones',
+      isAction: true,
+      examples: ['repo sync infra', 'repo sync infra shop --pull'],
+    },
+    (command) =>
+      command
+        .option('--pull', 'also update images whose tag has moved, such as latest')
+        .option('--commit <commit>', 'refuse if the branch is at another commit'),
+    async (session, [repository = '', ...stacks], options) => {
+      const { id: cluster } = await resolveCluster(session);
+      const input = {
+        cluster,
+        repository,
+        stacks: stacks.length > 0 ? stacks : undefined,
+        pull: options.pull,
+        commit: options.commit,
+      };
+      const result = await performAction(session, SyncRepositoryDocument, input, options);
+      const status = await reportSyncs(session, cluster, result);
+      if (status === 'succeeded' && result.operation.targets.length === 0)
+        session.hint('no stack was deployed; see which ones follow git: skep stack ls');
+      else if (status === 'succeeded' && options.dryRun)
+        session.hint(sh`see what would change: skep repo plan ${repository}`);
+      return status;
+    },
+  );
+};

@@ -1,0 +1,18 @@
+// Words the commits and syncs of stacks that follow git, for the command line and the console.
+
+export const shortenCommitId = (id: string): string => id.slice(0, 7);
+
+const issueVerbs: Readonly<Record<string, string>> = {
+  RETRYING: 'will be tried again',
+  NEEDS_APPROVAL: 'waits for an approval',
+  NEEDS_INPUT: 'waits for a variable or file',
+  NEEDS_OBJECT: 'waits for a network, secret or config',
+};
+
+/** Returns a phrase such as `commit 1a2b3c4 waits for an approval`. */
+export const describeSyncIssue = (issue: {
+  kind: string;
+  isRolledBack: boolean;
+  commit: { id: string };
+}): string =>
+  `commit ${shortenCommitId(issue.commit.id)} ${issueVerbs[issue.kind] ?? `failed${issue.isRolledBack ? ' and was rolled back' : ''}`}`;
