@@ -1,9 +1,10 @@
 // Imports a stack whose file Portainer stores: a deployment that changes nothing makes it a version in Skep.
+import { notFoundError } from '../cli-error.ts';
 import { toCliWording } from '../cli-wording.ts';
 import { DeployStackDocument, PlanStackDocument, StackVersionsDocument } from '../generated/documents.ts';
 import { performAction } from '../run-action.ts';
 import type { PortainerStack } from './api.ts';
-import { describeChanges, type ImportContext, type ImportResult, skip } from './result.ts';
+import { describeChanges, describeOutcome, type ImportContext, type ImportResult, skip } from './result.ts';
 
 /** The tasks run already, so only an unhealthy service needs this long. */
 const deadlineSeconds = 60;
@@ -15,15 +16,11 @@ const isDeployedBySkep = async ({ session, cluster }: ImportContext, name: strin
   return last?.cause === 'DEPLOY' && last.differingServices?.length === 0;
 };
 
-export const importFileStack = async (
-  context: ImportContext,
+/** Plans the one file that Portainer's API returns. */
+export const planEntryFile = async (
+  { session, portainer, cluster }: ImportContext,
   stack: PortainerStack,
-): Promise<ImportResult> => {
-  const { session, portainer, cluster, options } = context;
-  if (await isDeployedBySkep(context, stack.name))
-    return { action: 'keep', note: 'Skep has its file already' };
-  if (stack.additionalFiles.length > 0)
-    return skip(`Portainer’s API does not return its other files: ${stack.additionalFiles.join(', ')}`);
+) => {
   const input = {
     cluster,
     stack: stack.name,
@@ -35,7 +32,20 @@ export const importFileStack = async (
     resolveImage: 'NEVER' as const,
   };
   const { planStack: plan } = await session.request(PlanStackDocument, { input });
-  if (!plan) return skip('the cluster no longer exists');
+  if (!plan) throw notFoundError('The cluster no longer exists.');
+  return { input, plan };
+};
+
+export const importFileStack = async (
+  context: ImportContext,
+  stack: PortainerStack,
+): Promise<ImportResult> => {
+  const { session, options } = context;
+  if (await isDeployedBySkep(context, stack.name))
+    return { action: 'keep', note: 'Skep has its file already' };
+  if (stack.additionalFiles.length > 0)
+    return skip(`Portainer’s API does not return its other files: ${stack.additionalFiles.join(', ')}`);
+  const { input, plan } = await planEntryFile(context, stack);
   const changes = describeChanges(plan.steps);
   if (changes) return skip(`it would ${changes}`);
   const problems = plan.steps.flatMap((step) => step.problems);
@@ -47,10 +57,7 @@ export const importFileStack = async (
     reviewed: new Set(),
   });
   if (operation.state === 'SUCCEEDED') return { action: 'import', note: '' };
-  const reason = operation.failure
-    ? toCliWording(operation.failure.message)
-    : `operation ${operation.id} has not ended`;
   return (await isDeployedBySkep(context, stack.name))
-    ? { action: 'import', note: `stored, but ${reason}` }
-    : skip(reason);
+    ? { action: 'import', note: `stored, but ${describeOutcome(operation)}` }
+    : skip(describeOutcome(operation));
 };

@@ -2,12 +2,14 @@
 import { CliError } from '../cli-error.ts';
 import { toCliWording } from '../cli-wording.ts';
 import type { ExitStatus } from '../exit-codes.ts';
+import { fetchGitSources } from '../git/sources.ts';
 import { type Column, printList } from '../print.ts';
 import { resolveCluster } from '../resolve-names.ts';
 import type { ActionOptions } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import type { PortainerApi, PortainerStack } from './api.ts';
 import { importFileStack } from './import-file.ts';
+import { importGitStack } from './import-git.ts';
 import { type ImportContext, type ImportResult, skip } from './result.ts';
 import { getStackFolder, saveStack } from './save-stack.ts';
 
@@ -38,11 +40,13 @@ const importStack = async (
     saveStack(folder, stack, await context.portainer.readEntryFile(stack));
   const reasonToIgnore = findReasonToIgnore(stack, context.cluster);
   if (reasonToIgnore) return { action: 'ignore', note: reasonToIgnore };
+  const source = context.gitSources.find((candidate) => candidate.stack === stack.name);
+  if (source) return { action: 'keep', note: `follows ${source.repositoryName} already` };
   if (stack.isStopped)
     return folder === null
       ? skip('stopped; save its file with --output-dir')
       : { action: 'save', note: `stopped; its file is in ${folder}` };
-  return importFileStack(context, stack);
+  return stack.git ? importGitStack(context, stack, stack.git) : importFileStack(context, stack);
 };
 
 /** An error about one stack must not hold up the others. One about the connection or a key ends the import. */
@@ -91,6 +95,7 @@ export const importStacks = async (
   const { id: cluster, name: clusterName } = await resolveCluster(session);
   const stacks = await portainer.listStacks();
   const listAccess = await createAccessLister(portainer, stacks);
+  const gitSources = await fetchGitSources(session, cluster);
   const rows: Row[] = [];
   for (const stack of stacks) {
     const { idempotencyKey: key } = options;
@@ -99,7 +104,7 @@ export const importStacks = async (
       ...options,
       ...(key && { idempotencyKey: `${key} ${stack.name}` }),
     };
-    const context = { session, portainer, cluster, options: stackOptions };
+    const context = { session, portainer, cluster, gitSources, options: stackOptions };
     const result = await importStack(context, stack, options.outputDir).catch(toSkipped);
     rows.push({
       ...result,

@@ -1,5 +1,7 @@
 // What the import does with one stack.
-import type { StackStepFieldsFragment } from '../generated/documents.ts';
+import { toCliWording } from '../cli-wording.ts';
+import type { OperationFieldsFragment, StackStepFieldsFragment } from '../generated/documents.ts';
+import type { GitSource } from '../git/sources.ts';
 import type { ActionOptions } from '../run-action.ts';
 import type { Session } from '../session.ts';
 import type { PortainerApi } from './api.ts';
@@ -8,6 +10,8 @@ export type ImportContext = {
   session: Session;
   portainer: PortainerApi;
   cluster: string;
+  /** The stacks that followed git before the import. */
+  gitSources: readonly GitSource[];
   options: ActionOptions;
 };
 
@@ -21,6 +25,10 @@ export type ImportResult = {
 };
 
 export const skip = (note: string): ImportResult => ({ action: 'skip', note });
+
+/** Says why an operation has not succeeded. */
+export const describeOutcome = ({ id, failure }: OperationFieldsFragment): string =>
+  failure ? toCliWording(failure.message) : `operation ${id} has not ended`;
 
 type Step = Pick<StackStepFieldsFragment, 'action' | 'kind' | 'name' | 'changes' | 'restarts' | 'note'>;
 
