@@ -16,6 +16,7 @@ const sharedDocuments = ['CreateSilence', 'CreateSignInLink', 'Permissions', 'Se
 const clusterDocuments = [
   'ClusterTick',
   'DriftTick',
+  'FollowSetup',
   'HostTick',
   'NetworkMissing',
   'NodeTick',
@@ -23,6 +24,7 @@ const clusterDocuments = [
   'OverviewNodes',
   'OverviewQuorum',
   'OwnerAccounts',
+  'PlanFollow',
   'RevealJoinToken',
   'SearchHosts',
   'SearchNodes',

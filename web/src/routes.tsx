@@ -20,6 +20,7 @@ const Shell = lazyComponent(() => import('./shell/shell.tsx'));
 const Stacks = lazyComponent(() => import('./stacks/stacks.tsx'));
 const Stack = lazyComponent(() => import('./stacks/stack.tsx'));
 const DeployStack = lazyComponent(() => import('./stacks/deploy.tsx'));
+const FollowStacks = lazyComponent(() => import('./stacks/git/follow.tsx'));
 const Networks = lazyComponent(() => import('./networks/networks.tsx'));
 const Network = lazyComponent(() => import('./networks/network.tsx'));
 const Volumes = lazyComponent(() => import('./volumes/volumes.tsx'));
@@ -84,6 +85,9 @@ const Pages = () => (
       <Route path="/stacks" component={Stacks} />
       <Route path="/deploy/:cluster">
         {({ cluster }) => <DeployStack key={cluster} cluster={cluster} />}
+      </Route>
+      <Route path="/deploy/:cluster/git">
+        {({ cluster }) => <FollowStacks key={cluster} cluster={cluster} />}
       </Route>
       <Route path="/stacks/:cluster/:name">
         {({ cluster, name }) => <Stack key={`${cluster} ${name}`} cluster={cluster} name={name} />}

@@ -6,6 +6,7 @@ import {
   ConfigTickDocument,
   DriftTickDocument,
   EventCursorDocument,
+  GitSourceTickDocument,
   HostTickDocument,
   NetworkTickDocument,
   NodeTickDocument,
@@ -29,6 +30,7 @@ const documents: Readonly<Record<Topic, SubscriptionDocument<object>>> = {
   config: ConfigTickDocument,
   drift: DriftTickDocument,
   audit: AuditTickDocument,
+  gitSource: GitSourceTickDocument,
   problem: ProblemTickDocument,
 };
 const allTopics = Object.keys(documents) as Topic[];
@@ -39,6 +41,7 @@ const stackTopics: readonly Topic[] = [
   'secret',
   'config',
   'audit',
+  'gitSource',
   'problem',
 ];
 

@@ -15,6 +15,7 @@ export type Topic =
   | 'config'
   | 'drift'
   | 'audit'
+  | 'gitSource'
   | 'problem';
 
 export type ConnectionState =
@@ -42,6 +43,7 @@ export const createInitialState = (): LiveState => ({
     config: 0,
     drift: 0,
     audit: 0,
+    gitSource: 0,
     problem: 0,
   },
   changedIds: {},

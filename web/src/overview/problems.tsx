@@ -32,6 +32,7 @@ export const getSubjectHref = ({
   if (kind === 'NODE' || kind === 'HOST') return `/nodes/${id}`;
   if (kind === 'REPOSITORY') return '/settings/repositories';
   if (kind === 'SERVICE') return `/services/${clusterId}/${encodeURIComponent(name)}`;
+  if (kind === 'STACK') return `/stacks/${clusterId}/${encodeURIComponent(name)}`;
   return null;
 };
 

@@ -7,7 +7,8 @@ import { StaleBanner } from '../services/stale-banner.tsx';
 import { useServices } from '../services/use-services.ts';
 import { listGrantedStacks } from '../session/grants.ts';
 import { useViewer } from '../session/viewer.tsx';
-import { groupIntoStacks, stackColumns } from '../stacks/columns.tsx';
+import { groupIntoStacks, stackColumns, stackColumnsWithGit } from '../stacks/columns.tsx';
+import { useGitSources } from '../stacks/git/sources.ts';
 import { describeRunningTasks } from '../stacks/state.ts';
 import { formatList } from '../ui/format.ts';
 import { Loading } from '../ui/notice.tsx';
@@ -25,7 +26,8 @@ export default ({ cluster }: { cluster: ClusterSummary }) => {
   const problemSummary = formatProblemCounts(urgent);
   const grantedStacks = listGrantedStacks(useViewer().grants, id);
   const { services = [], errors, loading, reload } = useServices(id);
-  const rows = useMemo(() => groupIntoStacks(services), [services]);
+  const { sources } = useGitSources(id);
+  const rows = useMemo(() => groupIntoStacks(id, services, sources), [id, services, sources]);
   if (loading) return <Loading what="your stacks" />;
   const isUnknown = errors.length > 0 || services.some(({ stale }) => stale);
   return (
@@ -43,7 +45,7 @@ export default ({ cluster }: { cluster: ClusterSummary }) => {
           <Table
             label="Your stacks"
             items={rows}
-            columns={stackColumns}
+            columns={sources.length > 0 ? stackColumnsWithGit : stackColumns}
             isDense={false}
             hasKeyboardNavigation
           />

@@ -1,4 +1,5 @@
 import { Link } from 'wouter';
+import { shortenCommitId } from '../../../shared/git-wording.ts';
 import { CpuCores, MemoryUsage } from '../services/columns.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
@@ -6,14 +7,18 @@ import { compareNames } from '../ui/columns.ts';
 import { State, type StateName, urgencyRanks } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
 import { TimeSpan } from '../ui/time.tsx';
+import { type GitSource, getSyncState } from './git/sources.ts';
 import { formatTaskCounts, getEditorPath, getServiceState, type ListedService } from './state.ts';
 
 export type StackRow = {
   id: string;
+  clusterId: string;
   href: string;
+  source: GitSource | undefined;
   services: readonly ListedService[];
   /** The state of the most urgent service. */
   state: readonly [StateName, string];
+  /** Empty for a followed stack without services. */
   changedAt: string;
   /** Null if unknown. */
   cpuPercent: number | null;
@@ -31,12 +36,21 @@ const sum = (values: readonly (number | null | undefined)[]): number | null =>
  */
 const getStackState = (services: readonly ListedService[]): readonly [StateName, string] => {
   const states = services.map(getServiceState);
-  return states.find(([is, text]) => is !== 'ok' || text === 'Running') ?? states[0] ?? ['ok', ''];
+  return (
+    states.find(([is, text]) => is !== 'ok' || text === 'Running') ?? states[0] ?? ['off', 'No services']
+  );
 };
 
-const toStackRow = (name: string, services: readonly ListedService[]): StackRow => ({
+const toStackRow = (
+  clusterId: string,
+  name: string,
+  services: readonly ListedService[],
+  source: GitSource | undefined,
+): StackRow => ({
   id: name,
-  href: `/stacks/${services[0]?.clusterId}/${encodeURIComponent(name)}`,
+  clusterId,
+  href: `/stacks/${clusterId}/${encodeURIComponent(name)}`,
+  source,
   services,
   state: getStackState(services),
   changedAt: services.reduce((last, { updatedAt }) => (updatedAt > last ? updatedAt : last), ''),
@@ -44,11 +58,17 @@ const toStackRow = (name: string, services: readonly ListedService[]): StackRow 
   memoryBytes: sum(services.map(({ usage }) => usage?.memoryUsedBytes)),
 });
 
-const getUrgencyRank = ({ state: [is] }: StackRow): number => urgencyRanks[is];
+const getUrgencyRank = ({ state: [is], source }: StackRow): number =>
+  Math.min(urgencyRanks[is], source?.issue ? urgencyRanks[getSyncState(source)[0]] : Infinity);
 
 /** Sorts the stacks by urgency, then by name. */
-export const groupIntoStacks = (services: readonly ListedService[]): StackRow[] => {
-  const stacks = new Map<string, ListedService[]>();
+export const groupIntoStacks = (
+  clusterId: string,
+  services: readonly ListedService[],
+  sources: readonly GitSource[],
+): StackRow[] => {
+  const sourcesByStack = new Map(sources.map((source) => [source.stack, source]));
+  const stacks = new Map<string, ListedService[]>(sources.map(({ stack }) => [stack, []]));
   for (const service of services) {
     if (service.stack === null) continue;
     const stackServices = stacks.get(service.stack);
@@ -56,7 +76,7 @@ export const groupIntoStacks = (services: readonly ListedService[]): StackRow[] 
     else stacks.set(service.stack, [service]);
   }
   return [...stacks]
-    .map(([name, stackServices]) => toStackRow(name, stackServices))
+    .map(([name, stackServices]) => toStackRow(clusterId, name, stackServices, sourcesByStack.get(name)))
     .sort((a, b) => getUrgencyRank(a) - getUrgencyRank(b) || compareNames(a.id, b.id));
 };
 
@@ -110,17 +130,38 @@ export const stackColumns: readonly Column<StackRow>[] = [
   },
   {
     title: 'Changed',
-    cell: ({ changedAt }) => (
-      <span className="quiet nowrap">
-        <TimeSpan at={changedAt} /> ago
-      </span>
-    ),
-    sortValue: ({ changedAt }) => -Date.parse(changedAt),
+    cell: ({ changedAt }) =>
+      changedAt && (
+        <span className="quiet nowrap">
+          <TimeSpan at={changedAt} /> ago
+        </span>
+      ),
+    sortValue: ({ changedAt }) => -Date.parse(changedAt) || 0,
     breakpoint: 'm',
   },
   {
     title: 'File',
-    cell: ({ id, services }) => <EditLink cluster={services[0]?.clusterId ?? ''} stack={id} />,
+    cell: ({ id, clusterId }) => <EditLink cluster={clusterId} stack={id} />,
     breakpoint: 'm',
   },
 ];
+
+const SyncCell = ({ source }: { source: GitSource }) => {
+  const [is, text] = getSyncState(source);
+  return (
+    <>
+      <State is={is}>{text}</State>{' '}
+      {source.runningCommit && (
+        <code className="quiet" title={source.runningCommit.subject}>
+          {shortenCommitId(source.runningCommit.id)}
+        </code>
+      )}
+    </>
+  );
+};
+
+export const stackColumnsWithGit = stackColumns.toSpliced(3, 0, {
+  title: 'Git',
+  cell: ({ source }) => source && <SyncCell source={source} />,
+  sortValue: ({ source }) => (source ? getSyncState(source)[1] : ''),
+});

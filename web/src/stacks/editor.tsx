@@ -19,6 +19,7 @@ import { Banner, ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import type { LineDiagnostic } from './compose-editor.tsx';
 import { ExportLimitations, OriginText, OutdatedBanner } from './editor-notices.tsx';
+import { FollowedStackNotice } from './git/source-banners.tsx';
 import type { OpenedStack } from './open-stack.ts';
 import { findLastWritten } from './open-stack.ts';
 import { type StackPlan, StackPlanView, summarizeSteps } from './plan.tsx';
@@ -187,6 +188,7 @@ export const StackEditor = ({
           </Banner>
         )
       )}
+      <FollowedStackNotice cluster={cluster} stack={existingName} />
       <ExportLimitations opened={opened} />
       <div className="split deploy">
         <div>

@@ -12,6 +12,7 @@ import { ProblemList } from '../overview/problems.tsx';
 import { serviceColumns } from '../services/columns.tsx';
 import { StaleBanner } from '../services/stale-banner.tsx';
 import { useServices } from '../services/use-services.ts';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -20,6 +21,8 @@ import { ErrorList, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Table } from '../ui/table.tsx';
 import { Tabs } from '../ui/tabs.tsx';
+import { GitSourceSection } from './git/source-section.tsx';
+import { getFollowPath, useGitSources } from './git/sources.ts';
 import { StackHistory } from './history.tsx';
 import { RollbackStackDialog } from './rollback-dialog.tsx';
 import { describeRunningTasks, getEditorPath } from './state.ts';
@@ -37,8 +40,11 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
     cluster,
     (target) => target.name.startsWith(`${name}_`) || (target.kind === 'STACK' && target.name === name),
   );
+  const followError = usePermission()('repository:write', wholeCluster(place.cluster));
+  const git = useGitSources(cluster, name);
+  const [source] = git.sources;
   const isMissing = services.length === 0;
-  if (loading || (isMissing && running === undefined)) return <Loading what="the stack" />;
+  if (loading || git.loading || (isMissing && running === undefined)) return <Loading what="the stack" />;
   if (isMissing && running)
     return (
       <Page title={name} breadcrumbs={path}>
@@ -47,8 +53,13 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
     );
   if (isMissing)
     return (
-      <Page title="Stack not found" breadcrumbs={path} text="It was removed, or you cannot see it.">
+      <Page
+        title={source ? name : 'Stack not found'}
+        breadcrumbs={path}
+        text={source ? 'It follows git, and has no services.' : 'It was removed, or you cannot see it.'}
+      >
         <ErrorList errors={errors} onRetry={reload} />
+        {source && <GitSourceSection source={source} />}
         {isVisible && (
           <>
             <Section title="History">
@@ -107,6 +118,16 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
                     <RollbackStackDialog cluster={cluster} name={name} onClose={close} />
                   )),
               },
+              ...(source
+                ? []
+                : [
+                    {
+                      title: 'Follow git',
+                      text: 'Deploy its commits from a repository',
+                      disabledReason: followError,
+                      onChoose: getFollowPath(cluster, name),
+                    },
+                  ]),
               null,
               {
                 title: 'Remove the stack…',
@@ -122,6 +143,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       <ErrorList errors={errors} onRetry={reload} />
       <StaleBanner services={services} />
       {running && <ActiveOperationBanner operation={running} />}
+      {source && <GitSourceSection source={source} />}
       {problems.length > 0 && (
         <Section title="Problems">
           <ProblemList problems={problems} />

@@ -5,13 +5,15 @@ import { NoSwarm } from '../overview/no-swarm.tsx';
 import { ServicesUnavailable } from '../services/services-unavailable.tsx';
 import { StaleBanner } from '../services/stale-banner.tsx';
 import { useServices } from '../services/use-services.ts';
+import { wholeCluster } from '../session/grants.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { useFilter } from '../ui/filter.tsx';
 import { EmptyState, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { Table } from '../ui/table.tsx';
-import { groupIntoStacks, type StackRow, stackColumns } from './columns.tsx';
+import { groupIntoStacks, type StackRow, stackColumns, stackColumnsWithGit } from './columns.tsx';
+import { getFollowPath, useGitSources } from './git/sources.ts';
 
 const getSearchText = ({ id, services }: StackRow): string =>
   [id, ...services.map(({ name }) => name)].join(' ');
@@ -20,7 +22,12 @@ export default () => {
   const cluster = useCluster();
   const permissionError = usePermission()('service:write', { cluster: cluster?.id });
   const { services, errors, loading, reload } = useServices(cluster?.id);
-  const rows = useMemo(() => groupIntoStacks(services ?? []), [services]);
+  const followError = usePermission()('repository:write', wholeCluster(cluster?.id));
+  const { sources } = useGitSources(cluster?.id);
+  const rows = useMemo(
+    () => (services ? groupIntoStacks(cluster?.id ?? '', services, sources) : []),
+    [cluster?.id, services, sources],
+  );
   const { filteredItems, filter } = useFilter({
     items: rows,
     getSearchText,
@@ -37,14 +44,19 @@ export default () => {
       title="Stacks"
       text="Services that were deployed together from a file."
       actions={
-        <LinkButton
-          href={`/deploy/${cluster.id}`}
-          variant="main"
-          icon="plus"
-          disabledReason={permissionError}
-        >
-          Deploy a stack
-        </LinkButton>
+        <>
+          <LinkButton href={getFollowPath(cluster.id)} disabledReason={followError}>
+            Follow git
+          </LinkButton>
+          <LinkButton
+            href={`/deploy/${cluster.id}`}
+            variant="main"
+            icon="plus"
+            disabledReason={permissionError}
+          >
+            Deploy a stack
+          </LinkButton>
+        </>
       }
     >
       {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
@@ -61,7 +73,7 @@ export default () => {
           <Table
             label="Stacks"
             items={filteredItems}
-            columns={stackColumns}
+            columns={sources.length > 0 ? stackColumnsWithGit : stackColumns}
             isDense={false}
             hasKeyboardNavigation
           />

@@ -6,6 +6,7 @@ import { formatActor } from '../activity/describe-changes.ts';
 import { useClusterId } from '../frame/cluster.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
+import { CommitSummary } from '../ui/commit.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { formatEnum, formatNames } from '../ui/format.ts';
 import { Menu, type MenuItem } from '../ui/menu.tsx';
@@ -88,7 +89,12 @@ export const VersionTable = ({
           ) : (
             describeCause(row, subject)
           )}
-          {row.cause !== 'OBSERVED' && (
+          {row.commit && (
+            <span className="note">
+              <CommitSummary commit={row.commit} />
+            </span>
+          )}
+          {row.cause !== 'OBSERVED' && row.actor.kind !== 'GIT_SOURCE' && (
             <span className="note">
               {formatActor(row.actor)}
               {row.reason && `: ${row.reason}`}

@@ -1,0 +1,9 @@
+// Shows a git commit in one line.
+import { shortenCommitId } from '../../../shared/git-wording.ts';
+import type { CommitFieldsFragment } from '../../generated/documents.ts';
+
+export const CommitSummary = ({ commit: { id, subject, author } }: { commit: CommitFieldsFragment }) => (
+  <span className="long">
+    <code title={id}>{shortenCommitId(id)}</code> {subject} <span className="quiet">by {author}</span>
+  </span>
+);
