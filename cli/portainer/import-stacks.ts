@@ -30,14 +30,21 @@ const findReasonToIgnore = ({ type, swarmId }: PortainerStack, cluster: string):
   return swarmId === cluster ? null : `a stack of the swarm ${swarmId}`;
 };
 
+const saveFiles = async (
+  { portainer, options }: ImportContext,
+  stack: PortainerStack,
+  outputDir: string,
+): Promise<string> => {
+  const content = await portainer.readEntryFile(stack);
+  return options.dryRun ? getStackFolder(outputDir, stack) : saveStack(outputDir, stack, content);
+};
+
 const importStack = async (
   context: ImportContext,
   stack: PortainerStack,
   outputDir?: string,
 ): Promise<ImportResult> => {
-  const folder = outputDir === undefined ? null : getStackFolder(outputDir, stack);
-  if (folder !== null && !context.options.dryRun)
-    saveStack(folder, stack, await context.portainer.readEntryFile(stack));
+  const folder = outputDir === undefined ? null : await saveFiles(context, stack, outputDir);
   const reasonToIgnore = findReasonToIgnore(stack, context.cluster);
   if (reasonToIgnore) return { action: 'ignore', note: reasonToIgnore };
   const source = context.gitSources.find((candidate) => candidate.stack === stack.name);
@@ -45,7 +52,10 @@ const importStack = async (
   if (stack.isStopped)
     return folder === null
       ? skip('stopped; save its file with --output-dir')
-      : { action: 'save', note: `stopped; its file is in ${folder}` };
+      : {
+          action: 'save',
+          note: `stopped; its file ${context.options.dryRun ? 'would be' : 'is'} in ${folder}`,
+        };
   return stack.git ? importGitStack(context, stack, stack.git) : importFileStack(context, stack);
 };
 

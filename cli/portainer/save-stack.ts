@@ -20,27 +20,37 @@ const formatGitSource = ({ git, entryFile, additionalFiles }: PortainerStack): s
   git &&
   `${JSON.stringify({ url: git.url, ref: git.ref, commit: git.deployedCommit, files: [entryFile, ...additionalFiles] }, null, 2)}\n`;
 
+const hasOtherContent = (path: string, text: string): boolean =>
+  existsSync(path) && readFileSync(path, 'utf8') !== text;
+
 /**
- * Only the user can read the files, because they can contain passwords.
- * @throws CliError NOT_SAVED if one cannot be written, or exists with other content
+ * Only the user can read the files, because they can contain passwords. The user may have edited an earlier copy, so
+ * other content goes into a numbered folder beside it.
+ * @returns the folder
+ * @throws CliError NOT_SAVED
  */
-export const saveStack = (folder: string, stack: PortainerStack, content: string): void => {
-  const files = {
+export const saveStack = (outputDir: string, stack: PortainerStack, content: string): string => {
+  const gitSource = formatGitSource(stack);
+  const files = Object.entries({
     'stack.yml': content,
     'variables.env': stack.variables.map(formatVariable).join(''),
-    'git.json': formatGitSource(stack),
-  };
-  for (const [name, text] of Object.entries(files)) {
-    if (text === null) continue;
-    const path = join(folder, name);
-    try {
-      if (existsSync(path) && readFileSync(path, 'utf8') === text) continue;
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
-      writeFileSync(path, text, { mode: 0o600, flag: 'wx' });
-    } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      const reason = code === 'EEXIST' ? 'it exists with other content' : code;
-      throw new CliError('failed', 'NOT_SAVED', `Cannot write ${path}: ${reason}.`);
-    }
+    ...(gitSource && { 'git.json': gitSource }),
+  });
+  const firstFolder = getStackFolder(outputDir, stack);
+  let folder = firstFolder;
+  try {
+    for (let copy = 2; files.some(([name, text]) => hasOtherContent(join(folder, name), text)); copy += 1)
+      folder = `${firstFolder}.${copy}`;
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    for (const [name, text] of files)
+      if (!existsSync(join(folder, name)))
+        writeFileSync(join(folder, name), text, { mode: 0o600, flag: 'wx' });
+    return folder;
+  } catch (error) {
+    throw new CliError(
+      'failed',
+      'NOT_SAVED',
+      `Cannot write to ${folder} (${(error as NodeJS.ErrnoException).code}).`,
+    );
   }
 };
