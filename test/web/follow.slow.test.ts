@@ -43,7 +43,7 @@ describe.skipIf(browserSkipReason)(`stacks that follow git in the console${brows
     expect(await findViolations(page)).toEqual([]);
     await clickButton('Follow…');
     await confirmAction(dialog, 'Follow', 'from git');
-    await git.getByText(`${repository.firstCommit.slice(0, 7)} Commit 1 by Test Author`).waitFor();
+    await git.getByText(`${repository.firstCommit.slice(0, 7)} Commit 1 (Test Author)`).waitFor();
     expect(await fixture.listReleases('shop_web')).toEqual(['1']);
 
     const file = toStackFile({

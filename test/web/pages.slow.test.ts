@@ -111,6 +111,7 @@ describe.skipIf(browserSkipReason)(
         [`/stacks/${cluster}/shop`, 'shop'],
         [`/stacks/${cluster}/shop?tab=history`, 'shop'],
         [`/deploy/${cluster}?name=shop`, 'Deploy shop'],
+        [`/deploy/${cluster}/git`, 'Follow git'],
         ['/networks', 'Networks'],
         [`/networks/${cluster}/${front.id}`, 'front'],
         ['/volumes', 'Volumes'],

@@ -148,20 +148,23 @@ export const stackColumns: readonly Column<StackRow>[] = [
 
 const SyncCell = ({ source }: { source: GitSource }) => {
   const [is, text] = getSyncState(source);
-  return (
-    <>
-      <State is={is}>{text}</State>{' '}
-      {source.runningCommit && (
-        <code className="quiet" title={source.runningCommit.subject}>
-          {shortenCommitId(source.runningCommit.id)}
-        </code>
-      )}
-    </>
-  );
+  return <State is={is}>{text}</State>;
 };
 
-export const stackColumnsWithGit = stackColumns.toSpliced(3, 0, {
-  title: 'Git',
-  cell: ({ source }) => source && <SyncCell source={source} />,
-  sortValue: ({ source }) => (source ? getSyncState(source)[1] : ''),
-});
+export const stackColumnsWithGit = stackColumns.toSpliced(
+  3,
+  0,
+  {
+    title: 'Sync',
+    cell: ({ source }) => source && <SyncCell source={source} />,
+    sortValue: ({ source }) => (source ? getSyncState(source)[1] : ''),
+  },
+  {
+    title: 'Running commit',
+    cell: ({ source }) =>
+      source?.runningCommit && (
+        <code title={source.runningCommit.subject}>{shortenCommitId(source.runningCommit.id)}</code>
+      ),
+    breakpoint: 'm',
+  },
+);

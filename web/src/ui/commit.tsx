@@ -4,6 +4,6 @@ import type { CommitFieldsFragment } from '../../generated/documents.ts';
 
 export const CommitSummary = ({ commit: { id, subject, author } }: { commit: CommitFieldsFragment }) => (
   <span className="long">
-    <code title={id}>{shortenCommitId(id)}</code> {subject} <span className="quiet">by {author}</span>
+    <code title={id}>{shortenCommitId(id)}</code> {subject} <span className="quiet">({author})</span>
   </span>
 );

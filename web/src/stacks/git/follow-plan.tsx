@@ -16,26 +16,33 @@ import { Checkbox } from '../../ui/field.tsx';
 import { plural } from '../../ui/format.ts';
 import { Hint } from '../../ui/hint.tsx';
 import { DescriptionList } from '../../ui/page.tsx';
-import { State, type StateName } from '../../ui/state.tsx';
+import { toSentenceCase } from '../../ui/sentence.ts';
 import { StackPlanView } from '../plan.tsx';
 import type { FollowInput } from './follow-draft.ts';
 
 export type FollowPlan = FollowPlanFieldsFragment;
 type Preview = FollowPlan['stacks'][number];
 
-const actionStates: Record<FollowAction, readonly [StateName, string]> = {
+const actionLabels: Record<FollowAction, readonly [className: string, text: string]> = {
   deploy: ['busy', 'New stack'],
-  'take over': ['ok', 'Taken over without a restart'],
+  'take over': ['quiet', 'Taken over without a restart'],
   update: ['busy', 'Changes the running stack'],
-  keep: ['ok', 'No changes'],
+  keep: ['quiet', 'No changes'],
   wait: ['warn', 'Waits for variables'],
   refuse: ['bad', 'Cannot be followed'],
+};
+
+/** The server's hints name the flags of `skep`. */
+const hintsByStatus: Readonly<Record<string, string>> = {
+  MISSING_VARIABLES: 'Enter the values under Variables.',
+  RELATIVE_MOUNT: 'Under More options, deliver the files as configs, or enter a host folder.',
+  MISSING_FILE: 'Correct the path, commit the file, or upload it under More options.',
 };
 
 export const StackPreview = ({ preview }: { preview: Preview }) => {
   const { stack, plan, newVariables } = preview;
   const action = getFollowAction(preview);
-  const [is, text] = actionStates[action];
+  const [className, text] = actionLabels[action];
   const approvals = listNeededApprovals(preview);
   const problems = listFollowProblems(preview);
   // The problems are shown once, above the steps.
@@ -43,14 +50,14 @@ export const StackPreview = ({ preview }: { preview: Preview }) => {
   return (
     <li data-stack={stack}>
       <h3>
-        {stack} <State is={is}>{text}</State>
+        {stack} <span className={className}>{text}</span>
       </h3>
       {problems.length > 0 && (
         <div className={action === 'wait' ? 'warning' : 'warning bad'}>
           {problems.map((problem) => (
-            <div key={problem}>{problem}</div>
+            <div key={problem}>{toSentenceCase(problem)}</div>
           ))}
-          <Hint text={action === 'wait' ? 'enter them under Variables' : plan.hint} />
+          <Hint text={hintsByStatus[preview.status] ?? plan.hint} />
         </div>
       )}
       <DescriptionList
@@ -99,7 +106,7 @@ export const FollowDialog = ({
     { ...common, commit: plan.commit.id, stacks },
     {
       title: 'Follow',
-      subject: `${common.repository} with ${only ?? plural(stacks.length, 'stack')}`,
+      subject: `${common.repository} for ${only ?? plural(stacks.length, 'stack')}`,
       meaning: `${approvals.length > 0 ? `Gives the ${plural(approvals.length, 'approval')} of the plan, and deploys` : 'Deploys'} the commit. Whoever can push to ${common.repository} then decides what runs.`,
       permission: 'repository:write',
     },

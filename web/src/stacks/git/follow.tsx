@@ -158,7 +158,7 @@ export default ({ cluster }: { cluster: string }) => {
   const stackLink = { title: stack, href: `/stacks/${cluster}/${encodeURIComponent(stack)}` };
   return (
     <Page
-      title={stack ? `Follow git with ${stack}` : 'Follow git'}
+      title={stack ? `Follow git for ${stack}` : 'Follow git'}
       breadcrumbs={[{ title: 'Stacks', href: '/stacks' }, ...(stack ? [stackLink] : [])]}
       text="Skep deploys each commit that changes the files of a followed stack."
     >

@@ -10,6 +10,7 @@ import { CommitSummary } from '../../ui/commit.tsx';
 import { formatDateTime } from '../../ui/format.ts';
 import { Hint } from '../../ui/hint.tsx';
 import { Banner } from '../../ui/notice.tsx';
+import { toSentenceCase } from '../../ui/sentence.ts';
 import { type GitSource, getFollowPath, useGitSources } from './sources.ts';
 import { useSourceActions } from './use-source-actions.tsx';
 
@@ -64,7 +65,7 @@ const IssueBanner = ({ source }: { source: GitSource }) => {
     >
       <CommitSummary commit={commit} />
       <br />
-      <span className="long">{failure.message}</span>
+      <span className="long lines">{toSentenceCase(failure.message)}</span>
     </Banner>
   );
 };
