@@ -22,7 +22,7 @@ export const repositoryColumns: Column<Repository>[] = [
   ['STATUS', formatStatus],
 ];
 
-export const formatRepository = (repository: Repository): string => {
+export const formatRepository = (repository: Repository, stacks: readonly string[]): string => {
   const { username, hasPassword, deployKey, hostKeys, variableNames } = repository;
   const facts: [label: string, values: string[]][] = [
     ['Name', [repository.name]],
@@ -37,6 +37,7 @@ export const formatRepository = (repository: Repository): string => {
     ['Deploy key', deployKey ? [deployKey] : []],
     ['Host keys', hostKeys.map(formatHostKey)],
     ['Variables', [variableNames.join(', ') || 'none']],
+    ['Stacks', [stacks.join(', ') || 'none']],
     ['Webhook URL', [repository.webhookUrl]],
   ];
   return facts

@@ -1,5 +1,5 @@
 // Chooses the SSH host keys to pin: from a file, by their fingerprints, or after the user has confirmed them.
-import { CliError } from '../cli-error.ts';
+import { CliError, usageError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
 import { formatHostKey } from '../format-repository.ts';
 import { ScanHostKeysDocument } from '../generated/documents.ts';
@@ -22,6 +22,7 @@ export const chooseHostKeys = async (
       .split('\n')
       .filter((line) => !/^\s*(#|$)/.test(line));
   const { scanHostKeys: scanned } = await session.request(ScanHostKeysDocument, target);
+  if (scanned.length === 0) throw usageError('Only an SSH URL has host keys.');
   // A matching fingerprint does not vouch for the keys of other types, so those are not pinned.
   if (fingerprints)
     return fingerprints.map((expected) => {

@@ -2,7 +2,11 @@
 import type { Command } from 'commander';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { formatRepository, repositoryColumns } from '../format-repository.ts';
-import { RemoveRepositoryDocument, RepositoriesDocument } from '../generated/documents.ts';
+import {
+  RemoveRepositoryDocument,
+  RepositoriesDocument,
+  RepositoryStacksDocument,
+} from '../generated/documents.ts';
 import { printList } from '../print.ts';
 import { resolveCluster, resolveRepository } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
@@ -33,7 +37,7 @@ export const addRepo = (runtime: CliRuntime, program: Command): void => {
     repo,
     'show <repository>',
     {
-      summary: 'Show a git repository: its commit, deploy key and variable names',
+      summary: 'Show a git repository: its commit, deploy key, variable names and stacks',
       aliases: ['inspect'],
       examples: ['repo show infra'],
     },
@@ -41,8 +45,12 @@ export const addRepo = (runtime: CliRuntime, program: Command): void => {
     async (session, [reference = '']) => {
       const { id: cluster } = await resolveCluster(session);
       const repository = await resolveRepository(session, cluster, reference);
-      if (session.format === 'json') session.out(JSON.stringify(repository, null, 2));
-      else session.out(session.quiet ? repository.id : formatRepository(repository));
+      const { gitSources } = await session.request(RepositoryStacksDocument, { cluster });
+      const stacks = gitSources
+        .filter(({ repositoryId }) => repositoryId === repository.id)
+        .map(({ stack }) => stack);
+      if (session.format === 'json') session.out(JSON.stringify({ ...repository, stacks }, null, 2));
+      else session.out(session.quiet ? repository.id : formatRepository(repository, stacks));
       return 'succeeded';
     },
   );

@@ -228,6 +228,7 @@ export const openFeatures = async ({
         clusters,
         hosts,
         state,
+        repositories,
         settings: config,
         consoleUrl,
         clock,

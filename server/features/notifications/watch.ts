@@ -8,6 +8,7 @@ import { mapInSlices } from '../../platform/time-slices.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
+import type { Repositories } from '../git/repository/repository.ts';
 import type { Problem, ProblemKind } from '../problems/problem.ts';
 import type { Problems } from '../problems/watch.ts';
 import type { WebhookSender } from '../webhooks/deliver.ts';
@@ -60,6 +61,7 @@ export const startNotifier = async ({
   clusters,
   hosts,
   state,
+  repositories,
   webhooks,
   deliveries,
   deliver,
@@ -70,6 +72,7 @@ export const startNotifier = async ({
   clusters: Clusters;
   hosts: Hosts;
   state: SwarmState;
+  repositories: Repositories;
   webhooks: Webhooks;
   deliveries: Deliveries;
   deliver: WebhookSender;
@@ -92,6 +95,7 @@ export const startNotifier = async ({
     if (subject.kind === 'HOST') return (hosts.find(subject.id)?.status ?? 'REVOKED') === 'REVOKED';
     const cluster = clusters.find(clusterId ?? '');
     if (!cluster || cluster.dissolvedAt) return true;
+    if (subject.kind === 'REPOSITORY') return !repositories.get(subject.id);
     if (subject.kind === 'NODE') return !cluster.nodes.has(subject.id);
     return subject.kind === 'SERVICE' && !state.service(cluster.id, subject.id);
   };

@@ -44,7 +44,7 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
     repositories: { permission: 'cluster:read', selection: 'repositories { name }' },
     scanHostKeys: {
       permission: 'repository:write',
-      selection: 'scanHostKeys(cluster: "nosuch", url: "x") { key }',
+      selection: 'scanHostKeys(cluster: "nosuchnosuchnosuchnosuch0", url: "x") { key }',
     },
     operations: { permission: 'operation:read', selection: 'operations { edges { node { id } } }' },
     operation: { permission: 'operation:read', selection: 'operation(id: "nosuch") { id }' },

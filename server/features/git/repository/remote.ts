@@ -42,6 +42,17 @@ const sshCommand = [
   'ServerAliveInterval=30',
 ].join(' -o ');
 
+const fetchConfig = [
+  // Packs stay compressed, so the size of the cache is the size of the download.
+  'fetch.unpackLimit=1',
+  // Larger files are streamed instead of being held in memory.
+  'core.bigFileThreshold=8m',
+  'gc.auto=0',
+  'maintenance.auto=false',
+];
+
+const toConfigArgs = (config: readonly string[]): string[] => config.flatMap((item) => ['-c', item]);
+
 /** Other users of the machine can read the arguments of a process, but not its environment. */
 const credentialHelper = `!f() { printf 'username=%s\\npassword=%s\\n' "$SKEP_USERNAME" "$SKEP_PASSWORD"; }; f`;
 
@@ -96,6 +107,7 @@ const getHttpSetup = (connection: Connection, url: RepositoryUrl, addresses: rea
   return {
     config: [
       'http.followRedirects=false',
+      'http.proxyAuthMethod=basic',
       // This ends a fetch that outlives a killed server.
       'http.lowSpeedLimit=1',
       'http.lowSpeedTime=600',
@@ -168,7 +180,7 @@ export const createRemote = ({
         url.protocol === 'ssh' ? getSshSetup(connection) : getHttpSetup(connection, url, addresses);
       for (const [name, content] of Object.entries(files))
         await writeFile(join(cwd, name), content, { mode: 0o600 });
-      const result = await runProgram('git', [...config.flatMap((item) => ['-c', item]), ...args], {
+      const result = await runProgram('git', [...toConfigArgs(config), ...args], {
         cwd,
         signal: limited,
         // GIT_DIR keeps git from using the settings of a checkout that contains the data folder.
@@ -189,17 +201,7 @@ export const createRemote = ({
       signal: AbortSignal,
     ): Promise<void> => {
       const args = [
-        // Packs stay compressed, so the size of the cache is the size of the download.
-        ...[
-          '--git-dir',
-          gitDir,
-          '-c',
-          'fetch.unpackLimit=1',
-          '-c',
-          'gc.auto=0',
-          '-c',
-          'maintenance.auto=false',
-        ],
+        ...['--git-dir', gitDir, ...toConfigArgs(fetchConfig)],
         ...['fetch', '--quiet', '--depth=1', '--no-tags', '--no-recurse-submodules'],
         ...['--', connection.url, `+${ref}:${localRef}`],
       ];

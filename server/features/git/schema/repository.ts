@@ -1,7 +1,6 @@
 // The GraphQL type of a git repository, and its queries.
 import { builder, toEnumValues, withPermission } from '../../../graphql/builder.ts';
-import { Failure } from '../../../platform/failure.ts';
-import { findCluster, requireCluster } from '../../../swarm/clusters/find.ts';
+import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { listQueriedClusters } from '../../../swarm/clusters/query-scope.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
 import { fetchErrorKinds } from '../repository/fetch-error.ts';
@@ -107,14 +106,15 @@ builder.queryFields((t) => ({
     type: [HostKeyRef],
     ...withPermission(
       'repository:write',
-      'The keys that the SSH server of a URL presents to the Skep server. Verify them before you pin them. FETCH_FAILED.',
+      'The keys that the SSH server of a URL presents to the Skep server. Verify them before you pin them. Empty for an HTTPS URL, or a cluster that you may not see. FETCH_FAILED.',
     ),
     args: { cluster: t.arg.id({ required: true }), url: t.arg.string({ required: true }) },
-    resolve: async (_, args, { clusters, scopeOf, requester, repositories }) => {
-      findCluster(clusters, args.cluster, scopeOf, requester);
+    resolve: async (_, args, context) => {
+      if (listQueriedClusters(context, args.cluster).length === 0) return [];
       const url = parseRepositoryUrl(args.url);
-      if (url.protocol !== 'ssh') throw new Failure('BAD_USER_INPUT', 'only an SSH URL has host keys');
-      return (await repositories.scanHostKeys(url)).map((key) => ({ key }));
+      return url.protocol === 'ssh'
+        ? (await context.repositories.scanHostKeys(url)).map((key) => ({ key }))
+        : [];
     },
   }),
 }));

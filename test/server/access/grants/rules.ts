@@ -67,7 +67,10 @@ export const readRules: Record<'Query' | 'Subscription', Rules> = {
     outageEvents: unscoped,
     registryCredentials: unscoped,
     repositories: unscoped,
-    scanHostKeys: inCluster(({ cluster }) => ({ cluster, url: 'https://127.0.0.1/x.git' })),
+    scanHostKeys: {
+      ...inCluster(({ cluster }) => ({ cluster, url: 'https://127.0.0.1/x.git' })),
+      mayBeEmpty: true,
+    },
     maintenanceHooks: unscoped,
     webhooks: unscoped,
     notificationChannels: unscoped,

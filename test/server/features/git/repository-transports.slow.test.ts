@@ -3,11 +3,17 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { CallRecord } from '../../../../lab/simulated/http-server.ts';
+import type { SimulatedEngine } from '../../../../lab/simulated/world.ts';
+import { at } from '../../../support/at.ts';
+import { readAuditHead } from '../../../support/audit-log.ts';
 import { createTestCa } from '../../../support/git/certificates.ts';
 import { type RepositoryFixture, startRepositoryFixture } from '../../../support/git/fixture.ts';
+import { toStackFile } from '../../../support/git/follow-fixture.ts';
 import { type GitServer, startGitServer } from '../../../support/git/http-server.ts';
 import { hasSshServer, sshServerMissing, startSshGitServer } from '../../../support/git/ssh-server.ts';
 import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
+import { service } from '../../../support/stack-system.ts';
 import { until } from '../../../support/until.ts';
 import { listProblems, waitForProblem, waitForProblemToEnd } from '../../../support/wait-for-problem.ts';
 
@@ -34,7 +40,10 @@ describe('repositories over HTTPS and SSH', () => {
     return join(fixture.system.dir, name);
   };
   beforeAll(async () => {
-    fixture = await startRepositoryFixture({ env: { SKEP_GIT_MAX_MIB: '1' } });
+    fixture = await startRepositoryFixture({
+      env: { SKEP_GIT_MAX_MIB: '1' },
+      agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services' }),
+    });
     skep = createAdminCli(fixture.system);
     const tls = createTestCa(fixture.system.dir);
     ca = tls.ca;
@@ -121,6 +130,47 @@ describe('repositories over HTTPS and SSH', () => {
     const rotated = await update('ssh', { rotateDeployKey: true });
     expect(rotated.warnings).toMatchObject([{ code: 'DEPLOY_KEY_NEEDED' }]);
     await fixture.waitForFailure('ssh', 'ACCESS_DENIED');
+  });
+
+  it('reach no engine, registry or audit log with an unchanged commit, or one that is too large', async () => {
+    const { system, add, show, perform } = fixture;
+    const origin = await server.createRepository('idle');
+    await origin.commit({ 'shop.yml': toStackFile({ web: service('1') }) });
+    await add('idle', origin.url, { caCertificate: ca, intervalSeconds: 5 });
+    const engine = at(system.members, 0).host as SimulatedEngine;
+    const listPaths = (after?: CallRecord): string[] => {
+      const calls = engine.calls();
+      return calls.slice(after ? calls.indexOf(after) + 1 : 0).map(({ path }) => path);
+    };
+    await perform('followStack', {
+      repository: 'idle',
+      stacks: [{ stack: 'shop', paths: ['shop.yml'], resolveImage: 'ALWAYS' }],
+    });
+    expect(listPaths().join()).toContain('/distribution/');
+    const [auditHead, lastCall] = [await readAuditHead(system.graphql), engine.calls().at(-1)];
+    // The frozen clock stops the periodic read of services, but one may be due already.
+    await system.withFrozenClock(async () => {
+      const fetchTimes = new Set<string>();
+      await until(
+        async () => fetchTimes.add((await show('idle')).fetchedAt).size > 5,
+        'it has polled five times',
+      );
+    });
+    expect(listPaths(lastCall).filter((path) => path.startsWith('/distribution'))).toEqual([]);
+    expect(listPaths(lastCall).filter((path) => path === '/networks').length).toBeLessThan(3);
+    expect(await readAuditHead(system.graphql)).toBe(auditHead);
+
+    const before = await show('idle');
+    await origin.commit({ 'shop.yml': toStackFile({ web: service('2') }), data: randomBytes(1_500_000) });
+    await waitForProblem(system, 'FETCH_OVERDUE');
+    expect((await listProblems(system)).filter(({ severity }) => severity !== 'NOTE')).toHaveLength(1);
+    expect([(await show('idle')).head, await readAuditHead(system.graphql)]).toEqual([
+      before.head,
+      auditHead,
+    ]);
+    expect((await skep('repo show idle')).out).toMatch(/^Stacks: +shop$/m);
+    expect((await perform('removeRepository', { repository: 'idle' })).failure.code).toBe('IN_USE');
+    expect((await perform('unfollowStack', { stack: 'shop' })).failure).toBeNull();
   });
 
   it('report a lost branch or a commit that is too large as one problem, and keep their head', async () => {
