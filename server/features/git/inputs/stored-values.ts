@@ -49,14 +49,18 @@ export const replaceValues = (text: string, values: readonly string[]): string =
       return masked.replace(new RegExp(`(?<![a-z0-9])${escaped}(?![a-z0-9])`, 'gi'), hiddenValue);
     }, text);
 
+/** The value of a label stays whole. It often has a domain, whose parts are also the names of stacks. */
+const maySplit = ({ field, isInKey }: StoredValueUse): boolean => isInKey || !field.endsWith('labels');
+
 /** Returns null if a part of a value may remain. */
 export const tryMask = (text: string, uses: readonly StoredValueUse[]): string | null => {
   if (uses.length === 0) return text;
   const values = [...new Set(uses.map(({ value }) => value))];
   const masked = replaceValues(text, values);
   const [lowerCased, words] = [masked.toLowerCase(), new Set(splitWords(masked))];
-  const hasPart = values
-    .flatMap(splitWords)
+  const hasPart = uses
+    .filter(maySplit)
+    .flatMap(({ value }) => splitWords(value))
     .some((part) => (part.length < minPartLength ? words.has(part) : lowerCased.includes(part)));
   const hasShortValue = values.some(
     (value) => value !== '' && value.length < minPartLength && masked.includes(value),

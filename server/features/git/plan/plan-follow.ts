@@ -17,6 +17,7 @@ import { expandPattern, isPattern, type PatternMatch } from '../inputs/patterns.
 import type { Commit, CommitReader } from '../repository/commit.ts';
 import type { Repository } from '../repository/repository.ts';
 import { listFollowRequirements, type RequirementsQuery, toPendingApprovals } from './follow-requirements.ts';
+import { withPortConflicts } from './port-conflicts.ts';
 import { type PreviewDeps, previewStack, type StackPreview, toBlockedPreview } from './preview-stack.ts';
 
 export type FollowQuery = Omit<StackOptionsInput, 'stack'> &
@@ -177,5 +178,5 @@ export const planFollow = async (
       stacks.push({ ...common, ...preview, requirements });
     }
   }
-  return { commit: reader.commit, stacks };
+  return { commit: reader.commit, stacks: withPortConflicts(stacks) };
 };

@@ -3,6 +3,7 @@ import type { Actor } from '../../../audit/actor.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { type ObjectName, orderStacks } from '../../stacks/order.ts';
 import { readClusterState } from '../../stacks/plan/plan-stack.ts';
+import { formatFollowCommand } from '../follow/blockers.ts';
 import { type RightsDeps, toSourceActor } from '../follow/rights.ts';
 import type { GitSource } from '../follow/source.ts';
 import { collectInputs, isUnchanged } from '../inputs/collect-inputs.ts';
@@ -10,6 +11,7 @@ import type { CollectedInputs, ReadyInputs } from '../inputs/inputs.ts';
 import type { CollectSource } from '../inputs/request.ts';
 import type { Commit, CommitReader } from '../repository/commit.ts';
 import type { Repositories, Repository } from '../repository/repository.ts';
+import { withPortConflicts } from './port-conflicts.ts';
 import {
   emptyPreview,
   type PreviewDeps,
@@ -70,7 +72,20 @@ const planCandidate = async (
       ? null
       : `the external ${kind.toLowerCase()} ${name} is missing, or not approved for this stack`;
   const state = await readClusterState(deps, clusterId, stack);
-  return previewStack(deps, { clusterId, state, inputs, headInputs, caller, deployer, explainUnusable });
+  const preview = await previewStack(deps, {
+    clusterId,
+    state,
+    inputs,
+    headInputs,
+    caller,
+    deployer,
+    explainUnusable,
+  });
+  if (!preview.needsApproval) return preview;
+  return {
+    ...preview,
+    hint: `after the merge, review and approve what it needs: ${formatFollowCommand(deps, source, '--approve')}`,
+  };
 };
 
 /**
@@ -110,5 +125,5 @@ export const planRepository = async (
       }));
     }),
   );
-  return { commit: branch.commit, stacks };
+  return { commit: branch.commit, stacks: withPortConflicts(stacks) };
 };

@@ -1,5 +1,6 @@
 // Shows what deploying the inputs of a followed stack would do. It changes nothing and asks no registry.
 import * as z from 'zod';
+import { imageLabel } from '../../../../stack-file/conversion.ts';
 import type { Stack } from '../../../../stack-file/stack.ts';
 import type { Diagnostic } from '../../../../stack-file/value.ts';
 import type { Actor } from '../../../audit/actor.ts';
@@ -16,6 +17,7 @@ import { deployOptionFields, loadStack, type ParseStack, stackSourceFields } fro
 import type { ReadyInputs } from '../inputs/inputs.ts';
 import { compareFiles } from './compare-files.ts';
 import { createPlanMask, type PlanMask } from './mask-plan.ts';
+import { listPlannedPorts, type PlannedPort } from './port-conflicts.ts';
 
 export type PreviewDeps = StacksDeps & LocalDataDeps & { parseStack: ParseStack };
 type Rights = ReturnType<typeof getCallerRights>;
@@ -36,7 +38,7 @@ export type PreviewQuery = {
   explainUnusable: (object: ObjectName) => string | null;
 };
 
-/** It contains no stored values. */
+/** Only `ports`, which is not for display, can contain stored values. */
 export type StackPreview = {
   hasChanges: boolean;
   /** How many running tasks are replaced or stopped. */
@@ -47,6 +49,9 @@ export type StackPreview = {
   hint: string | null;
   warnings: Diagnostic[];
   clusterWarnings: Warning[];
+  ports: PlannedPort[];
+  /** Whether a problem is about host access or an external object. */
+  needsApproval: boolean;
 };
 
 export const emptyPreview: StackPreview = {
@@ -57,6 +62,8 @@ export const emptyPreview: StackPreview = {
   hint: null,
   warnings: [],
   clusterWarnings: [],
+  ports: [],
+  needsApproval: false,
 };
 
 export const toBlockedPreview = ({
@@ -80,9 +87,12 @@ const parseDeployInput = ({ input }: ReadyInputs): z.output<typeof sourceSchema>
   throw new Failure('BAD_USER_INPUT', issues.join(', '));
 };
 
+/** An external object has a step only if it is missing or may not be used. */
+const isExternalStep = ({ id, desired }: StackStep): boolean => id === null && desired === null;
+
 const explainStep = (step: StackStep, explainUnusable: PreviewQuery['explainUnusable']): StackStep[] => {
-  const { kind, name, id, desired } = step;
-  if (kind === 'SERVICE' || id !== null || desired !== null) return [step];
+  const { kind, name } = step;
+  if (kind === 'SERVICE' || !isExternalStep(step)) return [step];
   const problem = explainUnusable({ kind, name });
   return problem === null ? [] : [{ ...step, problems: [problem] }];
 };
@@ -114,14 +124,27 @@ const planInputs = async (deps: PreviewDeps, query: PreviewQuery): Promise<Deplo
   return { ...plan, steps: plan.steps.flatMap((step) => explainStep(step, query.explainUnusable)) };
 };
 
+/** The platforms of a new image are not known without its registry, and the label repeats the image. */
+const withoutImageDetails = (step: StackStep): StackStep => {
+  if (!step.changes.some(({ path }) => path === 'Image')) return step;
+  const details = ['Placement.Platforms', `Labels.${imageLabel}`];
+  return { ...step, changes: step.changes.filter(({ path }) => !details.includes(path)) };
+};
+
 const toPreview = (plan: DeploymentPlan, inputs: ReadyInputs, mask: PlanMask): StackPreview => {
-  const steps = plan.steps.map((step) => mask.maskStep(step, plan.stack.name));
+  const steps = plan.steps.map((step) => mask.maskStep(withoutImageDetails(step), plan.stack.name));
   return {
     hasChanges: steps.some((step) => step.restarts > 0 || (step.does !== 'KEEP' && !isCleanupStep(step))),
     restarts: steps.reduce((sum, step) => sum + step.restarts, 0),
     steps,
     problems: steps.flatMap((step) => step.problems.map((problem) => withLocation(step.place, problem))),
     hint: null,
+    ports: listPlannedPorts(plan.stack),
+    needsApproval: plan.steps.some(
+      (step) =>
+        step.problems.length > 0 &&
+        (isExternalStep(step) || step.findings?.some(({ isApproved, isExempt }) => !isApproved && !isExempt)),
+    ),
     warnings: [...inputs.warnings, ...plan.stack.warnings.map(mask.maskWarning)],
     clusterWarnings: plan.warnings.map((warning) => ({
       ...warning,

@@ -33,6 +33,8 @@ it.concurrent('lists the stacks of a pattern in order with all that they need, w
       ),
       'apps/x-mount/compose.yml': withVolume('./data'),
       'apps/x-unset/compose.yml': toStackFile({ web: service('$UNSET') }),
+      'apps/x-port1/compose.yml': toStackFile({ web: service('1', { ports: ['8080:80'] }) }),
+      'apps/x-port2/compose.yml': toStackFile({ web: service('1', { ports: ['8080:81'] }) }),
       'apps/x+name/compose.yml': toStackFile({ web: service('1') }),
     },
     {
@@ -62,6 +64,8 @@ it.concurrent('lists the stacks of a pattern in order with all that they need, w
     'x-lost': blocked('READY', /compose.yml:1: .*skep network create lost/),
     'x-mount': blocked('RELATIVE_MOUNT', /\.\/data is a relative bind mount/),
     'x-unset': { ...blocked('MISSING_VARIABLES', /UNSET/), missingVariables: ['UNSET'] },
+    'x-port1': { plan: { problems: [] } },
+    'x-port2': blocked('READY', /x-port2_web publishes a port that x-port1_web/),
     'x+name': blocked('READY', /cannot be the name of a stack/),
   });
 

@@ -11,7 +11,7 @@ const variables = {
   PASSWORD: 'Xq7k=Zw9v Jh3p',
   WORD: 'Vb5n',
   PIN: '4817',
-  DOMAIN: 'Qz8m.example.org',
+  DOMAIN: 'shop.Qz8m.org',
   OTHER: 'Tk2w',
 };
 const storedPattern = /Xq7|Zw9|Jh3|Vb5|\b4817\b|Qz8|Tk2/i;
@@ -81,11 +81,9 @@ describe('the key of a pipeline', () => {
       'bank.yml': 'invalid',
     });
     expect(plan.stacks).toMatchObject([{ stack: 'shop', hasChanges: true, restarts: 1, problems: [] }]);
-    expect(plan.stack.shop.steps.at(-1).changes).toContainEqual({
-      path: 'Image',
-      old: 'bb:1',
-      new: 'registry.invalid/bb:2',
-    });
+    expect(plan.stack.shop.steps.at(-1).changes).toEqual([
+      { path: 'Image', old: 'bb:1', new: 'registry.invalid/bb:2' },
+    ]);
     // A lookup would fail, and cause a warning.
     expect(JSON.stringify(plan.stack.shop.warnings)).not.toContain('registry');
     expect(await fixture.engine.get('/services')).toEqual(before);
@@ -129,6 +127,7 @@ describe('the key of a pipeline', () => {
       expect.stringContaining('the external network bank_default is missing, or not approved'),
       expect.stringContaining('/srv/shop'),
     ]);
+    expect(plan.stack.shop.hint).toMatch(/skep stack follow shop.* --approve/);
   });
 
   it('gets nothing for a repository that its stacks do not follow, and an error for an unknown branch', async () => {
