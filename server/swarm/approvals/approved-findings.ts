@@ -1,6 +1,8 @@
 // Applies approvals to the host access of a spec.
+import { sh } from '../../../shared/shell-quote.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { type Approval, isApproved } from './approval.ts';
+import { findRootReason } from './root-access.ts';
 
 /** Marks the findings whose resources are all approved. Only an approval with grantees gives control of the engine. */
 export const markApproved = (findings: readonly Finding[], approvals: readonly Approval[]): Finding[] =>
@@ -10,6 +12,19 @@ export const markApproved = (findings: readonly Finding[], approvals: readonly A
     const isCovered = resources.length > 0 && resources.every((resource) => isApproved(usable, resource));
     return isCovered ? { ...finding, isApproved: true } : finding;
   });
+
+/** Completes `skep stack approve`, which leaves out what amounts to root unless it is named. */
+export const withRootFlags = (approveCommand: string, findings: readonly Finding[]): string => {
+  const requested = findings.flatMap(({ isApproved, isExempt, resources = [] }) =>
+    isApproved || isExempt ? [] : resources,
+  );
+  const flags = requested
+    .filter((resource) => findRootReason(resource, { stack: '', approvals: [], requested }) !== null)
+    .map(({ name }) => sh`--root ${name}`);
+  return flags.length > 0
+    ? [approveCommand, ...new Set(flags), '--for KEY_OR_USER'].join(' ')
+    : approveCommand;
+};
 
 /**
  * Returns the flags to add to a command, so that the agent accepts the approved findings. An agent knows only these

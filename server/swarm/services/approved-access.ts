@@ -7,7 +7,7 @@ import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Authorize } from '../../operations/action.ts';
 import { coversResource, type Resource } from '../approvals/approval.ts';
-import { markApproved } from '../approvals/approved-findings.ts';
+import { markApproved, withRootFlags } from '../approvals/approved-findings.ts';
 import type { ApprovalStore } from '../approvals/store.ts';
 import type { AccessRequest } from '../clusters/object-rules/host-access.ts';
 import { getStackName } from '../clusters/object-rules/stack-scope.ts';
@@ -49,12 +49,13 @@ export const applyServiceApprovals = (
   const isCurrent = (resource: Resource): boolean => current.some((other) => coversResource(other, resource));
   const isInStoredSpec = ({ resources = [] }: Finding): boolean => resources.every(isCurrent);
   const usable = approvals.listUsable(actor, clusterId, stack);
+  const marked = findings.flatMap((finding) =>
+    isInStoredSpec(finding) ? markApproved([finding], usable) : finding,
+  );
   return {
-    findings: findings.flatMap((finding) =>
-      isInStoredSpec(finding) ? markApproved([finding], usable) : finding,
-    ),
+    findings: marked,
     ...(findings.every((finding) => finding.isExempt || isInStoredSpec(finding)) && {
-      approveCommand: sh`skep stack approve ${stack}`,
+      approveCommand: withRootFlags(sh`skep stack approve ${stack}`, marked),
     }),
   };
 };

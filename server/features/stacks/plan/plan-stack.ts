@@ -4,7 +4,11 @@ import type { Warning } from '../../../operations/operation.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Approval } from '../../../swarm/approvals/approval.ts';
-import { getApprovedAccess, markApproved } from '../../../swarm/approvals/approved-findings.ts';
+import {
+  getApprovedAccess,
+  markApproved,
+  withRootFlags,
+} from '../../../swarm/approvals/approved-findings.ts';
 import { requireCluster } from '../../../swarm/clusters/find.ts';
 import { findInvalidSetting } from '../../../swarm/clusters/object-rules/host-access.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
@@ -150,7 +154,7 @@ export const planStack = async (
     if (!planned?.write) return;
     const before = knownById.get(planned.id ?? '') ?? null;
     planned.findings = markApproved(classify(service), approvals);
-    planned.approveCommand = approveCommand;
+    planned.approveCommand = withRootFlags(approveCommand, planned.findings);
     const { allowances, denial } = checkStepAccess(deps, clusterId, options.hasPermission, planned);
     planned.write.needs = allowances;
     planned.write.approvedAccess = getApprovedAccess(planned.findings);

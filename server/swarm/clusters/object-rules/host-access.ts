@@ -1,14 +1,11 @@
 // Compares what a change needs with the caller's permissions and with what the agents allow, both at once.
-
 import { engineControlGrant, privilegedGrant } from '../../../../protocol/allow.ts';
 import { capabilities, listUnmetNeeds } from '../../../../protocol/capabilities.ts';
-import { sh } from '../../../../shared/shell-quote.ts';
 import { summarizeFindings } from '../../../../shared/spec-policy/authorize.ts';
 import type { Finding } from '../../../../shared/spec-policy/finding.ts';
 import { describeUnmetNeeds } from '../../../hosts/agents/allow-hint.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure, type FailureCode, type MissingAccess } from '../../../platform/failure.ts';
-import { findRootReason } from '../../approvals/root-access.ts';
 
 export type AccessRequest = {
   /** What is changed or done, such as the name of a service. It starts the message. */
@@ -51,17 +48,6 @@ export const findInvalidSetting = (findings: readonly Finding[]): Failure | null
       );
 };
 
-/** `skep stack approve` leaves out what amounts to root, unless it is named. */
-const withRootFlags = (approveCommand: string, findings: readonly Finding[]): string => {
-  const requested = findings.flatMap(({ resources = [] }) => resources);
-  const flags = requested
-    .filter((resource) => findRootReason(resource, { stack: '', approvals: [], requested }) !== null)
-    .map(({ name }) => sh`--root ${name}`);
-  return flags.length > 0
-    ? [approveCommand, ...new Set(flags), '--for KEY_OR_USER'].join(' ')
-    : approveCommand;
-};
-
 const findAccessDenial = (
   hosts: readonly Host[],
   hasPermission: (permission: string) => boolean,
@@ -94,7 +80,7 @@ const findAccessDenial = (
       permissions,
       hostIds: refusing.map(({ id }) => id),
       needs,
-      ...(isApprovable && approveCommand && { approveCommand: withRootFlags(approveCommand, unapproved) }),
+      ...(isApprovable && approveCommand && { approveCommand }),
     },
   };
 };
