@@ -10,13 +10,16 @@ import { WebSocketServer } from 'ws';
 import {
   AccountsDocument,
   ApiKeysDocument,
+  AuditLogDocument,
   CreateApiKeyDocument,
   OperationByIdDocument,
   OperationChangedDocument,
   ServiceDetailsDocument,
   StacksDocument,
+  StackVersionsDocument,
   WhoamiDocument,
 } from '../../cli/generated/documents.ts';
+import { fetchGitSources } from '../../cli/git/sources.ts';
 import { loadGrantFormatter, resolveGrants } from '../../cli/grants.ts';
 import { inferServerAge, withoutNewerFields } from '../../cli/older-server.ts';
 import { createProgressReporter } from '../../cli/progress.ts';
@@ -116,6 +119,14 @@ it('omits only what 0.2.0 lacks from a query to that release', () => {
     expect(validate(released, parse(adapted))).toEqual([]);
     expect(adapted).toContain('allowStale: true');
   }
+  for (const document of [StackVersionsDocument, AuditLogDocument].map(String)) {
+    expect(inferServerAge(validate(released, parse(document))[0])).toBe(1);
+    expect(validate(released, parse(withoutNewerFields(document, 1)))).toEqual([]);
+  }
+});
+
+it('finds no git sources on a server that has none', async () => {
+  expect(await fetchGitSources(connect(), 'cluster_1')).toEqual([]);
 });
 
 it('manages keys and accounts without grants, and says that --grant needs a newer server', async () => {
