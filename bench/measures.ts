@@ -7,6 +7,7 @@ import { consoleFilter } from './measures/console-filter.ts';
 import { deathToProblem } from './measures/death-to-problem.ts';
 import { engineToSubscriber } from './measures/engine-to-subscriber.ts';
 import { fanOut } from './measures/fan-out.ts';
+import { gitSync } from './measures/git-sync.ts';
 import { hostLimit } from './measures/host-limit.ts';
 import { largeFleet } from './measures/large-fleet.ts';
 import { mutationMeasure } from './measures/mutation.ts';
@@ -37,6 +38,7 @@ export const measures: readonly Measure[] = [
   deathToProblem,
   stackDeploy,
   pipelineWait,
+  gitSync,
   stackLimits,
   concurrentDeployments,
   consoleFilter,

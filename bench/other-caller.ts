@@ -4,7 +4,10 @@ import { startPeer } from './peer.ts';
 import type { BenchServer } from './server.ts';
 
 /** The other caller runs in its own process, because this process is busy with the simulated engine. */
-export const startOtherCaller = async (context: MeasureContext, { url, adminKey, pid }: BenchServer) => {
+export const startOtherCaller = async (
+  context: MeasureContext,
+  { url, adminKey, pid }: Pick<BenchServer, 'url' | 'adminKey' | 'pid'>,
+) => {
   const peer = await startPeer(context, 'waiting-caller', { url, key: adminKey, pid });
   const collect = async (): Promise<Sample> => {
     const response = await fetch(`http://127.0.0.1:${peer.port}/`);

@@ -1,5 +1,6 @@
 // Creates services, networks, secrets and configs that have events, as setup for tests of all subscriptions.
 
+import { createManualSource } from './git/manual-source.ts';
 import { createPerform } from './perform.ts';
 import { subscribeSse } from './sse.ts';
 import type { System } from './system.ts';
@@ -38,4 +39,5 @@ export const createObjectsWithEvents = async (
     return false;
   }, 'each feed has told of something');
   for (const stream of streams) stream.stop();
+  await createManualSource(perform, cluster, 'followed');
 };

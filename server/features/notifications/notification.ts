@@ -55,6 +55,8 @@ export const getConsoleLink = (notification: Notification, consoleUrl: string): 
     clusterId === null ? `${consoleUrl}/` : `${consoleUrl}/?cluster=${encodeURIComponent(clusterId)}`;
   if (notification.isSubjectRemoved || kind === 'HOST_REJECTED') return overview;
   if (subject.kind === 'REPOSITORY') return `${consoleUrl}/settings/repositories`;
+  if (subject.kind === 'STACK')
+    return `${consoleUrl}/stacks/${clusterId}/${encodeURIComponent(subject.name)}`;
   const id = encodeURIComponent(subject.id);
   if (subject.kind === 'NODE' || subject.kind === 'HOST') return `${consoleUrl}/nodes/${id}`;
   return subject.kind === 'SERVICE' ? `${consoleUrl}/services/${clusterId}/${id}` : overview;

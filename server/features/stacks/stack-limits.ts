@@ -33,9 +33,6 @@ const stackActions: ReadonlySet<string> = new Set([
   'rollbackStack',
   'approveStack',
   'revokeStackApprovals',
-  'pauseStack',
-  'resumeStack',
-  'unfollowStack',
 ]);
 /** These authorize their targets themselves. Each step of an undo is an operation with its own checks. */
 const selfAuthorizingPermissions: ReadonlySet<string> = new Set([
@@ -57,6 +54,12 @@ const objectActions: ReadonlySet<string> = new Set([
 ]);
 /** An upgrade must not open these to the keys for stacks of 0.2.0 and earlier. */
 const teamObjectActions: ReadonlySet<string> = new Set(['acceptDataMove']);
+const teamStackActions: ReadonlySet<string> = new Set([
+  'pauseStack',
+  'resumeStack',
+  'unfollowStack',
+  'syncRepository',
+]);
 
 const forbiddenForStackKey = (
   action: string,
@@ -115,11 +118,12 @@ const createCheck = (deps: Deps, requester: Requester): CheckLimits => {
         action.name,
         action.permission,
       );
-    const isStackAction = stackActions.has(action.name);
-    const isObjectAction =
-      objectActions.has(action.name) ||
-      (teamObjectActions.has(action.name) && !deps.principals.hasLegacyStackLimits(actor));
-    if (named.length === 0 || !(isStackAction || isObjectAction)) {
+    const isTeam = !deps.principals.hasLegacyStackLimits(actor);
+    const isStackAction = stackActions.has(action.name) || (isTeam && teamStackActions.has(action.name));
+    const isObjectAction = objectActions.has(action.name) || (isTeam && teamObjectActions.has(action.name));
+    // Without names, a sync selects only the caller's stacks.
+    const lacksTargets = named.length === 0 && action.name !== 'syncRepository';
+    if (lacksTargets || !(isStackAction || isObjectAction)) {
       // A grant for other clusters may allow this. The operation is authorized once its cluster is known.
       if (
         cluster === null &&

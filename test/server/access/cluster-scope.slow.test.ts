@@ -5,6 +5,7 @@ import { at } from '../../support/at.ts';
 import { signIn } from '../../support/console-session.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
+import { createManualSource } from '../../support/git/manual-source.ts';
 import { createObjectsWithEvents } from '../../support/objects.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
@@ -125,6 +126,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     theirKey = key.payload.apiKey.id;
     const login = { registry: 'their-registry.test', username: 'x', password: 'x' };
     await perform('saveRegistryCredentials', { cluster: theirs, ...login });
+    await createManualSource(perform, theirs, 'their-source');
     receiver = await startReceiver();
     const webhook = await perform('createWebhook', {
       name: 'their-webhook',
@@ -182,6 +184,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       'their operation': theirOperation,
       'their service': theirService,
       'the name of their service': 'their-web',
+      'their git source': 'their-source',
       'their webhook': theirWebhook,
       'its name   ': 'their-webhook',
       'their channel': theirChannel,

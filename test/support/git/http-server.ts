@@ -7,6 +7,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { listenInNetns } from '../../../lab/engines/netns-sockets.ts';
 import { createTestRepository, gitEnvironment } from './repository.ts';
 
 export type GitServer = Awaited<ReturnType<typeof startGitServer>>;
@@ -46,8 +47,17 @@ const runBackend = (root: string, request: IncomingMessage, response: ServerResp
   backend.stdout.on('data', readHead);
 };
 
-/** @param tls serves HTTPS with this certificate. */
-export const startGitServer = async ({ tls }: { tls?: { cert: string; key: string } } = {}) => {
+/**
+ * @param tls serves HTTPS with this certificate.
+ * @param netns the network namespace whose loopback address it listens on.
+ */
+export const startGitServer = async ({
+  tls,
+  netns,
+}: {
+  tls?: { cert: string; key: string };
+  netns?: string;
+} = {}) => {
   const root = await mkdtemp(join(tmpdir(), 'skep-git-'));
   const repositories = new Map<
     string,
@@ -62,7 +72,10 @@ export const startGitServer = async ({ tls }: { tls?: { cert: string; key: strin
     else runBackend(root, request, response);
   };
   const server = tls ? createTlsServer(tls, onRequest) : createServer(onRequest);
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(
+    server.listen(netns ? await listenInNetns(netns, '127.0.0.1', 0) : { host: '127.0.0.1', port: 0 }),
+    'listening',
+  );
   const origin = `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
   return {
     origin,

@@ -111,7 +111,8 @@ const waitForEnd = async (
   }
   if (deps.stopping.aborted) return null;
   const operation = await operations.find(started.id);
-  return operation && isFinal(operation.state) ? operation : null;
+  if (operation && isFinal(operation.state)) return operation;
+  throw new Error(`operation ${started.id} stopped without an outcome`);
 };
 
 const close = async (deps: AttemptDeps, { id }: GitSource, issue: AttemptIssue | null): Promise<void> => {
@@ -147,6 +148,11 @@ const finishAttempt = async (
   );
 };
 
+const saveOperationId = (deps: AttemptDeps, source: GitSource, { id }: Operation): Promise<void> =>
+  deps.gitSources.updateStatus(source.id, ({ attempt }) => ({
+    attempt: attempt && { ...attempt, operationId: id },
+  }));
+
 /** Continues the open attempt of an earlier process. */
 export const resumeAttempt = async (
   deps: AttemptDeps,
@@ -154,7 +160,10 @@ export const resumeAttempt = async (
   attempt: SyncAttempt,
 ): Promise<void> => {
   const operation = await deps.operations().findByKey(source.id, 'deployStack', attempt.idempotencyKey);
-  if (operation) return finishAttempt(deps, source, operation, null);
+  if (operation) {
+    await saveOperationId(deps, source, operation);
+    return finishAttempt(deps, source, operation, null);
+  }
   const failure = toFailureInfo(interrupted('the server restarted before this sync began'));
   return close(deps, source, toAttemptIssue(failure, attempt));
 };
@@ -211,9 +220,7 @@ export const runAttempt = async (
     if (operation instanceof Failure)
       return close(deps, source, toAttemptIssue(toFailureInfo(operation), attempt));
     await failpoint('sync.requested');
-    await deps.gitSources.updateStatus(sourceId, ({ attempt: stored }) => ({
-      attempt: stored && { ...stored, operationId: operation.id },
-    }));
+    await saveOperationId(deps, source, operation);
     await waitForValidation(deps, source, operation.id);
     return { source, operation, inputs };
   });

@@ -8,14 +8,15 @@ import type { Seal } from '../../../platform/seal.ts';
 import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { DeployedCommit } from '../../../swarm/versions/version.ts';
 import { collectInputs, isUnchanged } from '../inputs/collect-inputs.ts';
-import type { CollectedInputs, ReadyInputs } from '../inputs/inputs.ts';
+import type { ReadyInputs } from '../inputs/inputs.ts';
 import type { CollectSource } from '../inputs/request.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';
 import type { CommitReader } from '../repository/commit.ts';
 import type { Repositories } from '../repository/repository.ts';
 import { toInputStatus } from './input-status.ts';
-import { dropRequest, type GitSource, toDeployedCommit } from './source.ts';
+import { dropRequest, type GitSource, type SourceInputs, toDeployedCommit } from './source.ts';
 import type { GitSources } from './store.ts';
+import { isDeployed } from './sync-state.ts';
 import type { UnsentFiles } from './unsent-files.ts';
 
 /** The hash is keyed, because it is stored without encryption. */
@@ -23,7 +24,7 @@ export type HeadInputs = ReadyInputs & { commit: DeployedCommit };
 
 export type HeadInputsCache = ReturnType<typeof createHeadInputs>;
 
-type Entry = { options: SourceOptions | null; commit: DeployedCommit; inputs: CollectedInputs | null };
+type Entry = { options: SourceOptions | null; commit: DeployedCommit; inputs: SourceInputs | null };
 
 export const createHeadInputs = (
   deps: Pick<Platform, 'clock' | 'log'> & {
@@ -43,19 +44,19 @@ export const createHeadInputs = (
   const listFollowers = (repositoryId: string): GitSource[] =>
     gitSources.list().filter((source) => source.repositoryId === repositoryId);
 
-  const collect = async (source: GitSource, reader: CommitReader): Promise<CollectedInputs | null> => {
+  const collect = async (source: GitSource, reader: CommitReader): Promise<SourceInputs | null> => {
     const options = unsentFiles.completeOptions(source);
     if (!options) return null;
     const repositoryVariables = repositories.getVariables(source.repositoryId);
     const query = { reader, stack: source.stack, options, repositoryVariables };
     const cached = entries.get(source.id)?.inputs;
-    if (cached && (await isUnchanged(cached.fingerprint, query))) return cached;
+    const isEnough = cached && (cached.status !== 'DEPLOYED' || isDeployed(source));
+    if (isEnough && (await isUnchanged(cached.fingerprint, query))) return cached;
     const inputs = await collectInputs(deps, query);
     return { ...inputs, hash: seal.digest(inputs.hash) };
   };
 
   const collectAll = async (repositoryId: string): Promise<void> => {
-    for (const id of entries.keys()) if (!gitSources.get(id)) entries.delete(id);
     const followers = listFollowers(repositoryId);
     if (followers.length === 0) return;
     const reader = await repositories.openHead(repositoryId);
@@ -111,6 +112,15 @@ export const createHeadInputs = (
     refresh: (repositoryId: string): void => {
       outdated.add(repositoryId);
       if (!refreshes.has(repositoryId)) refreshes.set(repositoryId, refreshUntilCurrent(repositoryId));
+    },
+    /** Frees the contents of the files that need no further sync. */
+    releaseDeployed: (): void => {
+      for (const [id, entry] of entries) {
+        const [source, { inputs }] = [gitSources.get(id), entry];
+        if (!source) entries.delete(id);
+        else if (inputs?.status === 'READY' && inputs.hash === source.status.inputHash && isDeployed(source))
+          entry.inputs = { status: 'DEPLOYED', hash: inputs.hash, fingerprint: inputs.fingerprint };
+      }
     },
     failRequests,
     waitUntilIdle: (): Promise<unknown> => Promise.all(refreshes.values()),

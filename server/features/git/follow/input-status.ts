@@ -2,10 +2,10 @@
 import { quoteForShell } from '../../../../shared/shell-quote.ts';
 import { Failure, toFailureInfo } from '../../../platform/failure.ts';
 import type { DeployedCommit } from '../../../swarm/versions/version.ts';
-import type { BlockedInputs, CollectedInputs } from '../inputs/inputs.ts';
+import type { BlockedInputs } from '../inputs/inputs.ts';
 import { formatFollowCommand } from './blockers.ts';
 import type { RightsDeps } from './rights.ts';
-import { dropRequest, type GitSource, type SyncIssue, type SyncStatus } from './source.ts';
+import { dropRequest, type GitSource, type SourceInputs, type SyncIssue, type SyncStatus } from './source.ts';
 import type { UnsentFiles } from './unsent-files.ts';
 
 type Deps = Pick<RightsDeps, 'repositories'> & { unsentFiles: UnsentFiles };
@@ -20,7 +20,7 @@ const toIssue = (kind: SyncIssue['kind'], message: string, hint: string, command
   ...(command && { command }),
 });
 
-const findInputIssue = (deps: Deps, source: GitSource, inputs: CollectedInputs | null): InputIssue | null => {
+const findInputIssue = (deps: Deps, source: GitSource, inputs: SourceInputs | null): InputIssue | null => {
   if (!inputs)
     return toIssue(
       'NEEDS_INPUT',
@@ -35,7 +35,7 @@ const findInputIssue = (deps: Deps, source: GitSource, inputs: CollectedInputs |
       'give the files again',
       formatFollowCommand(deps, source, ...lost.map((path) => `--local-file ${quoteForShell(path)}=FILE`)),
     );
-  if (inputs.status === 'READY') return null;
+  if (inputs.status === 'READY' || inputs.status === 'DEPLOYED') return null;
   if (inputs.status === 'UNCONFIRMED_VARIABLES')
     return toIssue(
       'NEEDS_APPROVAL',
@@ -50,7 +50,7 @@ const findInputIssue = (deps: Deps, source: GitSource, inputs: CollectedInputs |
 export const toInputStatus = (
   deps: Deps,
   source: GitSource,
-  head: { commit: DeployedCommit; inputs: CollectedInputs | null },
+  head: { commit: DeployedCommit; inputs: SourceInputs | null },
   now: Date,
 ): Partial<SyncStatus> => {
   const issue = findInputIssue(deps, source, head.inputs);

@@ -3,6 +3,7 @@ import type { Permission } from '../../../operations/permissions.ts';
 import type { FailureInfo } from '../../../platform/failure.ts';
 import type { DeployedCommit } from '../../../swarm/versions/version.ts';
 import type { ObjectName } from '../../stacks/order.ts';
+import type { CollectedInputs } from '../inputs/inputs.ts';
 import type { SourceOptions } from '../inputs/source-options.ts';
 import type { Commit } from '../repository/commit.ts';
 
@@ -75,6 +76,11 @@ export type SyncStatus = {
   /** The local files that are held only in memory until a sync succeeds. */
   unsentFiles: string[];
 };
+
+/** Of inputs that run already, only what shows a change stays in memory. */
+export type SourceInputs =
+  | CollectedInputs
+  | ({ status: 'DEPLOYED' } & Pick<CollectedInputs, 'hash' | 'fingerprint'>);
 
 export type SourcePause = { by: string; reason: string | null; at: string; operationId: string };
 

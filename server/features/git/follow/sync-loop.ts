@@ -127,6 +127,7 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
 
   /** @returns the milliseconds until it must run again. */
   const runPass = (): number => {
+    headInputs.releaseDeployed();
     for (const id of searched) if (!gitSources.get(id)) searched.delete(id);
     for (const source of gitSources.list()) {
       const { attempt } = source.status;

@@ -10,6 +10,10 @@ export const getIssue = ({ inputIssue, attempt }: SyncStatus): SyncIssue | null 
 export const hasNewInputs = ({ inputHash, inputIssue, attempt }: SyncStatus): boolean =>
   inputIssue === null && inputHash !== null && inputHash !== attempt?.inputHash;
 
+/** Whether its inputs were deployed successfully, and nobody has asked for that again. */
+export const isDeployed = ({ status: { attempt, inputHash, request } }: GitSource): boolean =>
+  attempt?.inputHash === inputHash && !attempt.isOpen && attempt.issue === null && !request?.isPending;
+
 /** Whether it deploys without waiting for time, approvals or objects. */
 export const isSyncDue = ({ pause, isManual, status }: GitSource): boolean =>
   pause === null && (status.request?.isPending === true || (!isManual && hasNewInputs(status)));

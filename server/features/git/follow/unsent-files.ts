@@ -1,8 +1,7 @@
 // Holds local files that may be secrets in memory, until a sync has deployed them. They are never stored.
 import { isDeepStrictEqual } from 'node:util';
-import type { CollectedInputs } from '../inputs/inputs.ts';
 import type { LocalFile, SourceOptions } from '../inputs/source-options.ts';
-import type { GitSource } from './source.ts';
+import type { GitSource, SourceInputs } from './source.ts';
 import type { GitSources } from './store.ts';
 
 export type UnsentFiles = ReturnType<typeof createUnsentFiles>;
@@ -32,7 +31,7 @@ export const createUnsentFiles = (gitSources: GitSources) => {
         ),
       },
     /** Only complete inputs show which files are no secrets. Those move to the stored options. */
-    withStorableFiles: (source: GitSource, inputs: CollectedInputs | null): GitSource => {
+    withStorableFiles: (source: GitSource, inputs: SourceInputs | null): GitSource => {
       const { options, status } = source;
       const held = new Set(list(source).map(({ path }) => path));
       if (!options || held.size === 0 || inputs?.status !== 'READY') return source;

@@ -17,6 +17,10 @@ const mutationsWithoutTarget = new Set([
   'proceedMaintenance',
   'resumeMaintenance',
   'revokeStackApprovals',
+  'pauseStack',
+  'resumeStack',
+  'unfollowStack',
+  'syncRepository',
 ]);
 
 const mayRead = (grants: readonly Grant[], { kind, place }: Marker): boolean =>

@@ -160,6 +160,7 @@ export const clusterMutationRules: Record<string, Pick<Rule, 'alsoNeeds'> & { ne
   // The inputs refer to the session and the account of someone else.
   revokeSession: { alsoNeeds: ['key:admin'] },
   setPassword: { alsoNeeds: ['key:admin'] },
+  followStack: { alsoNeeds: ['repository:write'] },
   // These prepare a swarm that does not exist yet.
   initCluster: { needsAllClusters: true },
   preflight: { needsAllClusters: true },
@@ -169,6 +170,12 @@ export const clusterMutationRules: Record<string, Pick<Rule, 'alsoNeeds'> & { ne
 export const stackMutationRules: Rules = {
   deployStack: inStack(toNextDeployment),
   rollbackStack: inStack(byStack),
+  pauseStack: inStack(byStack),
+  resumeStack: inStack(byStack),
+  unfollowStack: inStack(byStack),
+  syncRepository: inStack(({ cluster, stack }) =>
+    stack ? { cluster, repository: 'x', stacks: [stack] } : null,
+  ),
   removeStack: { ...inStack(byStack), alsoNeeds: ['secret:write', 'config:write', 'network:write'] },
   updateService: inStack((objects) => ({ ...byService(objects), user: 'other', resolveImage: false })),
   scaleService: inStack(({ cluster, service }) => ({ cluster, services: [{ service, replicas: 2 }] })),
