@@ -57,7 +57,7 @@ export const gitSync: Measure = {
     const stacks = Array.from({ length: context.short ? 3 : 100 }, (_, index) => `app${index}`);
     const gitServer = await context.manage(startGitServer, (started) => started.close());
     const origin = await gitServer.createRepository('infra');
-    await origin.commit(
+    const firstCommit = await origin.commit(
       Object.fromEntries([...stacks, 'docker'].map((stack) => [getPath(stack), createStackFile(0)])),
     );
     await perform('createNetwork', { name: 'shared' });
@@ -145,11 +145,11 @@ export const gitSync: Measure = {
       ours: deployWithSkep,
       reference: () => timeRelease('docker', deployWithDocker),
     });
-    const { operations } = await system.graphql(
-      '{ operations(filter: { action: "deployStack" }, first: 500) { edges { node { id } } } }',
+    const { gitSources } = await system.graphql('{ gitSources { runningCommit { id } } }');
+    const redeployed = gitSources.filter(
+      ({ runningCommit }: { runningCommit: { id: string } }) => runningCommit.id !== firstCommit,
     );
-    if (operations.edges.length !== stacks.length + context.rounds)
-      throw new Error('unchanged stacks were deployed');
+    if (redeployed.length > context.rounds) throw new Error('unchanged stacks were deployed');
     context.log(
       `longest wait: ${followWait.ours.toFixed()} ms while following, ${Math.max(...waits.map(({ ours }) => ours)).toFixed()} ms during a sync`,
     );

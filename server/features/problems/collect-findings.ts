@@ -35,7 +35,7 @@ import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
-import { addSyncFindings } from './detect-syncs.ts';
+import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import type { Finding, Problem } from './problem.ts';
 
 export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
@@ -44,7 +44,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   usage: Usage;
   declarations: Declarations;
   repositories: Pick<RepositoryService, 'get' | 'listStored' | 'onChange'>;
-  gitSources: Pick<GitSources, 'list' | 'onChange'>;
+  gitSources: Pick<GitSources, 'get' | 'list' | 'onChange'>;
   rejectedAgents: RejectedAgents;
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
@@ -171,7 +171,7 @@ export const createFindingCollector = (
     if (network.isUnknown({ kind, clusterId }, isSettling)) return true;
     // These kinds are derived from the stored reports.
     if (kind === 'NO_FAILOVER' || kind === 'AGENT_OUTDATED' || kind === 'FETCH_OVERDUE') return false;
-    if (kind === 'SYNC_FAILED') return false;
+    if (kind === 'SYNC_FAILED') return isSyncUndecided(sources.gitSources.get(subject.id));
     // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING') return isSettling;
     if (subject.kind === 'HOST') return kind !== 'AGENT_SILENT' && isSettling;

@@ -4,7 +4,7 @@ import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { getStalledSinceMs } from '../../swarm/services/rollout/stuck.ts';
 import { type GitSource, type SyncAttempt, type SyncIssue, shortenCommitId } from '../git/follow/source.ts';
-import { getIssue } from '../git/follow/sync-state.ts';
+import { getIssue, getSyncState } from '../git/follow/sync-state.ts';
 import type { Repositories } from '../git/repository/repository.ts';
 import type { DeployPlan } from '../stacks/deployment.ts';
 import { isFailedTarget } from '../stacks/rollout/execute-steps.ts';
@@ -85,6 +85,10 @@ const listSuspects = (
   operation: Operation | undefined,
 ): readonly string[] =>
   operation ? (operation.plan as DeployPlan).done.map(({ name }) => name) : (attempt?.issue?.services ?? []);
+
+/** A failing sync can seem to progress for a moment, so its problem lasts until a sync has a result. */
+export const isSyncUndecided = (source: GitSource | null): boolean =>
+  source !== null && ['SYNCING', 'PENDING'].includes(getSyncState(source));
 
 /** Adds the findings of the sources to the others, and links their symptoms. */
 export const addSyncFindings = (
