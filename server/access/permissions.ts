@@ -11,6 +11,7 @@ export const separatePermissions: readonly Permission[] = [
   'service:engine',
   'task:exec',
   'cluster:force',
+  'repository:write',
 ];
 
 /** What a key for stacks could have in 0.2.0. */

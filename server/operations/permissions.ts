@@ -32,7 +32,8 @@ export const permissions = {
   'secret:write': 'Create, rotate and remove swarm secrets.',
   'network:write': 'Create and remove overlay networks.',
   'registry:write': 'Save and remove registry credentials of clusters.',
-  'repository:write': 'Add, change and remove git repositories, with their credentials and variables.',
+  'repository:write':
+    'Add, change and remove git repositories, with their credentials and variables, and let stacks follow them. Only in the role owner.',
   'fleet:apply': 'Apply and forget fleet documents. Each step also needs its own permission.',
   'webhook:read': 'See webhooks with their full URLs, notification channels, and their deliveries.',
   'webhook:write':

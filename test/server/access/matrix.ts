@@ -558,7 +558,6 @@ const adminPermissions = [
   'webhook:read',
   'webhook:write',
   'registry:write',
-  'repository:write',
 ];
 
 export const rolePermissions = {
@@ -589,9 +588,9 @@ export const callers: readonly TestCaller[] = [
     effectivePermissions: [...adminPermissions, 'secret:reveal'],
   },
   {
-    caller: 'admin with cluster:force',
-    key: { role: 'ADMIN', permissions: ['cluster:force'] },
-    effectivePermissions: [...adminPermissions, 'cluster:force'],
+    caller: 'admin with cluster:force and repository:write',
+    key: { role: 'ADMIN', permissions: ['cluster:force', 'repository:write'] },
+    effectivePermissions: [...adminPermissions, 'cluster:force', 'repository:write'],
   },
   {
     caller: 'admin of one cluster',

@@ -22,7 +22,7 @@ describe('the rights of a followed stack', () => {
     fixture = await startFollowFixture({
       agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services,services:privileged,services:engine' }),
     });
-    admin = (await fixture.createKey('admin', { role: 'ADMIN' })).key;
+    admin = (await fixture.createKey('admin', { role: 'ADMIN', permissions: ['repository:write'] })).key;
     gitOperator = (
       await fixture.createKey('git-operator', { role: 'OPERATOR', permissions: ['repository:write'] })
     ).key;
@@ -30,7 +30,7 @@ describe('the rights of a followed stack', () => {
   afterAll(() => fixture?.stop());
 
   it('outlast its creator, and are limited to its stack', async () => {
-    const creator = await fixture.createKey('creator', { role: 'ADMIN' });
+    const creator = await fixture.createKey('creator', { role: 'ADMIN', permissions: ['repository:write'] });
     await fixture.deploy(
       'other',
       { web: service('1', { volumes: ['data:/data'] }) },

@@ -109,7 +109,12 @@ describe('repositories', () => {
         message: expect.stringContaining(`input.${Object.keys(input)[0]}`),
       });
     expect((await add('x', 'git@127.0.0.1:x.git', { dryRun: true })).failure.message).toContain('host keys');
-    const { payload } = await perform('createApiKey', { name: 'one', role: 'ADMIN', clusters: [cluster] });
+    const { payload } = await perform('createApiKey', {
+      name: 'one',
+      role: 'ADMIN',
+      permissions: ['repository:write'],
+      clusters: [cluster],
+    });
     const refused = await createPerform(system.server.url, payload.key)('addRepository', { name: 'x', url });
     expect(refused.failure).toMatchObject({
       code: 'FORBIDDEN',
