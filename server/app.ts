@@ -41,6 +41,8 @@ export type AppOptions = {
   config: Config;
   /** The folder with the database migrations. */
   migrations: string;
+  /** The script of `skep-server`, which makes scheduled backups. @default the script of this process */
+  program?: string;
   /** The folder with the built console, or null if it was not built. */
   web: string | null;
   /** Receives the admin key of a new database, once, as soon as the server listens. */
@@ -61,6 +63,7 @@ export type AppOptions = {
 export const createApp = async ({
   config,
   migrations,
+  program = process.argv[1] ?? '',
   web,
   showFirstStart,
   slowReaderLimits,
@@ -121,6 +124,7 @@ export const createApp = async ({
     rejectedAgents,
     dataPathFaults,
     serverVersion: version,
+    program,
     getServerCertificate: () => {
       const certificate = tls.certificate();
       return certificate && { cert: certificate.cert, isSelfSigned: config.tls?.kind === 'self-signed' };
@@ -218,6 +222,7 @@ export const createApp = async ({
     apiKeys: access.apiKeys,
     tickets: access.tickets,
     operations,
+    backupHistory: features.backupHistory,
     consoleUrl,
     pin,
     showFirstStart,

@@ -7,8 +7,10 @@ import * as z from 'zod';
 import { sendLocalRequest } from './api/local-requests.ts';
 import { BackupError } from './features/backup/backup-error.ts';
 import { createBackup } from './features/backup/create-backup.ts';
+import type { BackupReport } from './features/backup/history.ts';
 import type { Manifest } from './features/backup/manifest.ts';
 import { moveToPostgres, moveToSqlite } from './features/backup/move.ts';
+import { recipientListSchema } from './features/backup/recipients.ts';
 import { restoreBackup } from './features/backup/restore.ts';
 import { verifyBackup } from './features/backup/verify.ts';
 import { validateAddress } from './platform/database/postgres/addresses.ts';
@@ -32,45 +34,77 @@ const formatManifest = ({ madeAt, skepVersion, head, generation, records, files 
   ].join('\n');
 };
 
-type BackupOptions = { data: string; database?: string; to?: string; verify?: string; force?: boolean };
+const warnAboutAuditLog = ({ auditFault }: Pick<Manifest, 'auditFault'>): void => {
+  if (auditFault !== undefined) printToStderr(`warning: the audit log failed its check: ${auditFault}`);
+};
+
+const recordTimeoutMs = 10_000;
+
+type BackupOptions = {
+  data: string;
+  database?: string;
+  to?: string;
+  verify?: string;
+  force?: boolean;
+  recipient?: string;
+  identity?: string;
+  /** The server started this process, and reads the result from its standard output. */
+  scheduled?: boolean;
+};
 
 const backup = async (options: BackupOptions, command: Command, migrations: string): Promise<void> => {
   if (options.verify !== undefined) {
-    const manifest = await verifyBackup(options.verify, migrations);
+    const manifest = await verifyBackup(options.verify, { migrations, identity: options.identity });
+    warnAboutAuditLog(manifest);
     return print(`${options.verify} is a valid backup:\n${formatManifest(manifest)}`);
   }
   if (options.to === undefined) return command.error('error: use --to FILE, --to FOLDER or --to -');
   const toStdout = options.to === '-';
   if (toStdout && process.stdout.isTTY)
     command.error('error: --to - writes the backup to standard output; redirect that to a file or program');
+  const recipients = recipientListSchema.safeParse(options.recipient ?? '');
+  if (!recipients.success) return command.error(`error: --recipient: ${recipients.error.issues[0]?.message}`);
+  const data = resolve(options.data);
   const { manifest, file, skippedFiles } = await createBackup({
-    data: resolve(options.data),
+    data,
     postgres: options.database ?? null,
     to: toStdout ? process.stdout : options.to,
     force: options.force ?? false,
+    recipients: recipients.data,
     migrations,
     version,
     now: new Date(),
   });
+  const report: BackupReport = {
+    file: file && resolve(file),
+    isEncrypted: recipients.data.length > 0,
+    auditFault: manifest.auditFault ?? null,
+  };
+  if (options.scheduled) return print(JSON.stringify(report));
   // Standard output may be the backup itself.
   (toStdout ? printToStderr : print)(
     `${file ?? 'The backup'} is saved and verified${toStdout ? ' while it was written' : ''}:\n${formatManifest(manifest)}`,
   );
   for (const name of skippedFiles)
     printToStderr(`note: ${name} in the data folder is not from Skep, so the backup does not contain it`);
+  warnAboutAuditLog(manifest);
+  await sendLocalRequest(data, 'record-backup', report, AbortSignal.timeout(recordTimeoutMs)).catch(() =>
+    printToStderr('note: no running server recorded this backup, so skep problems does not know of it'),
+  );
 };
 
 const restore = async (
-  { from, to, force = false }: { from: string; to: string; force?: boolean },
+  { from, to, force = false, identity }: { from: string; to: string; force?: boolean; identity?: string },
   migrations: string,
 ): Promise<void> => {
   const data = resolve(to);
-  const { manifest, previousContentDir } = await restoreBackup({ from, data, force, migrations });
+  const { manifest, previousContentDir } = await restoreBackup({ from, data, force, migrations, identity });
   if (manifest === null)
     return print(
       `Finished an earlier, interrupted restore of ${data}. To restore ${from} as well, run this again with --force.`,
     );
   print(`${data} is restored:\n${formatManifest(manifest)}`);
+  warnAboutAuditLog(manifest);
   if (previousContentDir !== null) print(`The previous files are in ${previousContentDir}.`);
   if (process.getuid?.() === 0 && statSync(data).uid === 0)
     print('The files belong to root. If the server runs as another user, change their owner (chown -R).');
@@ -78,7 +112,7 @@ const restore = async (
 };
 
 const move = async (
-  { to, from, data: folder }: { to?: string; from?: string; data: string },
+  { to, from, data: folder, force = false }: { to?: string; from?: string; data: string; force?: boolean },
   command: Command,
   migrations: string,
 ): Promise<void> => {
@@ -88,13 +122,16 @@ const move = async (
   const problem = validateAddress(url);
   if (problem !== null) command.error(`error: ${problem}`);
   const data = resolve(folder);
-  const { head, records } = await (to === undefined ? moveToSqlite : moveToPostgres)({
+  const { head, records, auditFault } = await (to === undefined ? moveToSqlite : moveToPostgres)({
     data,
     url,
     migrations,
+    force,
   });
   const rows = Object.values(records).reduce((sum, count) => sum + count, 0);
-  print(`Moved ${rows} rows. The audit log is valid on both sides, up to record ${head?.seq ?? 0}.`);
+  const auditResult = ` The audit log is valid on both sides, up to record ${head?.seq ?? 0}.`;
+  print(`Moved ${rows} rows.${auditFault === undefined ? auditResult : ''}`);
+  warnAboutAuditLog({ auditFault });
   print(
     to === undefined
       ? `Next: remove SKEP_DATABASE from the settings and start the server on ${data}.`
@@ -159,6 +196,7 @@ const createProgram = (migrations: string): Command => {
       );
   };
   const backupExitCodes = { 0: 'done', 1: 'the backup is not valid', 2: failureHelp };
+  const identityOption = ['--identity <file>', 'the age private key of an encrypted backup'] as const;
   const dataFolderOption = (flags = '--data <folder>', text = 'the server’s data folder'): Option =>
     new Option(flags, text).env('SKEP_DATA_DIR').default('data');
 
@@ -175,7 +213,7 @@ const createProgram = (migrations: string): Command => {
     'Saves everything that a restore needs in one file: the database, the server’s keys and certificates, and the sealed audit log. The server can keep running. Incomplete or damaged backups are not kept. The file contains the server’s private key, so store it safely. Only its owner can read it.',
     [
       'skep-server backup --data /var/lib/skep --to /backup/',
-      'skep-server backup --to - | age -r age1… > skep.tar.gz.age',
+      'skep-server backup --to /backup/ --recipient age1…',
       'skep-server backup --verify /backup/skep-20261201T030000Z.tar.gz',
     ],
     backupExitCodes,
@@ -191,7 +229,14 @@ const createProgram = (migrations: string): Command => {
     .addOption(
       new Option('--verify <file>', 'check an existing backup instead of creating one').conflicts('to'),
     )
+    .addOption(
+      new Option('--recipient <keys>', 'encrypt to these age public keys, separated by commas').env(
+        'SKEP_BACKUP_RECIPIENT',
+      ),
+    )
+    .option(...identityOption)
     .option('--force', 'replace the file if it exists')
+    .addOption(new Option('--scheduled').hideHelp())
     .action((options: BackupOptions, command: Command) => backup(options, command, migrations));
   addCommand(
     'restore',
@@ -201,6 +246,7 @@ const createProgram = (migrations: string): Command => {
     backupExitCodes,
   )
     .requiredOption('--from <file>', 'the backup')
+    .option(...identityOption)
     .addOption(dataFolderOption('--to <folder>', 'the data folder; stop its server first'))
     .option('--force', 'move the folder’s content to before-restore-… in it; nothing is deleted')
     .action((options) => restore(options, migrations));
@@ -213,6 +259,7 @@ const createProgram = (migrations: string): Command => {
   )
     .option('--to <address>', 'to this PostgreSQL database')
     .addOption(new Option('--from <address>', 'from this PostgreSQL database to SQLite').conflicts('to'))
+    .option('--force', 'move the data although its audit log fails the check')
     .addOption(dataFolderOption())
     .action((options, command: Command) => move(options, command, migrations));
   addCommand(

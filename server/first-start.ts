@@ -9,6 +9,7 @@ import { listenLocally } from './api/local-requests.ts';
 import { systemActor } from './audit/actor.ts';
 import type { AuditDeps } from './audit/deps.ts';
 import type { Config } from './config/config.ts';
+import { type BackupHistory, backupReportSchema } from './features/backup/history.ts';
 import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
 import { uuidv7 } from './platform/ids.ts';
@@ -29,6 +30,7 @@ type Deps = Pick<AuditDeps, 'events' | 'audit' | 'clock' | 'log'> & {
   apiKeys: ApiKeys;
   tickets: Tickets;
   operations: Operations;
+  backupHistory: BackupHistory;
   consoleUrl: string;
   pin: string | null;
   showFirstStart: (firstStart: FirstStart) => void;
@@ -101,6 +103,8 @@ export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
   const handlers = {
     'sign-in-link': () => createOwnerLink(deps),
     'set-password': (body: unknown) => resetPassword(deps, body),
+    'record-backup': (body: unknown) =>
+      deps.backupHistory.recordSuccess(backupReportSchema.parse(body)).then(() => ({})),
   };
   const stop = await listenLocally(deps.config.dataDir, handlers, deps.log);
   await ensureFirstKey(deps);

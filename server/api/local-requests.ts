@@ -54,14 +54,19 @@ export const listenLocally = async (
  * Sends a request to the server that uses the data folder.
  * @throws Error with a message for the user
  */
-export const sendLocalRequest = async (folder: string, name: string, body: object): Promise<unknown> => {
+export const sendLocalRequest = async (
+  folder: string,
+  name: string,
+  body: object,
+  signal?: AbortSignal,
+): Promise<unknown> => {
   const path = getSocketPath(folder);
   const noResponse = `the server of ${folder} does not answer`;
   if (!existsSync(path))
     throw new Error(`${noResponse}: start it, or name its data folder with --data, as root or as its user`);
   const { status, text } = await new Promise<{ status: number; text: string }>((resolve, reject) => {
     const headers = { 'content-type': 'application/json' };
-    request({ socketPath: path, path: `/${name}`, method: 'POST', headers }, (response) => {
+    request({ socketPath: path, path: `/${name}`, method: 'POST', headers, signal }, (response) => {
       const chunks: Buffer[] = [];
       response
         .on('data', (chunk: Buffer) => chunks.push(chunk))

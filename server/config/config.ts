@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import * as z from 'zod';
 import { type OidcConfig, parseOidcConfig } from '../access/oidc-config.ts';
+import { recipientListSchema } from '../features/backup/recipients.ts';
 import { validateAddress } from '../platform/database/postgres/addresses.ts';
 import { parseOutboundUrl } from '../platform/outbound-url.ts';
 import { agentUrlListSchema, findOwnAgentUrl } from './agent-urls.ts';
@@ -92,6 +93,18 @@ const environment = z.object({
   SKEP_MAX_VERSIONS: z.coerce.number().int().min(0).max(1_000).default(20),
   /** Days until audit records move from the database to sealed files; unset: never. */
   SKEP_AUDIT_RETENTION_DAYS: z.coerce.number().int().min(1).optional(),
+  /** Folder for scheduled [backups](backup.md); unset: none. */
+  SKEP_BACKUP_DIR: z
+    .string()
+    .min(1)
+    .transform((path) => resolve(path))
+    .optional(),
+  /** Hours between scheduled backups. */
+  SKEP_BACKUP_HOURS: z.coerce.number().min(0.01).max(720).default(24),
+  /** Scheduled backups to keep. */
+  SKEP_MAX_BACKUPS: limitSchema.default(7),
+  /** Encrypts backups to these age public keys: `age1…,age1…`. */
+  SKEP_BACKUP_RECIPIENT: recipientListSchema.optional(),
   /** Address for agents, `wss://…/agent`; default: its own or the proxy’s. For two servers, list both with a comma; each takes the one with the host of its `SKEP_CONSOLE_URL`, or the first. */
   SKEP_AGENT_URL: agentUrlListSchema.optional(),
   /** Address of the console; default: the address it listens on. */

@@ -13,6 +13,8 @@ import { createSeal } from '../platform/seal.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import { startCleanUp } from '../swarm/drain/clean-up.ts';
 import type { Swarm } from '../swarm/open.ts';
+import { openBackupHistory } from './backup/history.ts';
+import { type BackupSettings, createBackupSchedule } from './backup/schedule.ts';
 import { createDeclarations } from './fleet/declarations.ts';
 import { createFleetPlanner } from './fleet/plan.ts';
 import { createDriftWatcher } from './fleet/watch.ts';
@@ -52,6 +54,7 @@ export const openFeatures = async ({
   consoleUrl,
   getServerCertificate,
   serverVersion,
+  program,
   db,
   events,
   audit,
@@ -61,6 +64,7 @@ export const openFeatures = async ({
   Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
     config: WebhookSettings &
       GitSettings &
+      BackupSettings &
       NotificationSettings & {
         maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
         maintenanceHookSeconds: number;
@@ -73,6 +77,8 @@ export const openFeatures = async ({
     principals: Principals;
     identity: ServerIdentity;
     serverVersion: string;
+    /** The script of `skep-server`. */
+    program: string;
     rejectedAgents: RejectedAgents;
     dataPathFaults: DataPathFaults;
     /** Without a trailing slash. */
@@ -133,6 +139,15 @@ export const openFeatures = async ({
     clock,
     log,
   });
+  const backupHistory = await openBackupHistory({ db, events, audit, clock });
+  const backups = createBackupSchedule({
+    settings: config,
+    history: backupHistory,
+    serverId: identity.id,
+    program,
+    clock,
+    log,
+  });
   const silences = await createSilences({ db, clock, hosts });
   const problems = await createProblems({
     db,
@@ -179,6 +194,7 @@ export const openFeatures = async ({
     repositories,
     ...following.services,
     silences,
+    backupHistory,
     consoleUrl,
     whatIf: createWhatIf(swarm),
     hooks: createMaintenanceHooks({
@@ -219,6 +235,7 @@ export const openFeatures = async ({
       swarm.dataTracker.start();
       following.start(operations);
       repositories.start();
+      backups.start();
       problems.start(operations.listOpen);
       await watchAlarms({ hosts, clusters, declarations, problems });
       const notifier = await startNotifier({
@@ -238,6 +255,7 @@ export const openFeatures = async ({
         Promise.all([
           problems.stop(),
           usage.stop(),
+          backups.stop(),
           following.stop(),
           repositories.stop(),
           drift.stop(),

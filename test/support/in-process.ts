@@ -17,7 +17,7 @@ import {
 import { prepareDatabaseEnv } from '../../lab/test-database.ts';
 import type { SlowReaderLimits } from '../../server/api/live/slow-readers.ts';
 import type { App } from '../../server/app.ts';
-import { createClockFromSpec } from '../../shared/clock.ts';
+import { type Clock, createClockFromSpec } from '../../shared/clock.ts';
 import { createFreezableClock, type WithFrozenClock } from './frozen-clock.ts';
 
 const require = createRequire(import.meta.url);
@@ -46,6 +46,7 @@ export const startInProcessServer = async ({
   env = {},
   slowReaderLimits,
   hasRealTimeouts = false,
+  clock: ownClock,
   web = join(dist, 'web'),
 }: {
   dir: string;
@@ -54,6 +55,8 @@ export const startInProcessServer = async ({
   slowReaderLimits?: SlowReaderLimits;
   /** On a fast clock, waits for work keep their full length in real time instead of ten seconds. */
   hasRealTimeouts?: boolean;
+  /** Replaces the clock of the settings. */
+  clock?: Clock;
   /** The directory of the console, or null to serve none. */
   web?: string | null;
 }): Promise<InProcessServer> => {
@@ -78,7 +81,7 @@ export const startInProcessServer = async ({
       ...env,
     });
     const log = createLog({ level: config.logLevel, destination: { write: writeLog } });
-    const clock = createClockFromSpec(config.clockSpeed, log);
+    const clock = ownClock ?? createClockFromSpec(config.clockSpeed, log);
     freezable = createFreezableClock(
       hasRealTimeouts ? { ...clock, workTimeoutMs: (ms) => clock.workTimeoutMs(ms, ms) } : clock,
     );
@@ -86,6 +89,7 @@ export const startInProcessServer = async ({
       config,
       clock: freezable.clock,
       migrations: join(dist, 'migrations'),
+      program: join(dist, 'server.cjs'),
       web,
       showFirstStart: ({ key }) => {
         adminKey = key;

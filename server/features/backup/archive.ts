@@ -1,7 +1,7 @@
 // Packs and unpacks backups. A backup is a gzipped tar file with the manifest first, so `tar xzf` also opens
 // it.
 import { createHash } from 'node:crypto';
-import { statSync, writeFileSync } from 'node:fs';
+import { createReadStream, createWriteStream, rmSync, statSync, writeFileSync } from 'node:fs';
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable, type Writable } from 'node:stream';
@@ -11,6 +11,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { hashFile } from '../../audit/sealed-file.ts';
 import { BackupError } from './backup-error.ts';
 import { isBackupPath, manifestFileName } from './data-folder.ts';
+import { ageHeader, type Cipher, readIdentityFile } from './encryption.ts';
 import { formatVersion, type Manifest, manifestHeaderSchema, manifestSchema } from './manifest.ts';
 
 /** The manifest is read into memory at once. Each sealed audit log file adds 200 bytes to it. */
@@ -30,6 +31,7 @@ export const packBackup = async (
   folder: string,
   metadata: Omit<Manifest, 'files'>,
   out: Writable,
+  encrypt?: Cipher,
 ): Promise<Manifest> => {
   const files: Manifest['files'] = [];
   for (const path of await listFiles(folder))
@@ -43,7 +45,8 @@ export const packBackup = async (
   const names = [manifestFileName, ...files.map(({ path }) => path)];
   // `follow` is needed because sealed files are staged as symbolic links to the originals.
   const archive = create({ cwd: folder, gzip: true, portable: true, follow: true, strict: true }, names);
-  await pipeline(Readable.from(archive), out);
+  const bytes = Readable.from(archive, { objectMode: false });
+  await pipeline(encrypt ? await encrypt(bytes) : bytes, out);
   return manifest;
 };
 
@@ -80,26 +83,49 @@ const translateArchiveErrors = async (read: () => Promise<void>): Promise<void> 
 const isAllowed = (path: string, entry: Pick<ReadEntry, 'type'>): boolean =>
   entry.type === 'File' && isBackupPath(path);
 
-const isGzip = async (path: string): Promise<boolean> => {
+const detectFormat = async (path: string): Promise<'gzip' | 'age' | null> => {
   const file = await open(path);
   try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(2), 0, 2, 0);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(ageHeader.length), 0, ageHeader.length, 0);
+    if (buffer.toString() === ageHeader) return 'age';
     // An empty file counts as a truncated archive.
-    return bytesRead === 0 || buffer.readUInt16BE() === 0x1f8b;
+    return bytesRead === 0 || buffer.readUInt16BE() === 0x1f8b ? 'gzip' : null;
   } finally {
     await file.close();
   }
 };
 
+/** Decrypts the file to `target`, which only its owner can read. */
+export const decryptFile = async (file: string, target: string, decrypt: Cipher): Promise<void> =>
+  pipeline(await decrypt(createReadStream(file)), createWriteStream(target, { mode: 0o600 }));
+
+/** The name is not a backup path, so no entry of the archive can replace the file. */
+const decryptedFileName = 'decrypted.part';
+
 /**
  * Unpacks a backup into an empty folder and checks each file against the manifest.
- * @throws BackupError of kind `bad` that describes the problem.
+ * @param identityFile has the private key, if the backup is encrypted.
+ * @throws BackupError that describes the problem.
  */
-export const unpackBackup = async (file: string, folder: string): Promise<Manifest> => {
-  if (!(await isGzip(file)))
+export const unpackBackup = async (
+  source: string,
+  folder: string,
+  identityFile: string | undefined,
+): Promise<Manifest> => {
+  const format = await detectFormat(source);
+  if (format === null)
     throw invalidBackup(
-      `${file} is not a Skep backup. If it is encrypted, decrypt it first: ${sh`gpg --output skep.tar.gz --decrypt ${file}`}`,
+      `${source} is not a Skep backup. If it is encrypted, decrypt it first: ${sh`gpg --output skep.tar.gz --decrypt ${source}`}`,
     );
+  const file = format === 'age' ? join(folder, decryptedFileName) : source;
+  if (format === 'age') {
+    if (identityFile === undefined)
+      throw new BackupError(
+        'cannot',
+        `${source} is encrypted; name the file with its private key in --identity`,
+      );
+    await decryptFile(source, file, await readIdentityFile(identityFile));
+  }
   const rejectedPaths: string[] = [];
   await translateArchiveErrors(() =>
     extract({
@@ -116,6 +142,7 @@ export const unpackBackup = async (file: string, folder: string): Promise<Manife
       },
     }),
   );
+  if (format === 'age') rmSync(file);
   if (rejectedPaths.length > 0)
     throw invalidBackup(
       `it contains ${rejectedPaths[0]?.replace(/[^ -~]/g, '?').slice(0, 200)}, which does not belong in a Skep backup`,

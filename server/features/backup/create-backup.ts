@@ -11,14 +11,14 @@ import {
   statSync,
   symlinkSync,
 } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import { syncPath } from '../../../shared/sync-path.ts';
 import { findSealedFile } from '../../audit/sealed-file.ts';
 import { backUpDatabase } from '../../platform/database/back-up.ts';
 import { openSqlite } from '../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../platform/failpoints.ts';
-import { packBackup, verifyArchive } from './archive.ts';
+import { decryptFile, packBackup, verifyArchive } from './archive.ts';
 import { BackupError, toBackupError } from './backup-error.ts';
 import { copyKeyFile } from './copy-key-file.ts';
 import {
@@ -29,6 +29,8 @@ import {
   sealedFolderName,
   serverKeyFileName,
 } from './data-folder.ts';
+import { createEncryption } from './encryption.ts';
+import { formatBackupName } from './file-names.ts';
 import { withPostgresSnapshot, writeSqliteFolder } from './from-postgres.ts';
 import { formatVersion, type Manifest } from './manifest.ts';
 import { withScratchFolder } from './scratch.ts';
@@ -71,15 +73,13 @@ const stageFiles = (dataDir: string, keysDir: string, folder: string): void => {
 };
 
 /** A path with a trailing slash, such as `/backup/`, is a folder even if it does not exist yet. */
-const resolveOutputFile = (to: string, now: Date): string => {
+const resolveOutputFile = (to: string, name: string): string => {
   try {
     if (to.endsWith('/')) mkdirSync(to, { recursive: true, mode: 0o700 });
   } catch (error) {
     throw toBackupError(error, to);
   }
-  return existsSync(to) && statSync(to).isDirectory()
-    ? join(to, `skep-${now.toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z.tar.gz`)
-    : to;
+  return existsSync(to) && statSync(to).isDirectory() ? join(to, name) : to;
 };
 
 /**
@@ -93,6 +93,7 @@ export const createBackup = async ({
   postgres,
   to,
   force,
+  recipients,
   migrations,
   version,
   now,
@@ -102,6 +103,8 @@ export const createBackup = async ({
   postgres: string | null;
   to: string | Writable;
   force: boolean;
+  /** The age public keys to encrypt to. Without any, the backup is not encrypted. */
+  recipients: readonly string[];
   /** The folder with this version's migrations. */
   migrations: string;
   version: string;
@@ -118,12 +121,16 @@ export const createBackup = async ({
       );
     throw toBackupError(error, data);
   }
-  const file = typeof to === 'string' ? resolveOutputFile(to, now) : null;
+  const encryption = recipients.length > 0 ? await createEncryption(recipients) : null;
+  const file =
+    typeof to === 'string' ? resolveOutputFile(to, formatBackupName(now, encryption !== null)) : null;
   if (file !== null && existsSync(file) && !force)
     throw cannotProceed(`${file} already exists; use another name, or --force to replace it`);
   if (file !== null && !existsSync(dirname(file)))
     throw cannotProceed(`the folder ${dirname(file)} does not exist`);
-  return withScratchFolder(file === null ? null : dirname(file), async (scratch) => {
+  /** The copy is made in `scratch`. The file is written in `outputDir`, on its final file system. */
+  const write = async (scratch: string, outputDir: string): Promise<BackupResult> => {
+    let currentDir = scratch;
     const folder = join(scratch, 'data');
     mkdirSync(folder, { mode: 0o700 });
     try {
@@ -145,20 +152,35 @@ export const createBackup = async ({
       };
       const leftOut = listUnexpectedFiles(data);
       if (typeof to !== 'string')
-        return { manifest: await packBackup(folder, metadata, to), file: null, skippedFiles: leftOut };
-      const partialFile = join(scratch, basename(file ?? to));
+        return {
+          manifest: await packBackup(folder, metadata, to, encryption?.encrypt),
+          file: null,
+          skippedFiles: leftOut,
+        };
+      currentDir = outputDir;
+      const partialFile = join(outputDir, 'backup.part');
       const manifest = await packBackup(
         folder,
         metadata,
         createWriteStream(partialFile, { mode: 0o600, flush: true }),
+        encryption?.encrypt,
       );
-      await verifyArchive(partialFile, manifest);
+      currentDir = scratch;
+      const archive = encryption ? join(scratch, 'decrypted.part') : partialFile;
+      if (encryption) await decryptFile(partialFile, archive, encryption.decrypt);
+      await verifyArchive(archive, manifest);
       await failpoint('backup.packed');
       renameSync(partialFile, file ?? to);
       syncPath(dirname(file ?? to));
       return { manifest, file, skippedFiles: leftOut };
     } catch (error) {
-      throw toBackupError(error, file === null ? dirname(scratch) : dirname(file));
+      throw toBackupError(error, dirname(currentDir));
     }
-  });
+  };
+  // The folder of encrypted backups may be readable by others, so nothing unencrypted is ever written there.
+  return withScratchFolder(file === null ? null : dirname(file), (outputDir) =>
+    encryption && file !== null
+      ? withScratchFolder(null, (scratch) => write(scratch, outputDir))
+      : write(outputDir, outputDir),
+  );
 };

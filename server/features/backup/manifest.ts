@@ -27,6 +27,8 @@ export const manifestSchema = manifestHeaderSchema.extend({
   /** The newest audit record, or null if there is none. */
   head: z.object({ seq: z.number().int(), hash: printableTextSchema }).nullable(),
   lastEvent: z.number().int(),
+  /** Why the audit log failed its check. It is absent if the log is valid. */
+  auditFault: printableTextSchema.optional(),
   /** The number of rows in each table. */
   records: z.record(printableTextSchema, z.number().int()),
   files: z.array(z.object({ path: printableTextSchema, size: z.number().int(), sha256: z.string() })),
@@ -36,5 +38,5 @@ export type Manifest = z.infer<typeof manifestSchema>;
 /** The values that are read from the copy itself and must match the manifest. */
 export type BackupContents = Pick<
   Manifest,
-  'server' | 'generation' | 'publicKey' | 'lastMigration' | 'head' | 'lastEvent' | 'records'
+  'server' | 'generation' | 'publicKey' | 'lastMigration' | 'head' | 'lastEvent' | 'records' | 'auditFault'
 >;

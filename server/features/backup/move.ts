@@ -30,9 +30,18 @@ export type MoveOptions = {
   url: string;
   /** The folder with this version's migrations. */
   migrations: string;
+  /** Moves the data although its audit log fails the check. */
+  force: boolean;
 };
 
 const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
+
+const verifyForMove = async (folder: string, { migrations, force }: MoveOptions): Promise<BackupContents> => {
+  const contents = await verifyDataFolder(folder, migrations);
+  if (contents.auditFault !== undefined && !force)
+    throw new BackupError('bad', `${contents.auditFault}; to move the data anyway, add --force`);
+  return contents;
+};
 
 /** Runs `work` while holding the lease, so that no server uses the database in the meantime. */
 const withLease = async <T>(url: string, work: (session: Session) => Promise<T>): Promise<T> => {
@@ -51,13 +60,13 @@ const withLease = async <T>(url: string, work: (session: Session) => Promise<T>)
 /** Exports the current content of PostgreSQL and verifies it like a backup. */
 const withVerifiedCopy = (
   session: Session,
-  { data, migrations }: MoveOptions,
+  options: MoveOptions,
   onVerified: (folder: string, contents: BackupContents) => Promise<void>,
 ): Promise<void> =>
-  withScratchFolder(data, async (folder) => {
-    await writeSqliteFolder(session, folder, migrations);
-    copyKeyFile(join(data, serverKeyFileName), join(folder, serverKeyFileName));
-    await onVerified(folder, await verifyDataFolder(folder, migrations));
+  withScratchFolder(options.data, async (folder) => {
+    await writeSqliteFolder(session, folder, options.migrations);
+    copyKeyFile(join(options.data, serverKeyFileName), join(folder, serverKeyFileName));
+    await onVerified(folder, await verifyForMove(folder, options));
   });
 
 /** @throws BackupError or DatabaseError, in which case nothing was changed. */
@@ -74,7 +83,7 @@ export const moveToPostgres = async (options: MoveOptions): Promise<BackupConten
   await applyMigrations({ file, folder: migrations });
   const lock = lockFile(file);
   try {
-    const contents = await verifyDataFolder(data, migrations);
+    const contents = await verifyForMove(data, options);
     await withLease(url, async (session) => {
       const { query } = session;
       await migratePostgres(session, migrations);

@@ -32,7 +32,7 @@ import {
   restoreStagingFolder,
 } from './data-folder.ts';
 import type { Manifest } from './manifest.ts';
-import { unpackAndVerify } from './verify.ts';
+import { type ReadOptions, unpackAndVerify } from './verify.ts';
 
 const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
 
@@ -126,7 +126,7 @@ export type RestoreResult = {
 
 const restoreInto = async (
   data: string,
-  { from, force, migrations }: { from: string; force: boolean; migrations: string },
+  { from, force, ...options }: ReadOptions & { from: string; force: boolean },
 ): Promise<RestoreResult> => {
   if (isHalfRestored(data)) return { manifest: null, previousContentDir: await finishRestore(data) };
   if (listContent(data).length > 0 && !force)
@@ -137,7 +137,7 @@ const restoreInto = async (
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { mode: 0o700 });
   try {
-    const manifest = await unpackAndVerify(from, folder, migrations);
+    const manifest = await unpackAndVerify(from, folder, options);
     rmSync(join(folder, manifestFileName));
     const generationFile = join(data, 'generation.json');
     markAsRestored({
@@ -167,13 +167,7 @@ export const restoreBackup = async ({
   from,
   data,
   ...options
-}: {
-  from: string;
-  data: string;
-  force: boolean;
-  /** The folder with this version's migrations. */
-  migrations: string;
-}): Promise<RestoreResult> => {
+}: ReadOptions & { from: string; data: string; force: boolean }): Promise<RestoreResult> => {
   if (!existsSync(from)) throw cannotProceed(`the file ${from} does not exist`);
   if (!existsSync(dirname(data))) throw cannotProceed(`the folder ${dirname(data)} does not exist`);
   try {

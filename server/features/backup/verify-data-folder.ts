@@ -85,7 +85,15 @@ const verifyAuditLog = async (db: Sqlite, folder: string, publicKey: string): Pr
   throw invalidBackup(`the audit log was changed: record ${first?.seq}: ${first?.message}`);
 };
 
+/** A changed audit log cannot be repaired, so it must not prevent all later backups. */
+const toAuditFault = (error: unknown): string => {
+  if (error instanceof InvalidExportError) return 'a sealed part of the audit log is not valid';
+  if (error instanceof BackupError) return error.message.replace(/[^ -~]/g, '?').slice(0, 500);
+  throw error;
+};
+
 /**
+ * A failed check of the audit log is returned as `auditFault`.
  * @param folder contains `skep.db`, `server-key.pem` and `sealed/`. It is not modified.
  * @param migrations the folder with this version's migrations.
  * @throws BackupError of kind `bad` that describes the problem.
@@ -100,14 +108,12 @@ export const verifyDataFolder = async (folder: string, migrations: string): Prom
     findPendingMigrations(appliedMigrations, readMigrations(migrations));
     const lastMigration = appliedMigrations.at(-1)?.migration_name;
     if (lastMigration === undefined) throw invalidBackup('the database is empty: no server has used it yet');
-    await verifyAuditLog(db, folder, publicKey);
-    return readContents(db, publicKey, lastMigration);
+    const auditFault = await verifyAuditLog(db, folder, publicKey).then(() => null, toAuditFault);
+    return { ...readContents(db, publicKey, lastMigration), ...(auditFault !== null && { auditFault }) };
   } catch (error) {
     if (error instanceof Error && getSqliteCode(error) !== '')
       throw invalidBackup(`the database is damaged or not from Skep: ${error.message}`);
     if (error instanceof DatabaseError) throw invalidBackup(error.message);
-    if (error instanceof InvalidExportError)
-      throw invalidBackup('a sealed part of the audit log is not valid');
     throw error;
   } finally {
     db?.close();

@@ -1,7 +1,13 @@
 // Stores metadata about the database itself, such as the installation id.
 
 import { uuidv7 } from '../ids.ts';
-import type { Database } from './database.ts';
+import type { Database, Transaction } from './database.ts';
+
+export const readSetting = async (db: Database, key: string): Promise<string | null> =>
+  (await db.read.setting.findUnique({ where: { key } }))?.value ?? null;
+
+export const writeSetting = async (tx: Transaction, key: string, value: string): Promise<void> =>
+  void (await tx.setting.upsert({ where: { key }, create: { key, value }, update: { value } }));
 
 /** Returns the id stored under this key, and generates it on the first start. */
 export const getOrCreateId = async (db: Database, key: string): Promise<string> => {
@@ -18,10 +24,8 @@ export const storeActiveServer = (
   facts: { activeUrl: string; publicKey: string },
 ): Promise<void> =>
   db.write(async (tx) => {
-    for (const [key, value] of Object.entries(facts))
-      await tx.setting.upsert({ where: { key }, create: { key, value }, update: { value } });
+    for (const [key, value] of Object.entries(facts)) await writeSetting(tx, key, value);
   });
 
 /** Returns the public key of the server that was active last, or null if there was none. */
-export const readActivePublicKey = async (db: Database): Promise<string | null> =>
-  (await db.read.setting.findUnique({ where: { key: 'publicKey' } }))?.value ?? null;
+export const readActivePublicKey = (db: Database): Promise<string | null> => readSetting(db, 'publicKey');

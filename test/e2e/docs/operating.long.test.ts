@@ -1,6 +1,6 @@
 // Runs the commands of the manual for upgrade, rollback, backup, restore and moving, in order.
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,10 +29,9 @@ beforeEach(async () => {
   port = await reservePort();
   program = join(checkout, 'dist/server.cjs');
   mkdirSync(join(dir, 'lib'));
-  writeFileSync(join(dir, 'backup-passphrase'), 'for a test\n', { mode: 0o600 });
 });
 afterEach(async () => {
-  await run('systemctl stop skep-server; gpgconf --kill gpg-agent');
+  await run('systemctl stop skep-server');
   rmSync(dir, { recursive: true, force: true });
 });
 
@@ -40,12 +39,10 @@ afterEach(async () => {
 const run = (text: string): Promise<{ code: number | null; output: string }> => {
   const here = text
     .replaceAll('/var/lib/skep', data())
-    .replaceAll('/root/backup-passphrase', join(dir, 'backup-passphrase'))
+    .replaceAll('/root/backup.key', join(dir, 'backup.key'))
     .replaceAll(/(?<=[\s"'(])\/backup/g, join(dir, 'backup'));
   const machine = `
     set -e
-    export GNUPGHOME=${dir}/gnupg
-    mkdir -p -m 700 $GNUPGHOME
     skep-server() { '${process.execPath}' '${program}' "$@"; }
     docker() {
       case "$1" in
@@ -147,13 +144,19 @@ it('explains what to do about a lost key or a corrupt database', async () => {
 it('backup, restore and moving', async () => {
   unpackRelease(newestRelease, data());
   await runAll('systemctl start skep-server');
-  const output = await runAll(...readShellBlocks('docs/backup.md', '# Backup'));
-  expect(output).toContain('is a valid backup');
+  const [recipient] =
+    /age1\w+/.exec(await runAll(...readShellBlocks('docs/backup.md', '## Encryption'))) ?? [];
+  const output = await runAll(
+    ...readShellBlocks('docs/backup.md', '## Back up now'),
+    `skep-server backup --data /var/lib/skep --to /backup/ --recipient ${recipient}`,
+    'skep-server backup --verify /backup/*.age --identity /root/backup.key',
+  );
+  expect(output.match(/is a valid backup/g)).toHaveLength(2);
   expect(readdirSync(join(dir, 'backup')).sort()).toEqual([
     expect.stringMatching(/^skep-\d{8}T\d{6}Z\.tar\.gz$/),
-    'skep.tar.gz.gpg',
+    expect.stringMatching(/^skep-\d{8}T\d{6}Z\.tar\.gz\.age$/),
   ]);
-  expect(await run('skep-server backup --verify /backup/skep.tar.gz.gpg')).toMatchObject({
+  expect(await run('skep-server backup --verify /root/backup.key')).toMatchObject({
     code: 1,
     output: expect.stringContaining('If it is encrypted, decrypt it first: gpg --output'),
   });
@@ -162,10 +165,7 @@ it('backup, restore and moving', async () => {
     output: expect.stringContaining('is a folder; name the file in it'),
   });
 
-  await runAll(
-    ...readShellBlocks('docs/backup.md', '## Restore'),
-    'skep-server backup --verify /backup/opened.tar.gz',
-  );
+  await runAll(...readShellBlocks('docs/backup.md', '## Restore'));
   expect(await restores()).toBe(1);
   await isWhole();
   expect(readdirSync(data())).toEqual(

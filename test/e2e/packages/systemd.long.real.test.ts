@@ -161,13 +161,12 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       const [upgrade = ''] = readShellBlocks('docs/upgrade.md', '# Upgrade');
       await type(upgrade);
       await answers();
-      // The second is of a passphrase that this machine has not.
-      const [backup = '', , verify = ''] = readShellBlocks('docs/backup.md', '# Backup');
+      const [backup = '', verify = ''] = readShellBlocks('docs/backup.md', '## Back up now');
       expect(await type(`${backup}\n${verify}`)).toContain('is a valid backup');
       // The agent returns some seconds after the server.
       await isConnected();
       await type("skep node update --label-add lost=yes self --reason 'after the backup'");
-      const [, restore = ''] = readShellBlocks('docs/backup.md', '## Restore');
+      const [restore = ''] = readShellBlocks('docs/backup.md', '## Restore');
       await type(restore);
       await answers();
       expect(await audit()).not.toContain('after the backup');

@@ -106,6 +106,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   caRotated: ['rotate', 'rotating', 'rotated', 'the root certificate of {}'],
   engineChanged: ['accept', 'accepting', 'accepted', 'the new engine of {}'],
   clusterDiscovered: ['find', 'finding', 'found', 'the cluster {}'],
+  backup: ['back up', 'backing up', 'backed up', 'the server'],
   commandsOfLostTime: ['report', 'reporting', 'reported', 'commands from before the restored backup'],
   enrolHost: ['connect', 'connecting', 'connected', 'for the first time'],
   exportAudit: ['export', 'exporting', 'exported', 'the audit log'],
