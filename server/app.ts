@@ -8,6 +8,7 @@ import { getPublicUrls } from './api/public-urls.ts';
 import { recordRestore } from './audit/restored.ts';
 import { startRetention } from './audit/retention.ts';
 import type { Config } from './config/config.ts';
+import { startHeartbeat } from './features/notifications/heartbeat.ts';
 import { openFeatures } from './features/open.ts';
 import { bootstrapAdmin, type FirstStart } from './first-start.ts';
 import { createAgentInstall } from './hosts/agents/install.ts';
@@ -23,7 +24,8 @@ import { wireApi } from './wiring/api.ts';
 import { wireAuditArchive, wireAuditLog } from './wiring/audit.ts';
 import { wireInventory } from './wiring/inventory.ts';
 import { wireOperations } from './wiring/operations.ts';
-import { checkReadiness, openStorage } from './wiring/storage.ts';
+import { checkReadiness } from './wiring/readiness.ts';
+import { openStorage } from './wiring/storage.ts';
 import { createTelemetry } from './wiring/telemetry.ts';
 
 export type App = {
@@ -120,6 +122,7 @@ export const createApp = async ({
     scopeOf,
     authorize: principals.authorize,
     principals,
+    apiKeys: access.apiKeys,
     identity,
     rejectedAgents,
     dataPathFaults,
@@ -201,6 +204,7 @@ export const createApp = async ({
     clock,
     log,
   });
+  const getReadiness = () => checkReadiness(db, config.dataDir, features.problems.isAuditUnavailable());
   listening = await listen({
     host: config.host,
     port: config.port,
@@ -210,7 +214,7 @@ export const createApp = async ({
     routes: new Map([...api.routes, ...agentInstall.endpoints]),
     serveConsole: createConsoleHandler(web),
     upgrades: { ...api.upgrades, '/agent': agentEndpoint.upgrade },
-    checkReadiness: () => checkReadiness(db),
+    checkReadiness: getReadiness,
   });
   const { url, port, renewCertificate, close: closeListener } = listening;
   const consoleUrl = urls().console;
@@ -231,6 +235,8 @@ export const createApp = async ({
   });
   if (storage.isShared) await storeActiveServer(db, { activeUrl: consoleUrl, publicKey: identity.publicKey });
   log.info({ url, console: consoleUrl, pin, socket: config.socket, version }, 'listening');
+  const isHealthy = () => getReadiness().then(({ isReady, problem }) => isReady && problem === null);
+  const heartbeat = startHeartbeat({ settings: config, isHealthy, clock, log });
 
   return {
     url,
@@ -244,7 +250,7 @@ export const createApp = async ({
       stopLocalCommands();
       swarm.stop();
       // Stop operations first but await them last: pending commands settle only after the agent connections close.
-      const stopped = Promise.all([operations.stop(), stopFeatures()]);
+      const stopped = Promise.all([operations.stop(), stopFeatures(), heartbeat.stop()]);
       await Promise.all([api.close(), agentEndpoint.close()]);
       await stopped;
       await closeListener();

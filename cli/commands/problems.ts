@@ -45,12 +45,13 @@ const formatProblems = (all: readonly ProblemFieldsFragment[]): string => {
 
 const labelByChangeKind = { ADDED: 'new', UPDATED: 'changed', REMOVED: 'over' } as const;
 
+/** Problems of the server concern every cluster. */
+const isSelected = ({ clusterId, subject }: ProblemFieldsFragment, cluster: string | undefined): boolean =>
+  cluster === undefined || clusterId === cluster || subject.kind === 'SERVER';
+
 const watchProblems = async (session: Session, cluster: string | undefined, after: string): Promise<void> => {
-  for await (const { problemChanged: event } of session.subscribe(
-    ProblemChangedDocument,
-    { cluster },
-    { after },
-  )) {
+  for await (const { problemChanged: event } of session.subscribe(ProblemChangedDocument, {}, { after })) {
+    if (!isSelected(event.problem, cluster)) continue;
     const { severity, what, cause, nextStep } = event.problem;
     const detail =
       event.kind === 'REMOVED'
@@ -78,7 +79,8 @@ export const addProblems = (runtime: CliRuntime, program: Command): void => {
     (command) => command.option('--watch', 'also show changes, until Ctrl-C'),
     async (session, _, options) => {
       const cluster = await getSelectedClusterId(session);
-      const { problems, eventCursor } = await session.request(ProblemsDocument, { cluster });
+      const { problems: all, eventCursor } = await session.request(ProblemsDocument, {});
+      const problems = all.filter((problem) => isSelected(problem, cluster));
       if (session.quiet) for (const { id } of problems) session.out(toSingleLine(id));
       else if (session.format === 'json') session.out(JSON.stringify(problems, null, 2));
       else session.out(problems.length === 0 ? 'No problems.' : formatProblems(problems));

@@ -23,8 +23,14 @@ import { parseEnum, parsePositiveCount } from '../values.ts';
 type Attempt = DeliveryFieldsFragment['attempts'][number];
 
 /** Returns the HTTP status, or the error if there was no response. */
-const formatAttemptResult = (attempt: Attempt | undefined): string =>
-  attempt ? String(attempt.status ?? capitalize(attempt.error ?? '')) : '';
+const formatAttemptResult = (attempt: Attempt | undefined): string => {
+  if (!attempt) return '';
+  const { status, error, smtpStatus, refusedRecipients } = attempt;
+  const details =
+    refusedRecipients.map((recipient) => `${recipient.address}: ${recipient.status}`).join(', ') ||
+    smtpStatus;
+  return `${status ?? capitalize(error ?? '')}${details ? ` (${details})` : ''}`;
+};
 
 const deliveryColumns: Column<DeliveryFieldsFragment>[] = [
   ['ID', ({ id }) => id],

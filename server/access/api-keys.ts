@@ -41,6 +41,12 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
   const isKeyValid = (key: ApiKey): boolean =>
     key.revokedAt === null && (key.expiresAt === null || key.expiresAt > clock.now());
 
+  const findBySecret = (presented: string): { key: ApiKey } | null => {
+    const [, id = '', secret = ''] = keyPattern.exec(presented) ?? [];
+    const entry = keys.get(id);
+    return entry && timingSafeEqual(sha256(secret), entry.hash) ? entry : null;
+  };
+
   const touch = (entry: { key: ApiKey }): void => {
     const now = clock.now();
     if (entry.key.lastUsedAt && now.getTime() - entry.key.lastUsedAt.getTime() < lastUsedStepMs) return;
@@ -55,17 +61,15 @@ export const createApiKeys = async ({ db, events, clock }: Omit<Platform, 'log'>
   return {
     /** Returns the key for a presented secret if it is currently valid. */
     authenticate: (presented: string): ApiKey | null => {
-      const [, id, secret] = keyPattern.exec(presented) ?? [];
-      const entry = id === undefined ? undefined : keys.get(id);
-      if (
-        !entry ||
-        secret === undefined ||
-        !timingSafeEqual(sha256(secret), entry.hash) ||
-        !isKeyValid(entry.key)
-      )
-        return null;
+      const entry = findBySecret(presented);
+      if (!entry || !isKeyValid(entry.key)) return null;
       touch(entry);
       return entry.key;
+    },
+    /** Returns when the key expired. Only the right secret reveals that, and not for a revoked key. */
+    findExpiry: (presented: string): Date | null => {
+      const key = findBySecret(presented)?.key;
+      return key && key.revokedAt === null && !isKeyValid(key) ? key.expiresAt : null;
     },
     use: (id: string): ApiKey | null => {
       const entry = keys.get(id);

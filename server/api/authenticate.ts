@@ -10,6 +10,7 @@ import { onAccessEnd } from '../graphql/access-end.ts';
 import type { Caller, Deps } from '../graphql/context.ts';
 import { needsPermission } from '../operations/needs-permission.ts';
 import { Failure } from '../platform/failure.ts';
+import { formatTime } from '../platform/format-time.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { OriginPolicy } from './origins.ts';
 
@@ -99,8 +100,21 @@ export const createAuthenticate = (
       );
       // Health checks and browsers send no key, which is not worth an audit record.
       if (!key) throw failure;
-      const id = /^skep_key_([a-z0-9]{8})_/.exec(key)?.[1];
-      return rejectAttempt(failure, sourceAddress, id === undefined ? null : apiKeys.find(id));
+      const claimedKey = apiKeys.find(/^skep_key_([a-z0-9]{8})_/.exec(key)?.[1] ?? '');
+      const expiredAt = apiKeys.findExpiry(key);
+      if (!claimedKey || !expiredAt) return rejectAttempt(failure, sourceAddress, claimedKey);
+      // This is no guess, so it is not rate-limited: a pipeline that retries keeps getting the reason.
+      const expired = new Failure(
+        'UNAUTHENTICATED',
+        `the API key ${claimedKey.name} expired on ${formatTime(expiredAt)}`,
+        'ask an admin for a new one, or sign in on the server: skep-server sign-in-link',
+      );
+      recordDenial(
+        { ...anonymousActor, id: claimedKey.id, name: `expired key ${claimedKey.name}` },
+        sourceAddress,
+        expired,
+      );
+      throw expired;
     }
 
     if ('ticket' in credentials) {

@@ -1,6 +1,7 @@
 // Creates the features that build on the swarm layer. Their services are created before the operations exist;
 // their watchers start afterwards.
 
+import type { ApiKeys } from '../access/api-keys.ts';
 import type { Principals } from '../access/principals.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import type { Channels } from '../hosts/agents/channels.ts';
@@ -28,6 +29,7 @@ import { createSendToChannel } from './notifications/send.ts';
 import { type NotificationSettings, startNotifier } from './notifications/watch.ts';
 import { createParsers } from './parsers.ts';
 import type { GetServerCertificate } from './problems/detect-certificates.ts';
+import { createStandbyDetector } from './problems/detect-standby.ts';
 import { createSilences } from './problems/silences.ts';
 import { createProblems } from './problems/watch.ts';
 import { watchReleases } from './stacks/releases/watch-releases.ts';
@@ -48,6 +50,7 @@ export const openFeatures = async ({
   scopeOf,
   authorize,
   principals,
+  apiKeys,
   identity,
   rejectedAgents,
   dataPathFaults,
@@ -69,12 +72,14 @@ export const openFeatures = async ({
         maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
         maintenanceHookSeconds: number;
         driftIntervalMs: number;
+        expectStandby: 'auto' | 'no';
         agentUrls: readonly string[];
       };
     swarm: Swarm;
     channels: Channels;
     authorize: Authorize;
     principals: Principals;
+    apiKeys: ApiKeys;
     identity: ServerIdentity;
     serverVersion: string;
     /** The script of `skep-server`. */
@@ -148,6 +153,9 @@ export const openFeatures = async ({
     clock,
     log,
   });
+  // The grace period covers a reboot of the other machine.
+  const standbyGraceMs = config.webhookGraceSeconds * 4_000;
+  const standby = await createStandbyDetector({ db, settings: config, graceMs: standbyGraceMs, clock, log });
   const silences = await createSilences({ db, clock, hosts });
   const problems = await createProblems({
     db,
@@ -158,6 +166,10 @@ export const openFeatures = async ({
     explainTask,
     usage,
     declarations,
+    apiKeys,
+    backups,
+    standby,
+    webhooks: webhooks.webhooks,
     rejectedAgents,
     dataPathFaults,
     dataTracker: swarm.dataTracker,
@@ -256,6 +268,7 @@ export const openFeatures = async ({
           problems.stop(),
           usage.stop(),
           backups.stop(),
+          standby.stop(),
           following.stop(),
           repositories.stop(),
           drift.stop(),

@@ -7,7 +7,6 @@ import { getPublicNames } from '../api/public-urls.ts';
 import { createStandby } from '../api/standby.ts';
 import type { Config } from '../config/config.ts';
 import { openServerIdentity, validateKeyFile } from '../hosts/agents/server-identity.ts';
-import type { Database } from '../platform/database/database.ts';
 import { openGeneration } from '../platform/database/generation.ts';
 import { getOrCreateId, readActivePublicKey } from '../platform/database/metadata.ts';
 import { createEvents } from '../platform/events/events.ts';
@@ -93,11 +92,4 @@ export const openStorage = async ({
           : null,
     },
   };
-};
-
-export const checkReadiness = async (db: Database): Promise<{ isReady: boolean; problem: string | null }> => {
-  // PostgreSQL is not queried here: the lease polls it every second, and this check must respond while it hangs.
-  const problem = db.problem();
-  const isReady = db.term === null ? (await db.read.setting.count()) > 0 : (problem?.canRead ?? true);
-  return { isReady, problem: problem?.why ?? null };
 };

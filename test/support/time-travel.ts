@@ -29,6 +29,7 @@ export const startTimeTravelServer = async (createEnv: (dir: string) => NodeJS.P
     env,
     server,
     graphql,
+    clock,
     now: clock.now,
     /** The settings with which a `skep-server` command finds the data. */
     storageEnv: { SKEP_DATA_DIR: join(dir, 'data'), ...(await prepareDatabaseEnv(dir)) },

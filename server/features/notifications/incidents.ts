@@ -1,5 +1,6 @@
 // Decides which notifications are due. An incident is one problem from its first message to its last. All
 // functions are pure.
+import { getDeliverySubjectId } from '../problems/detect-deliveries.ts';
 import {
   affectsAllStacks,
   isAtLeast,
@@ -59,6 +60,8 @@ export const listStartMessages = (
 ): DueMessage[] =>
   channels.flatMap((channel): DueMessage[] => {
     const { minSeverity, stacks } = channel.channel;
+    // A channel would get the news of its own failure only after it has recovered.
+    if (problem.subject.id === getDeliverySubjectId(channel.id)) return [];
     const before = sent[channel.id];
     if (before && isAtLeast(before.severity, problem.severity)) return [];
     if (!isAtLeast(problem.severity, minSeverity) || !coversCluster(channel, problem)) return [];

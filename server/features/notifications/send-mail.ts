@@ -1,6 +1,7 @@
-// Sends one e-mail over SMTP. The server's replies are discarded, because they may contain anything.
+// Sends one e-mail over SMTP. Of the server's replies only the status is kept, because they may contain anything.
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { domainToASCII } from 'node:url';
 import { isLinkLocal, isLoopbackUrl } from '../../platform/outbound-url.ts';
 import type { ChannelSettings } from '../webhooks/channel.ts';
 import {
@@ -8,6 +9,7 @@ import {
   type PostError,
   type PostOptions,
   type PostResult,
+  type RefusedRecipient,
   toPostError,
 } from '../webhooks/post.ts';
 import type { EmailBody } from './formats.ts';
@@ -20,9 +22,21 @@ const acceptedStatus = 250;
 export const isUnencryptedSmtp = (url: URL, { username }: ChannelSettings['credentials']): boolean =>
   url.protocol === 'smtp:' && isLoopbackUrl(url) && username === null;
 
+/** nodemailer lists them in its result, or in its error if no recipient was accepted. */
+const listRefusedRecipients = (result: unknown): RefusedRecipient[] => {
+  const { rejectedErrors = [] } = Object(result) as {
+    rejectedErrors?: { recipient: string; responseCode?: number }[];
+  };
+  return rejectedErrors.map(({ recipient, responseCode = 550 }) => ({
+    address: recipient,
+    status: responseCode,
+  }));
+};
+
 const toMailError = (error: unknown, socket: Socket): PostError => {
   const { code, responseCode } = Object(error) as { code?: string; responseCode?: number };
   if (code === 'ETLS' || code === 'EREQUIRETLS') return 'TLS';
+  if (listRefusedRecipients(error).some(({ status }) => status < 500)) return 'MAIL_DEFERRED';
   if (responseCode !== undefined && responseCode >= 400 && responseCode < 500) return 'MAIL_DEFERRED';
   if (code === 'EAUTH' || code === 'ENOAUTH' || responseCode === 530) return 'MAIL_LOGIN';
   if (code === 'EENVELOPE' || code === 'EMESSAGE') return 'MAIL_REJECTED';
@@ -36,13 +50,16 @@ const transmit = async (
   url: URL,
   host: string,
   socket: Socket,
-): Promise<boolean> => {
+): Promise<RefusedRecipient[]> => {
   // Most servers send no mail, so they never evaluate this package.
   const { createTransport } = await import('nodemailer');
   const { username, password } = channel.credentials;
   const isUnencrypted = isUnencryptedSmtp(url, channel.credentials);
-  const { rejected } = await createTransport({
+  const senderDomain = domainToASCII(channel.from?.split('@').at(-1) ?? '');
+  const result = await createTransport({
     host,
+    // On a machine whose name has no dot, nodemailer would greet as [127.0.0.1], which some relays refuse.
+    name: senderDomain,
     connection: socket,
     secure: url.protocol === 'smtps:',
     requireTLS: !isUnencrypted,
@@ -56,10 +73,10 @@ const transmit = async (
     subject: body.subject,
     text: body.text,
     // Each attempt has the same id, so that mail programs can drop a duplicate.
-    messageId: `<${id}@${channel.from?.split('@').at(-1)}>`,
+    messageId: `<${id}@${senderDomain}>`,
     headers: { 'Auto-Submitted': 'auto-generated' },
   });
-  return rejected.length === 0;
+  return listRefusedRecipients(result);
 };
 
 /** Opens the connection itself, so that the address that is checked is the one that is used. */
@@ -69,7 +86,11 @@ export const sendMail = async (
   signal: AbortSignal,
 ): Promise<PostResult> => {
   const startedAt = performance.now();
-  const finish = (error: PostError | null): PostResult => ({
+  const finish = (
+    error: PostError | null,
+    refusedRecipients: readonly RefusedRecipient[] = [],
+  ): PostResult => ({
+    ...(refusedRecipients.length > 0 && { refusedRecipients }),
     status: error === null ? acceptedStatus : null,
     error,
     durationMs: Math.round(performance.now() - startedAt),
@@ -83,17 +104,22 @@ export const sendMail = async (
   const port = Number(url.port) || (url.protocol === 'smtps:' ? 465 : 587);
   const socket = connect({ host, port, ...(!linkLocalAllowed && { lookup: lookupAllowed }) });
   const done = new AbortController();
-  const send = async (): Promise<boolean> => {
+  const send = async (): Promise<RefusedRecipient[]> => {
     await once(socket, 'connect');
     return transmit(mail, url, host, socket);
   };
   try {
     const [failed, wasAborted] = [once(socket, 'error', done), once(aborted, 'abort', done)];
     const interrupted = Promise.race([failed, wasAborted]).then(([cause]) => Promise.reject(cause));
-    return finish((await Promise.race([send(), interrupted])) ? null : 'MAIL_REJECTED');
+    return finish(null, await Promise.race([send(), interrupted]));
   } catch (error) {
     signal.throwIfAborted();
-    return finish(timeout.aborted ? 'TIMEOUT' : toMailError(error, socket));
+    if (timeout.aborted) return finish('TIMEOUT');
+    const { responseCode: smtpStatus } = Object(error) as { responseCode?: number };
+    return {
+      ...finish(toMailError(error, socket), listRefusedRecipients(error)),
+      ...(smtpStatus && { smtpStatus }),
+    };
   } finally {
     done.abort();
     socket.on('error', () => undefined).destroy();

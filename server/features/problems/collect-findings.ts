@@ -1,5 +1,6 @@
 // Runs all detectors on the current state of clusters, hosts and the server.
 
+import type { ApiKeys } from '../../access/api-keys.ts';
 import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
 import type { DataPathFaults } from '../../hosts/preflight/data-path-faults.ts';
 import type { Operation } from '../../operations/operation.ts';
@@ -16,6 +17,8 @@ import type { RepositoryService } from '../git/repository/repositories.ts';
 import type { Usage } from '../usage/usage.ts';
 import { addCutOffWriters } from './cut-off-writers.ts';
 import { detectAnonymousData } from './detect-anonymous-data.ts';
+import { detectExpiringKeys } from './detect-api-keys.ts';
+import { type BackupSource, detectBackupProblems } from './detect-backups.ts';
 import {
   createServerCertificateDetector,
   detectNodeCertificates,
@@ -24,6 +27,7 @@ import {
 import { detectClusterProblems } from './detect-clusters.ts';
 import { detectContainerProblems } from './detect-containers.ts';
 import { detectDataProblems } from './detect-data.ts';
+import { type DeliveryTarget, detectFailingDeliveries } from './detect-deliveries.ts';
 import { createDiskDetector, type DiagnoseDisk } from './detect-disks.ts';
 import { detectFailoverProblems } from './detect-failover.ts';
 import { createFlappingDetector } from './detect-flapping.ts';
@@ -35,6 +39,7 @@ import { detectOverdueFetches } from './detect-repositories.ts';
 import { createRiskDetector } from './detect-risks.ts';
 import { detectServerProblems } from './detect-server.ts';
 import { detectServiceProblems } from './detect-services.ts';
+import type { StandbyDetector } from './detect-standby.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import type { Finding, Problem } from './problem.ts';
 
@@ -45,6 +50,10 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   declarations: Declarations;
   repositories: Pick<RepositoryService, 'get' | 'listStored' | 'onChange'>;
   gitSources: Pick<GitSources, 'get' | 'list' | 'onChange'>;
+  apiKeys: Pick<ApiKeys, 'list'>;
+  backups: BackupSource;
+  standby: StandbyDetector;
+  webhooks: { list(): readonly DeliveryTarget[]; onChange(listener: () => void): void };
   rejectedAgents: RejectedAgents;
   dataPathFaults: DataPathFaults;
   dataTracker: DataTracker;
@@ -93,11 +102,18 @@ export const createFindingCollector = (
   sources.dataPathFaults.onChange(wake);
   sources.repositories.onChange(wake);
   sources.gitSources.onChange(wake);
+  sources.webhooks.onChange(wake);
   const unsubscribe = state.onChange(wake);
 
   const collect = async (now: Date, operations: readonly Operation[]): Promise<Finding[]> => {
     const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
-    findings.push(...detectServerCertificate(now));
+    findings.push(
+      ...detectServerCertificate(now),
+      ...detectBackupProblems(sources.backups, now),
+      ...detectExpiringKeys(sources.apiKeys.list(), now),
+      ...detectFailingDeliveries(sources.webhooks.list()),
+      ...sources.standby.detect(),
+    );
     findings.push(...detectOutdatedAgents(hosts.list(), clusters, sources.serverVersion));
     for (const cluster of clusters.list()) {
       if (cluster.dissolvedAt) continue;
@@ -193,6 +209,7 @@ export const createFindingCollector = (
       auditUnavailableSince = succeeded ? null : (auditUnavailableSince ?? clock.now());
       wake();
     },
+    isAuditUnavailable: (): boolean => auditUnavailableSince !== null,
     stop: unsubscribe,
   };
 };

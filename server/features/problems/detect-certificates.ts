@@ -3,6 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { sh } from '../../../shared/shell-quote.ts';
 import { nextStep } from '../../operations/next-step.ts';
+import { formatTime } from '../../platform/format-time.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
 import type { Finding } from './problem.ts';
@@ -19,8 +20,6 @@ const minRemainingRatio = 0.2;
 const serverNoticeMs = 14 * dayMs;
 /** ACME clients renew when a third of the lifetime is left, which must not raise a warning. */
 const maxNoticeRatio = 1 / 6;
-
-const formatTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 const detectNodeCertificate = (
   clusterId: string,

@@ -87,6 +87,7 @@ export const createProblems = async (deps: FindingSources & Platform & { silence
     /** The listener is called after each refresh, also if nothing has changed. */
     onChange: (listener: () => void): void => void listeners.push(listener),
     onAuditWrite: collector.onAuditWrite,
+    isAuditUnavailable: collector.isAuditUnavailable,
     /** Starts watching. Until then, the list is the one from the previous process. */
     start: (listOpen: typeof listOpenOperations): void => {
       listOpenOperations = listOpen;

@@ -9,8 +9,15 @@ import type { Emit } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import { type ChannelSettings, computeChannelRetryAt, getMinIntervalMs } from './channel.ts';
+import { narrowToDeferred, toDeferredRetryUpdate } from './deferred-recipients.ts';
 import { createDeliveryId, type Deliveries, isDeliveryInScope } from './deliveries.ts';
-import { type Attempt, computeNextAttemptAt, type Delivery, isSuccessStatus } from './delivery.ts';
+import {
+  type Attempt,
+  computeNextAttemptAt,
+  type Delivery,
+  isSuccessStatus,
+  listDeferredRecipients,
+} from './delivery.ts';
 import type { WebhookMessage } from './message.ts';
 import type { Post, PostResult } from './post.ts';
 import type { Webhooks } from './registry.ts';
@@ -143,13 +150,20 @@ export const createWebhookSender = ({
     isLast: boolean,
   ): Promise<void> => {
     const now = clock.now();
+    if (delivery.state === 'SUCCEEDED')
+      return void (await webhooks.change(
+        delivery.webhookId,
+        () => ({}),
+        async (tx) => deliveries.change(tx, delivery.id, toDeferredRetryUpdate(delivery, result, now)),
+      ));
     const accepted = isSuccessStatus(result.status);
     const tries = delivery.tries + 1;
     const computeRetryAt = (): Date | null =>
       webhooks.find(delivery.webhookId)?.channel
         ? computeChannelRetryAt({ ...delivery, tries }, result, now)
         : computeNextAttemptAt(tries, retrySeconds, now, random(), retryAfterSeconds);
-    const next = accepted || isLast || result.status === goneStatus ? null : computeRetryAt();
+    const isComplete = accepted && listDeferredRecipients(result).length === 0;
+    const next = isComplete || isLast || result.status === goneStatus ? null : computeRetryAt();
     const state = accepted ? 'SUCCEEDED' : next === null ? 'FAILED' : 'PENDING';
     const getDisableReason = ({ disabled, failingSince }: Webhook): DisabledReason | null => {
       if (disabled || accepted || isLast) return null;
@@ -179,7 +193,7 @@ export const createWebhookSender = ({
           state: ends && state === 'PENDING' ? 'FAILED' : state,
           tries,
           attempts: [...delivery.attempts, result],
-          nextAttemptAt: ends ? null : next,
+          nextAttemptAt: isAbandoned ? null : next,
           endedAt: ends ? now : null,
         });
       },
@@ -204,9 +218,21 @@ export const createWebhookSender = ({
     }
   };
 
+  const cancelRetries = async ({ id, webhookId }: Delivery): Promise<void> => {
+    await webhooks
+      .change(
+        webhookId,
+        () => ({}),
+        async (tx) => deliveries.change(tx, id, { nextAttemptAt: null }),
+      )
+      .catch(() => clock.delay(retryWriteMs, stopping.signal));
+  };
+
   const send = async (delivery: Delivery): Promise<void> => {
-    const webhook = webhooks.find(delivery.webhookId);
-    if (!webhook) return;
+    const stored = webhooks.find(delivery.webhookId);
+    if (!stored) return;
+    const webhook = delivery.state === 'SUCCEEDED' ? narrowToDeferred(stored, delivery) : stored;
+    if (!webhook) return cancelRetries(delivery);
     // This is logged only once, because the new attempt overwrites the unreadable ones.
     if (delivery.attemptsBroken)
       log.error(
@@ -238,10 +264,14 @@ export const createWebhookSender = ({
 
   /**
    * A channel gets one message at a time and in order, so that the end of a problem cannot overtake its start.
+   * A retry for single recipients does not hold up the messages of the others.
    * @returns the milliseconds until its next message is due.
    */
-  const sendNextToChannel = async (id: string): Promise<number> => {
-    const next = listInFlight(id).length > 0 ? null : await deliveries.findOldestScheduled(id);
+  const sendNextToChannel = async (id: string, isMail: boolean): Promise<number> => {
+    if (listInFlight(id).length > 0) return maxIdleMs;
+    const next =
+      (await deliveries.findOldestScheduled(id)) ??
+      (isMail ? await deliveries.findPartlyDelivered(id) : null);
     if (!next?.nextAttemptAt) return maxIdleMs;
     const pauseMs = (pausedUntilMs.get(id) ?? 0) - clock.monotonicMs();
     const dueMs = Math.max(pauseMs, next.nextAttemptAt.getTime() - clock.now().getTime());
@@ -261,7 +291,7 @@ export const createWebhookSender = ({
     for (const id of pausedUntilMs.keys()) if (!webhooks.find(id)) pausedUntilMs.delete(id);
     for (const { id, channel } of enabled) {
       if (channel) {
-        waitMs = Math.min(waitMs, await sendNextToChannel(id));
+        waitMs = Math.min(waitMs, await sendNextToChannel(id, channel.type === 'EMAIL'));
         continue;
       }
       const busy = listInFlight(id);

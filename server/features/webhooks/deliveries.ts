@@ -162,6 +162,14 @@ export const createDeliveries = ({
       });
       return row && fromDeliveryRow(row);
     },
+    /** Returns the next mail that was delivered, but is still to be retried for some of its recipients. */
+    findPartlyDelivered: async (webhookId: string): Promise<Delivery | null> => {
+      const row = await db.read.webhookDelivery.findFirst({
+        where: { webhookId, state: 'SUCCEEDED', nextAttemptAt: { not: null } },
+        orderBy: [{ nextAttemptAt: 'asc' }, { id: 'asc' }],
+      });
+      return row && fromDeliveryRow(row);
+    },
     /** Returns the next future attempt time among these webhooks, or null. */
     getNextDueAt: async (webhookIds: readonly string[], now: Date): Promise<Date | null> =>
       (

@@ -1,13 +1,13 @@
 // A delivery is one message for one webhook, with its past attempts and its next one.
 import * as z from 'zod';
 import type { WebhookDelivery as Row } from '../../../prisma/generated/client.ts';
-import type { PostError } from './post.ts';
+import type { PostResult, RefusedRecipient } from './post.ts';
 
 export const deliveryStates = ['PENDING', 'SUCCEEDED', 'FAILED'] as const;
 export type DeliveryState = (typeof deliveryStates)[number];
 
 /** `status` is the receiver's HTTP status. If it is null, `error` gives the reason. */
-export type Attempt = { at: Date; durationMs: number; status: number | null; error: PostError | null };
+export type Attempt = { at: Date } & Omit<PostResult, 'retryAfterSeconds' | 'resetAfterSeconds'>;
 
 /** `id` is sent as the `webhook-id` of every attempt. */
 export type Delivery = Omit<Row, 'state' | 'attemptsJson'> & {
@@ -27,6 +27,8 @@ const storedAttemptsSchema = z.array(
     durationMs: z.number(),
     status: z.number().nullable(),
     error: z.string().nullable(),
+    smtpStatus: z.number().optional(),
+    refusedRecipients: z.array(z.object({ address: z.string(), status: z.number() })).optional(),
   }),
 );
 
@@ -58,6 +60,10 @@ export const attemptsJson = (attempts: readonly Attempt[]): string =>
 
 export const isSuccessStatus = (status: number | null): boolean =>
   status !== null && status >= 200 && status < 300;
+
+/** Returns the recipients that the mail server may accept later, as with greylisting. */
+export const listDeferredRecipients = (attempt: Attempt | undefined): RefusedRecipient[] =>
+  attempt?.refusedRecipients?.filter(({ status }) => status < 500) ?? [];
 
 /**
  * Returns the time of the next retry, or null if none remain. Each delay gets up to 20% jitter, so that

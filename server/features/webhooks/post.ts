@@ -25,11 +25,18 @@ export const postErrors = {
 } as const;
 export type PostError = keyof typeof postErrors;
 
+/** `status` is that of SMTP: from 500 on, the refusal is final. */
+export type RefusedRecipient = { address: string; status: number };
+
 /** If `status` is null, `error` gives the reason. */
 export type PostResult = {
   status: number | null;
   error: PostError | null;
   durationMs: number;
+  /** The reply code of a mail server that refused the message. */
+  smtpStatus?: number;
+  /** With a `status`, the other recipients got the message. */
+  refusedRecipients?: readonly RefusedRecipient[];
   /** The receiver's Retry-After delay, if it sent one. */
   retryAfterSeconds?: number;
   /** The time until the receiver takes requests again, if it announced that this was the last one. */
@@ -81,6 +88,8 @@ export type PostOptions = {
   timeoutMs: number;
   /** See SKEP_WEBHOOK_LINK_LOCAL. */
   linkLocalAllowed: boolean;
+  /** @default POST */
+  method?: 'GET';
   /** Resolves a name for the guard before the request goes to a proxy. */
   resolveName?: (hostname: string) => Promise<LookupAddress[]>;
 };
@@ -112,7 +121,7 @@ export const toPostError = (error: unknown): PostError => {
 export const createPost =
   (options: PostOptions): Post =>
   (address, headers, body, signal) => {
-    const { timeoutMs, linkLocalAllowed } = options;
+    const { timeoutMs, linkLocalAllowed, method = 'POST' } = options;
     const startedAt = performance.now();
     const url = new URL(address);
     const timeout = AbortSignal.timeout(timeoutMs);
@@ -131,8 +140,8 @@ export const createPost =
       const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(
         url,
         {
-          method: 'POST',
-          headers: { ...headers, 'content-length': Buffer.byteLength(body) },
+          method,
+          headers: { ...headers, ...(method === 'POST' && { 'content-length': Buffer.byteLength(body) }) },
           signal: aborted,
           ...connection,
         },

@@ -26,7 +26,7 @@ export const saveWebhookUpdate = async (
     ({ disabled }) => ({
       ...settings,
       ...(name !== null && { name }),
-      ...(url !== null && host !== null && { url, host }),
+      ...(url !== null && host !== null && { url, host, failingSince: null }),
       ...((clusters || allClusters) && { clusters }),
       ...(enabled === true && { disabled: null, failingSince: null }),
       ...(enabled === false && { disabled: disabled ?? { at: now, reason: 'BY_OPERATOR' as const } }),

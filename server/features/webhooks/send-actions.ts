@@ -23,10 +23,18 @@ export const sendTestMessage = async (
   // If an earlier process sent and recorded the delivery, it is not sent again.
   const attempt = existing?.attempts.at(-1) ?? (await deliver.sendOnce(deliveryId));
   if (attempt === null) throw new Failure('NOT_FOUND', `no webhook ${webhookId}`, 'list webhooks');
+  const refused = attempt.refusedRecipients?.map(({ address, status }) => `${address} (${status})`) ?? [];
+  if (refused.length > 0)
+    throw new Failure(
+      'DELIVERY_FAILED',
+      `The mail server rejected ${refused.join(', ')}.${isSuccessStatus(attempt.status) ? ' The other recipients got the message.' : ''}`,
+      'check the addresses; after a status below 500, test again in a few minutes',
+    );
+  const smtpStatus = attempt.smtpStatus ? ` Its status was ${attempt.smtpStatus}.` : '';
   if (!isSuccessStatus(attempt.status))
     throw new Failure(
       'DELIVERY_FAILED',
-      attempt.error ? postErrors[attempt.error] : `The receiver answered ${attempt.status}.`,
+      attempt.error ? postErrors[attempt.error] + smtpStatus : `The receiver answered ${attempt.status}.`,
       'check the receiver, then test again',
     );
 };

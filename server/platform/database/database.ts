@@ -20,6 +20,8 @@ export type Database = {
   readonly term: number | null;
   /** Returns why writes are blocked, such as an unresponsive PostgreSQL, or null if they are not. */
   problem(): StoreProblem | null;
+  /** Whether another server waits to take over. It is absent if the database is not shared. */
+  readonly hasStandby?: Store['hasStandby'];
   /**
    * Reads on a separate read-only connection. They see only committed data, and writes through it fail.
    * `read.$transaction` reads from one snapshot.
@@ -104,6 +106,7 @@ export const createDatabaseFromStore = (
   return {
     term: store.term,
     problem: store.problem,
+    hasStandby: store.hasStandby,
     read: reader.client,
     sql: createPreparedSql(reader.statements),
     write: (run, onCommit, afterCommit, isIndependent) => {

@@ -48,5 +48,7 @@ export type Store = {
   readonly reader: StoreConnection;
   /** Returns why writes are currently blocked, or null if no problem is known. */
   problem(): StoreProblem | null;
+  /** Whether another server waits to take over. It is absent if none can. */
+  hasStandby?: () => Promise<boolean>;
   close(): Promise<void>;
 };

@@ -1,8 +1,17 @@
 // GraphQL types for a delivery and its attempts.
 import { builder } from '../../../graphql/builder.ts';
 import type { Attempt, Delivery } from '../delivery.ts';
+import type { RefusedRecipient } from '../post.ts';
 import { WebhookDeliveryErrorEnum, WebhookDeliveryStateEnum } from './enums.ts';
 import { WebhookRef } from './webhook-ref.ts';
+
+const RefusedRecipientRef = builder.objectRef<RefusedRecipient>('RefusedRecipient').implement({
+  description: 'An address that the mail server did not accept.',
+  fields: (t) => ({
+    address: t.exposeString('address'),
+    status: t.exposeInt('status', { description: 'SMTP status. Below 500, the address is retried.' }),
+  }),
+});
 
 const WebhookAttempt = builder.objectRef<Attempt>('WebhookAttempt').implement({
   description: 'One POST request. Of the answer, Skep keeps only the status.',
@@ -17,6 +26,15 @@ const WebhookAttempt = builder.objectRef<Attempt>('WebhookAttempt').implement({
       type: WebhookDeliveryErrorEnum,
       nullable: true,
       description: 'Null if there was a status.',
+    }),
+    smtpStatus: t.exposeInt('smtpStatus', {
+      nullable: true,
+      description: 'The status with which a mail server refused the message.',
+    }),
+    refusedRecipients: t.field({
+      type: [RefusedRecipientRef],
+      description: 'If `status` is 250, the other recipients got the message.',
+      resolve: ({ refusedRecipients }) => refusedRecipients ?? [],
     }),
   }),
 });

@@ -8,6 +8,8 @@ import { isServerError, withResponseTimeout } from './connection-errors.ts';
 
 /** The key of the advisory lock. Such locks are scoped to one database. */
 const lockKey = 0x736b6570;
+/** Each waiting server holds this lock in shared mode, so that the active one sees it. */
+const standbyLockKey = lockKey + 1;
 const pollIntervalMs = 500;
 const heartbeatIntervalMs = 1_000;
 /**
@@ -31,6 +33,11 @@ const terminateSilentHolderSql = `SELECT pg_terminate_backend(a.pid) FROM pg_loc
   WHERE l.locktype = 'advisory' AND l.granted AND l.classid = 0 AND l.objid = ${lockKey} AND a.datname = current_database()
   AND (a.state <> 'active' OR a.wait_event_type = 'Client')
   AND clock_timestamp() - a.state_change > interval '${holderTimeoutSeconds} s'`;
+
+/** A waiting server polls twice a second, so a silent session belongs to a frozen machine. */
+export const findStandbySql = `SELECT 1 FROM pg_locks l JOIN pg_stat_activity a USING (pid)
+  WHERE l.locktype = 'advisory' AND l.classid = 0 AND l.objid = ${standbyLockKey} AND a.datname = current_database()
+  AND (a.state_change IS NULL OR clock_timestamp() - a.state_change < interval '${holderTimeoutSeconds} s')`;
 
 /** What a standby server can report: where the active server is, or why it cannot take over. */
 export type StandbyState = {
@@ -71,8 +78,12 @@ export const acquireLease = async (
     try {
       session = await connectToPrimary(url);
       const { client } = session;
+      await withResponseTimeout(client.query(`SELECT pg_advisory_lock_shared(${standbyLockKey})`));
       for (;;) {
-        if (await withResponseTimeout(tryAcquireLease(session))) return session;
+        if (await withResponseTimeout(tryAcquireLease(session))) {
+          await withResponseTimeout(client.query(`SELECT pg_advisory_unlock_shared(${standbyLockKey})`));
+          return session;
+        }
         await withResponseTimeout(client.query(terminateSilentHolderSql));
         onWaiting(await withResponseTimeout(readActiveServer(session)));
         await delay(pollIntervalMs);

@@ -3,7 +3,7 @@ import { DatabaseError } from '../database-error.ts';
 import type { Store } from '../store.ts';
 import { createReaderPool, disconnect, type Session } from './connect.ts';
 import { isConnectionLoss } from './connection-errors.ts';
-import { acquireLease, maintainLease, type StandbyState } from './lease.ts';
+import { acquireLease, findStandbySql, maintainLease, type StandbyState } from './lease.ts';
 import { migratePostgres } from './migrations.ts';
 import { createPostgresStore } from './store.ts';
 import { warnAboutSettings } from './warnings.ts';
@@ -83,6 +83,7 @@ const openSession = async (session: Session, options: OpenPostgresOptions): Prom
     return {
       ...store,
       problem: lease.problem,
+      hasStandby: async () => (await readers.query(findStandbySql)).rows.length > 0,
       close: () => {
         lease.stop();
         return store.close();

@@ -120,6 +120,13 @@ export const startMailServer = async (
 ) => {
   const received: { text: string; to: string[]; isSecure: boolean }[] = [];
   const logins: string[] = [];
+  const greetings: string[] = [];
+  /** The status with which a sender or recipient is refused, by address. */
+  const refusals = new Map([['nobody@example.com', 550]]);
+  const findRefusal = (address: string): Error | undefined =>
+    refusals.has(address)
+      ? Object.assign(new Error('refused'), { responseCode: refusals.get(address) })
+      : undefined;
   const server = new SMTPServer({
     ...tls,
     secure: mode === 'TLS',
@@ -131,8 +138,11 @@ export const startMailServer = async (
         callback(null, { user: username });
       else callback(new Error('wrong login'));
     },
-    onRcptTo: ({ address }, _, callback) =>
-      callback(address === 'nobody@example.com' ? new Error('unknown') : undefined),
+    onMailFrom: ({ address }, { hostNameAppearsAs }, callback) => {
+      greetings.push(hostNameAppearsAs);
+      callback(findRefusal(address));
+    },
+    onRcptTo: ({ address }, _, callback) => callback(findRefusal(address)),
     onData: async (stream, { envelope, secure }, callback) => {
       const text = Buffer.concat(await stream.toArray())
         .toString()
@@ -147,6 +157,8 @@ export const startMailServer = async (
     url: `${mode === 'TLS' ? 'smtps' : 'smtp'}://127.0.0.1:${port}`,
     received,
     logins,
+    greetings,
+    refusals,
     close: (): void => void server.close(),
   };
 };

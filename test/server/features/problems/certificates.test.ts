@@ -1,37 +1,14 @@
 // Warnings before the server's certificate, or that of a node that stays down, expires.
-import { webcrypto } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { detectNodeCertificates } from '../../../../server/features/problems/detect-certificates.ts';
 import type { Cluster } from '../../../../server/swarm/clusters/cluster.ts';
+import { createCertificate } from '../../../support/certificate.ts';
 import { startInProcessServer } from '../../../support/in-process.ts';
 import { securePost } from '../../../support/secure-app.ts';
 import { waitForProblem, waitForProblemToEnd } from '../../../support/wait-for-problem.ts';
-
-const dayMs = 86_400_000;
-
-/** Returns a key and its certificate in one PEM text. */
-const createCertificate = async (ageDays: number, remainingDays: number): Promise<string> => {
-  await import('reflect-metadata');
-  const x509 = await import('@peculiar/x509');
-  const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
-  const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    name: 'CN=test',
-    notBefore: new Date(Date.now() - ageDays * dayMs),
-    notAfter: new Date(Date.now() + remainingDays * dayMs),
-    signingAlgorithm: algorithm,
-    keys,
-    extensions: [new x509.SubjectAlternativeNameExtension([{ type: 'ip', value: '127.0.0.1' }])],
-  });
-  const key = x509.PemConverter.encode(
-    await webcrypto.subtle.exportKey('pkcs8', keys.privateKey),
-    'PRIVATE KEY',
-  );
-  return `${key}\n${certificate.toString('pem')}\n`;
-};
 
 it('warns before the server’s certificate expires, until a renewed one is loaded', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));

@@ -128,7 +128,9 @@ describe(`problems in a cluster (${enginesLabel})`, () => {
       await perform('removeService', { cluster, service: name, waitSeconds: 60 });
     await isOver(/^service:/);
     expect(await isHealthy()).toBe(true);
-    expect(await skep('problems')).toEqual({ code: 0, out: 'No problems.\n', err: '' });
+    // A problem of the server is listed with any cluster, and a note does not change the exit code.
+    for (const command of ['problems', `problems --cluster ${cluster}`])
+      expect(await skep(`${command} --quiet`)).toEqual({ code: 0, out: 'no-backup:backup\n', err: '' });
 
     const client = connect(system.server.socketUrl, system.server.adminKey);
     const changes = subscribe(

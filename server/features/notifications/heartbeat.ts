@@ -1,0 +1,47 @@
+// Pings a dead man's switch, which raises the alarm that a stopped or stuck server cannot send itself.
+import type { Platform } from '../../platform/platform.ts';
+import { isSuccessStatus } from '../webhooks/delivery.ts';
+import { createPost } from '../webhooks/post.ts';
+
+const intervalMs = 60_000;
+
+/** @param isHealthy no ping is sent while it returns false, rejects or hangs. */
+export const startHeartbeat = ({
+  settings: { heartbeatUrl: url, webhookSeconds, webhookLinkLocal },
+  isHealthy,
+  clock,
+  log,
+}: Pick<Platform, 'clock' | 'log'> & {
+  settings: { heartbeatUrl: string | null; webhookSeconds: number; webhookLinkLocal: boolean };
+  isHealthy: () => Promise<boolean>;
+}): { stop(): Promise<void> } => {
+  const stopping = new AbortController();
+  // Every such service accepts GET, and some accept nothing else.
+  const send = createPost({
+    method: 'GET',
+    timeoutMs: webhookSeconds * 1_000,
+    linkLocalAllowed: webhookLinkLocal,
+  });
+  const run = async (address: string): Promise<void> => {
+    let wasAccepted = true;
+    while (!stopping.signal.aborted) {
+      if (await isHealthy().catch(() => false)) {
+        const { status, error } = await send(address, { 'user-agent': 'Skep' }, '', stopping.signal);
+        // The address is a secret, so it is not logged.
+        if (wasAccepted && !isSuccessStatus(status))
+          log.warn({ status, error }, 'the heartbeat was not accepted');
+        wasAccepted = isSuccessStatus(status);
+      }
+      await clock.delay(intervalMs, stopping.signal);
+    }
+  };
+  const loop = (url === null ? Promise.resolve() : run(url)).catch((err: unknown) => {
+    if (!stopping.signal.aborted) log.error({ err }, 'the heartbeat has stopped');
+  });
+  return {
+    stop: async () => {
+      stopping.abort();
+      await loop;
+    },
+  };
+};
