@@ -13,6 +13,7 @@ import { openFeatures } from './features/open.ts';
 import { bootstrapAdmin, type FirstStart } from './first-start.ts';
 import { createAgentInstall } from './hosts/agents/install.ts';
 import type { Operations } from './operations/operations.ts';
+import { startOperationRetention } from './operations/retention.ts';
 import { storeActiveServer } from './platform/database/metadata.ts';
 import type { Log } from './platform/log.ts';
 import { createSeal } from './platform/seal.ts';
@@ -204,6 +205,7 @@ export const createApp = async ({
     clock,
     log,
   });
+  const operationRetention = startOperationRetention({ days: config.operationRetentionDays, db, clock, log });
   const getReadiness = () => checkReadiness(db, config.dataDir, features.problems.isAuditUnavailable());
   listening = await listen({
     host: config.host,
@@ -255,6 +257,7 @@ export const createApp = async ({
       await stopped;
       await closeListener();
       await retention.stop();
+      await operationRetention.stop();
       await swarm.lastKnown.stop();
       await auditLog.backfill.stop();
       await auditLog.denials.stop();

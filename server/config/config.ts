@@ -93,6 +93,9 @@ const environment = z.object({
   SKEP_MAX_VERSIONS: z.coerce.number().int().min(0).max(1_000).default(20),
   /** Days until audit records move from the database to sealed files; unset: never. */
   SKEP_AUDIT_RETENTION_DAYS: z.coerce.number().int().min(1).optional(),
+  // Agents remember commands for a week. After a restore, one that the server has deleted would count as lost.
+  /** Days until ended operations are deleted, at least 14; unset: never. */
+  SKEP_OPERATION_RETENTION_DAYS: z.coerce.number().int().min(14).max(36_500).optional(),
   /** Folder for scheduled [backups](backup.md); unset: none. */
   SKEP_BACKUP_DIR: z
     .string()

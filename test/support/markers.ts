@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { ensureRowsFile } from './database.ts';
+import { writeEventsFile } from './event-rows.ts';
 import { createPerform } from './perform.ts';
 import { createRandom } from './random.ts';
 import type { System } from './system.ts';
@@ -38,6 +39,7 @@ export const createMarkers = () => {
 /** Reads the data directory with its write-ahead log, the agents' journals and all logs, keyed by path. */
 export const readAllFiles = async ({ dir }: System): Promise<Map<string, string>> => {
   await ensureRowsFile(dir);
+  await writeEventsFile(dir);
   return new Map(
     readdirSync(dir, { withFileTypes: true, recursive: true })
       .filter((entry) => entry.isFile())

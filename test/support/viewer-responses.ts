@@ -10,7 +10,7 @@ import {
   isObjectType,
 } from 'graphql';
 import { postGraphQL } from '../../lab/client.ts';
-import { queryDatabase } from './database.ts';
+import { readEventRows } from './event-rows.ts';
 import { subscribeSse } from './sse.ts';
 import { until } from './until.ts';
 
@@ -123,12 +123,7 @@ export const readAllEvents = async (
     // Viewers cannot read logs, and Skep stores none.
     if (name === 'logLines') continue;
     const topic = topics[name] ?? name.replace('Changed', '').toUpperCase();
-    const stored = await queryDatabase(
-      dir,
-      'SELECT "seq" FROM "Event" WHERE "topic" = ? AND "seq" > ?',
-      topic,
-      seq,
-    );
+    const stored = (await readEventRows(dir)).filter((row) => row.topic === topic && row.seq > seq);
     const document = `subscription { ${name}(after: "${cursor}") { ${buildEventSelection(getNamedType(type), 0)} } }`;
     const stream = subscribeSse(url, key, document);
     await until(() => stream.received.length >= stored.length || stream.ended(), `all events of ${name}`);

@@ -9,6 +9,7 @@ import type { AuditDeps } from '../../audit/deps.ts';
 import type { HeadSigner } from '../../audit/heads.ts';
 import { createBatcher } from '../../platform/batcher.ts';
 import type { Generation } from '../../platform/database/generation.ts';
+import { readPastEvents } from '../../platform/events/past-events.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host } from '../host.ts';
 import type { Hosts } from '../registry.ts';
@@ -74,11 +75,8 @@ export const createRestoreDetector = ({
    * audit-witnesses.ts reports.
    */
   const hasAuditEvent = async ({ seq, hash }: SignedHead): Promise<boolean> => {
-    const found = await db.read.event.findMany({
-      where: { topic: 'AUDIT', subjectId: String(seq) },
-      select: { afterJson: true },
-    });
-    return found.some(({ afterJson }) => JSON.parse(afterJson).hash === hash);
+    const found = await readPastEvents(db.sql, { topic: 'AUDIT', subjectId: String(seq), first: 100 });
+    return found.some(({ after }) => (after as { hash: string }).hash === hash);
   };
 
   const reportOutdatedDatabase = (host: Host, { seq }: SignedHead): Failure => {

@@ -3,16 +3,15 @@
 import type { Database } from '../database/database.ts';
 import { Failure } from '../failure.ts';
 import type { EventPage, EventSubscription, FollowOptions, StoredEvent, Topic } from './event.ts';
+import { readBlockPage } from './event-blocks.ts';
 import { createFollowers } from './followers.ts';
 import { createRecentEvents } from './recent-events.ts';
-import { type EventRow, toStoredEvent } from './stored-event.ts';
+import { type EventRow, type TableRow, toStoredEvent } from './stored-event.ts';
 
 export type EventReader = Awaited<ReturnType<typeof createEventReader>>;
 
 export const pageSize = 200;
 
-/** A row as SQLite returns it, with times as strings. */
-type TableRow = Omit<EventRow, 'at'> & { at: string };
 const selectPageSql =
   'SELECT * FROM "Event" WHERE "topic" = ? AND "seq" > ? AND "seq" <= ? ORDER BY "seq" LIMIT ?';
 
@@ -25,7 +24,9 @@ export const createEventReader = async ({ db, generation }: { db: Database; gene
   const listeners: ((rows: readonly EventRow[]) => void)[] = [];
   const bounds = await db.read.event.aggregate({ _max: { seq: true }, _min: { seq: true } });
   let headSeq = bounds._max.seq ?? 0;
-  let floorSeq = (bounds._min.seq ?? 1) - 1;
+  const blocks = await db.read.eventBlock.aggregate({ _min: { firstSeq: true } });
+  // A block is always older than the newest event, which stays in the table.
+  let floorSeq = Math.min(bounds._min.seq ?? 1, blocks._min.firstSeq ?? Number.POSITIVE_INFINITY) - 1;
   const recent = createRecentEvents(headSeq);
 
   const parseCursor = (cursor: string): number => {
@@ -50,6 +51,13 @@ export const createEventReader = async ({ db, generation }: { db: Database; gene
       );
   };
 
+  const readTablePage = async (topic: Topic, seq: number, until: number): Promise<EventPage> => {
+    const rows = await db.sql.all<TableRow>(selectPageSql, [topic, seq, until, pageSize]);
+    const events = rows.map((row) => toStoredEvent(row, new Date(row.at)));
+    // The first of these events may have moved into a block just before the read.
+    return (await readBlockPage(db.sql, topic, seq, until)) ?? { events, to: getPageEnd(events, until) };
+  };
+
   /** The page that was read last. It serves readers that continue within it or follow closely behind. */
   let lastPage: (EventPage & { topic: Topic; from: number }) | null = null;
   const readStoredPage = async (topic: Topic, seq: number, until: number): Promise<EventPage> => {
@@ -57,9 +65,7 @@ export const createEventReader = async ({ db, generation }: { db: Database; gene
       const events = lastPage.events.filter((event) => event.seq > seq && event.seq <= until);
       return { events, to: Math.min(lastPage.to, until) };
     }
-    const rows = await db.sql.all<TableRow>(selectPageSql, [topic, seq, until, pageSize]);
-    const events = rows.map((row) => toStoredEvent(row, new Date(row.at)));
-    const page = { events, to: getPageEnd(events, until) };
+    const page = (await readBlockPage(db.sql, topic, seq, until)) ?? (await readTablePage(topic, seq, until));
     lastPage = { ...page, topic, from: seq };
     return page;
   };

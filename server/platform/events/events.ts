@@ -3,6 +3,7 @@ import type { Clock } from '../../../shared/clock.ts';
 import type { Database, Transaction } from '../database/database.ts';
 import { failpoint } from '../failpoints.ts';
 import { toIndexedStack } from '../indexed-stack.ts';
+import { compactEvents } from './compact-events.ts';
 import type { Emit } from './event.ts';
 import { createEventReader, type EventReader } from './event-reader.ts';
 import type { EventRow } from './stored-event.ts';
@@ -24,6 +25,8 @@ export type Events = Pick<EventReader, 'toCursor' | 'assertValidCursor' | 'follo
   head(): string;
 };
 const pruneEvery = 1_000;
+/** The newest events are never compacted, and a compaction starts after this many new ones. */
+const compactEvery = 100;
 
 /**
  * @param generation the database generation. Cursors of other generations are rejected.
@@ -52,7 +55,25 @@ export const createEvents = async ({
     if (floor <= reader.floor()) return;
     // Raise the floor first, so that a concurrent reader gets an error instead of silently missing events.
     reader.setFloor(floor);
-    await db.write(async (tx) => void (await tx.event.deleteMany({ where: { seq: { lte: floor } } })));
+    await db.write(async (tx) => {
+      await tx.event.deleteMany({ where: { seq: { lte: floor } } });
+      tx.$sql.run('DELETE FROM "EventBlock" WHERE "lastSeq" <= ?', [floor]);
+      tx.$sql.run('UPDATE "EventBlock" SET "firstSeq" = ? WHERE "firstSeq" <= ?', [floor + 1, floor]);
+    });
+  };
+
+  let compactedAt = reader.head();
+  let isCompacting = false;
+  const compactIfDue = (): void => {
+    if (isCompacting || reader.head() - compactedAt < compactEvery) return;
+    isCompacting = true;
+    compactedAt = reader.head();
+    // After a failure the events are still in the table, and the next run moves them.
+    compactEvents(db, compactedAt - compactEvery)
+      .catch(() => undefined)
+      .finally(() => {
+        isCompacting = false;
+      });
   };
 
   const transact: Events['transact'] = (run, onCommit, isIndependent) =>
@@ -86,6 +107,7 @@ export const createEvents = async ({
       )
       .then(({ value }) => {
         if (reader.head() - prunedAt >= pruneEvery) prune().catch(() => undefined);
+        compactIfDue();
         return value;
       });
 

@@ -8,6 +8,9 @@ export type EventRow = Omit<StoredEvent, 'before' | 'after' | 'changes'> & {
   changesJson: string;
 };
 
+/** A row as the database returns it, with its time as a string. */
+export type TableRow = Omit<EventRow, 'at'> & { at: string };
+
 type LazyEvent = EventRow & { parsed: { before?: unknown; after?: unknown; changes?: readonly Change[] } };
 
 /** All events share these accessors, because defining them per event costs more than reading the event. */

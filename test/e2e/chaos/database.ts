@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
+import { decodeBlock } from '../../support/event-rows.ts';
 import type { Arena } from './arena.ts';
 
 export type StoredOperation = {
@@ -73,7 +74,10 @@ export const readStoredState = ({ system }: Arena): StoredState => {
       'SELECT id, operationId, hostId, kind, step, state FROM Command ORDER BY id',
     ) as StoredState['commands'];
     const events = new Map<string, number[]>();
-    for (const { topic, seq } of queryAll('SELECT topic, seq FROM Event ORDER BY seq'))
+    const compacted = queryAll('SELECT firstSeq, content FROM EventBlock ORDER BY lastSeq').flatMap(
+      decodeBlock,
+    );
+    for (const { topic, seq } of [...compacted, ...queryAll('SELECT topic, seq FROM Event ORDER BY seq')])
       events.set(topic, [...(events.get(topic) ?? []), seq]);
     const integrity = queryAll('PRAGMA integrity_check').map((row) => String(row.integrity_check));
     const foreignKeyFaults = queryAll('PRAGMA foreign_key_check').map(

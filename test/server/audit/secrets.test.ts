@@ -9,6 +9,7 @@ import { encodeRegistryAuth } from '../../../stack-file/registry.ts';
 import { ensureRowsFile } from '../../support/database.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
+import { writeEventsFile } from '../../support/event-rows.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -181,6 +182,7 @@ describe(`secrets (${enginesLabel})`, () => {
 
   it('no file of the server or an agent contains one, except for the line of the first start', async () => {
     const rows = await ensureRowsFile(system.dir);
+    await writeEventsFile(system.dir);
     const files = filesIn(system.dir);
     const names = files.map((file) => relative(system.dir, file));
     expect(names).toEqual(expect.arrayContaining(['server.log', `data/${rows}`]));
