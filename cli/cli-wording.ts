@@ -43,6 +43,7 @@ export const commandByMutation: Readonly<Record<string, string | null>> = {
   promoteNodes: 'node promote',
   pruneHosts: 'host prune',
   rebalanceCluster: 'cluster rebalance',
+  rebuildCluster: 'cluster rebuild',
   recoverCluster: 'cluster recover',
   redeliver: 'webhook redeliver',
   releaseHost: 'host release',

@@ -24,7 +24,10 @@ export const formatRecoveryPlan = (plan: RecoveryPlan): string => {
       ? ['', 'Skep does not know the services of this cluster, so it cannot export them.']
       : formatSteps(`First save what is known (last read: ${formatTimeAgo(observedAt)}):`, exportSteps)),
     ...formatSteps('If you have a copy of /var/lib/docker/swarm, restore it:', restoreSteps),
-    ...formatSteps(`${restoreSteps.length > 0 ? 'Otherwise' : 'You can'} move to a new swarm:`, rebuildSteps),
+    ...formatSteps(
+      `${restoreSteps.length > 0 ? 'Otherwise' : 'You can'} rebuild it in a new swarm:`,
+      rebuildSteps,
+    ),
     ...(losses.length > 0 ? ['', 'What cannot be restored in a new swarm:'] : []),
     ...losses.map(({ text, names }) => `  ${text}: ${toSingleLine(names.join(', '))}`),
   ].join('\n');

@@ -43,6 +43,7 @@ const slices = [
   'features/undo',
   'features/webhooks',
   'features/notifications',
+  'features/rebuild',
   'features/metrics',
   'features/tracing',
   'features',

@@ -1,5 +1,6 @@
 // `skep cluster advice` and `skep cluster recover`, for a cluster whose quorum is at risk or lost.
 import type { Command } from 'commander';
+import { sh } from '../../shared/shell-quote.ts';
 import { notFoundError, usageError } from '../cli-error.ts';
 import { toCliWording } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -11,7 +12,7 @@ import { runAction } from '../run-action.ts';
 type AddressOptions = { advertiseAddr?: string; listenAddr?: string; dataPathAddr?: string };
 
 const describeDissolved = (name: string): string =>
-  `Cluster ${name} was dissolved: it has no nodes and runs no tasks. To move to a new swarm, run skep swarm init and skep swarm join. Then create the secrets, configs, networks and node labels again, and deploy the stacks.`;
+  `Cluster ${name} was dissolved: it has no nodes and runs no tasks. To restore it in a new swarm, or to continue with that, run skep swarm init if necessary, and then: ${sh`skep cluster rebuild ${name} --into NEW --confirm ${name}`}`;
 
 /** @param cluster the `skep cluster` command group */
 export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void => {

@@ -16,6 +16,7 @@ import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
 import { noClusterHint, resolveCluster } from '../resolve-names.ts';
 import { runAction } from '../run-action.ts';
 import { addClusterAdopt } from './cluster-adopt.ts';
+import { addClusterRebuild } from './cluster-rebuild.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
 import { addRebalance } from './rebalance.ts';
 import { addWhatIf } from './what-if.ts';
@@ -141,4 +142,5 @@ export const addCluster = (runtime: CliRuntime, program: Command): void => {
   addRebalance(runtime, cluster);
   addWhatIf(runtime, cluster);
   addClusterRecovery(runtime, cluster);
+  addClusterRebuild(runtime, cluster);
 };

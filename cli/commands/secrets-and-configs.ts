@@ -33,7 +33,7 @@ import { parseLabel, readSecret } from '../values.ts';
 import { addConfigContent } from './config-content.ts';
 
 /** Returns the content in base64. */
-const readValue = (session: Session, file: string): string => {
+export const readValue = (session: Session, file: string): string => {
   const content = readSecret(file);
   if (isSopsEncrypted(content))
     session.err(`Warning: ${file === '-' ? 'standard input' : file} ${sopsWarning}`);

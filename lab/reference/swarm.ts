@@ -41,11 +41,20 @@ export type ReferenceSwarm = Workload & {
   workstation: Workstation;
   /** Returns how many containers a service, such as `shop_migrate`, has started since the swarm was created. */
   countRuns(service: string): number;
+  /** Destroys the manager with its disk, and returns a new machine of the same name and address, in no swarm. */
+  replaceManager(): Promise<LabHost>;
   down(): Promise<void>;
 };
 
-async function addHost(lab: Lab, hostname: string, version: EngineVersion, tools: string): Promise<LabHost> {
+async function addHost(
+  lab: Lab,
+  hostname: string,
+  version: EngineVersion,
+  tools: string,
+  index?: number,
+): Promise<LabHost> {
   const host = await lab.addHost({
+    ...(index !== undefined && { index }),
     hostname,
     version,
     dockerdFlags: [...defaultDockerdFlags, `--insecure-registry=${lab.address}:${registryPort}`],
@@ -106,7 +115,13 @@ export async function startReferenceSwarm(options: ReferenceSwarmOptions = {}): 
       ]);
     const workload = createWorkload(manager, hosts);
     await workload.waitUntilReady();
-    return { ...workload, lab, manager, hosts, workstation, countRuns: runs.count, down };
+    const replaceManager = async (): Promise<LabHost> => {
+      await manager.down();
+      const host = await addHost(lab, manager.hostname, version, toolsFolder, manager.index);
+      runs.watch(host);
+      return host;
+    };
+    return { ...workload, lab, manager, hosts, workstation, countRuns: runs.count, replaceManager, down };
   } catch (error) {
     await down();
     throw error;

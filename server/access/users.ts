@@ -7,7 +7,7 @@ import type { Person as Row } from '../../prisma/generated/client.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Platform } from '../platform/platform.ts';
 import { createExpiryNotifier } from './expiry-notifier.ts';
-import { parseGrantsColumn } from './grants.ts';
+import { type Grants, parseGrantsColumn } from './grants.ts';
 import { type Principal, userIdPrefix } from './principals.ts';
 
 export type User = Principal & {
@@ -40,6 +40,7 @@ export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) 
   const find = (id: string): User | null => users.get(id) ?? null;
   return {
     find,
+    list: (): readonly User[] => [...users.values()],
     use: (id: string): User | null => (isValid(id) ? find(id) : null),
     isValid,
     onEnd: expiryNotifier.onEnd,
@@ -52,6 +53,18 @@ export const createUsers = async ({ db, events, clock }: Omit<Platform, 'log'>) 
       const row = { ...rest, grantsJson: JSON.stringify(grants) };
       await tx.person.upsert({ where: { id: user.id }, create: row, update: row });
       return () => void users.set(user.id, user);
+    },
+    /** Ends the user's open streams, because they were authorized with the former grants. */
+    setGrants: async (id: string, grants: Grants): Promise<void> => {
+      const data = { grantsJson: JSON.stringify(grants) };
+      await events.transact(
+        async (tx) => void (await tx.person.updateMany({ where: { id }, data })),
+        () => {
+          const user = users.get(id);
+          if (user) users.set(id, { ...user, grants });
+        },
+      );
+      expiryNotifier.notifyEnded(id);
     },
     /** Revokes the user's access until the next sign-in. */
     end: async (id: string): Promise<void> => {

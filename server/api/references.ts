@@ -31,7 +31,9 @@ type Resolve<Value> = (value: Value, request: Request) => Value;
 
 /** References by the name of an argument or input field, or by `owner.name` where the name is ambiguous. */
 const referenceKinds: ReadonlyMap<string, 'cluster' | 'host'> = new Map([
-  ...['cluster', 'clusters', 'cluster.id', 'ClusterFilter.ids'].map((key) => [key, 'cluster'] as const),
+  ...['cluster', 'clusters', 'cluster.id', 'ClusterFilter.ids', 'RebuildClusterInput.into'].map(
+    (key) => [key, 'cluster'] as const,
+  ),
   ...['host', 'hosts', 'host.id', 'HostFilter.ids'].map((key) => [key, 'host'] as const),
   ...['Rename', 'Revoke', 'Release', 'Forget'].map((verb) => [`${verb}HostInput.id`, 'host'] as const),
 ]);
@@ -39,6 +41,7 @@ const referenceKinds: ReadonlyMap<string, 'cluster' | 'host'> = new Map([
 const explicitInputs: ReadonlySet<string> = new Set([
   'DissolveClusterInput',
   'ForgetClusterInput',
+  'RebuildClusterInput',
   'RecoverClusterInput',
 ]);
 /** These filters look up the remaining names in the audit log, which also has forgotten clusters. */

@@ -23,6 +23,7 @@ import '../features/maintenance/schema.ts';
 import '../features/rebalance/schema.ts';
 import '../features/adoption/schema.ts';
 import '../features/what-if/schema.ts';
+import '../features/rebuild/schema.ts';
 import '../features/recovery/schema.ts';
 import '../features/problems/schema.ts';
 import '../features/undo/schema.ts';

@@ -142,6 +142,7 @@ export const openSwarm = async ({
       changes: readChanges,
       state,
       digest: createDigest(digestKey),
+      onNetworks: lastKnown.noteNetworks,
     }),
     changes: readChanges,
     state,

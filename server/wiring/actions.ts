@@ -50,6 +50,8 @@ import {
   type SilenceDeps,
 } from '../features/problems/silence-actions.ts';
 import { rebalanceClusterAction } from '../features/rebalance/rebalance.ts';
+import type { RebuildDeps } from '../features/rebuild/deps.ts';
+import { rebuildClusterAction } from '../features/rebuild/rebuild.ts';
 import { approveStackAction } from '../features/stacks/approvals/approve.ts';
 import { revokeStackApprovalsAction } from '../features/stacks/approvals/revoke.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
@@ -140,6 +142,7 @@ export type ActionDeps = AccountDeps &
   SilenceDeps &
   RepositoryDeps &
   FollowDeps &
+  RebuildDeps &
   ChannelDeps & {
     /** This is a function because the runner is created after its actions. */
     operations: () => Operations;
@@ -204,6 +207,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     leaveSwarmAction(deps, warnAboutNodeRemoval.bind(null, deps)),
     recoverClusterAction(deps),
     dissolveClusterAction(deps),
+    rebuildClusterAction(deps),
     removeNodesAction(deps, warnAboutNodeRemoval.bind(null, deps)),
     unlockHostsAction(deps),
     decommissionNodesAction(deps),

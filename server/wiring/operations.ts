@@ -106,6 +106,7 @@ export const wireOperations = ({
     approvals: swarm.approvals,
     versions: swarm.versions,
     state: swarm.state,
+    lastKnown: swarm.lastKnown,
     explainTask: swarm.explainTask,
     dataPathPortOf: (clusterId) => clusters.find(clusterId)?.swarm?.dataPathPort || null,
     isNodeDown: (host) =>

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Run } from '../../operations/action.ts';
-import type { Operation } from '../../operations/operation.ts';
+import type { GuardName, Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -12,6 +12,9 @@ import type { FleetStep } from './fleet-plan.ts';
 
 /** What the parent stores before it requests a child: the mutation, and the child's id once it is known. */
 export type ChildRecord = { mutation: string; id: string | null };
+
+/** `overrides` are the guards that the parent has already checked in its own way. */
+export type ChildStep = Pick<FleetStep, 'key' | 'mutation' | 'input'> & { overrides?: readonly GuardName[] };
 
 const pollIntervalMs = 100;
 /**
@@ -32,8 +35,10 @@ const toIdempotencyKey = ({ id }: Operation, key: string): string => {
   return fullKey.length <= maxKeyLength ? fullKey : `${id}:${hash('sha256', key)}`;
 };
 
+const parentNouns: Readonly<Record<string, string>> = { undoOperation: 'undo', rebuildCluster: 'rebuild' };
+
 const formatChildReason = ({ id, action, reason }: Operation): string => {
-  const parent = `${action === 'undoOperation' ? 'undo' : 'fleet'} ${id}`;
+  const parent = `${parentNouns[action] ?? 'fleet'} ${id}`;
   return (reason === null ? parent : `${parent}: ${reason}`).slice(0, maxReasonLength);
 };
 
@@ -42,7 +47,7 @@ export const findExistingChild = (
   operations: Operations,
   parent: Operation,
   key: string,
-  { mutation }: ChildRecord,
+  { mutation }: Pick<ChildRecord, 'mutation'>,
 ): Promise<Operation | null> =>
   operations.findByKey(parent.actor.id, mutation, toIdempotencyKey(parent, key));
 
@@ -50,7 +55,7 @@ export const findExistingChild = (
 const selectOverrides = async (
   operations: Operations,
   parent: Operation,
-  step: FleetStep,
+  step: ChildStep,
 ): Promise<string[]> => {
   if (parent.overrides.length === 0) return [];
   const { operation } = await operations.perform(getRequester(parent), step.mutation, {
@@ -64,10 +69,10 @@ const selectOverrides = async (
  * @returns the child as soon as it is recorded.
  * @throws Failure from `operations.perform` if the child was never created.
  */
-export const startChild = async (operations: Operations, run: Run, step: FleetStep): Promise<Operation> => {
+export const startChild = async (operations: Operations, run: Run, step: ChildStep): Promise<Operation> => {
   const parent = run.operation;
   const idempotencyKey = toIdempotencyKey(parent, step.key);
-  const override = await selectOverrides(operations, parent, step);
+  const override = [...(step.overrides ?? []), ...(await selectOverrides(operations, parent, step))];
   const request = operations
     .perform(getRequester(parent), step.mutation, {
       ...step.input,

@@ -1,72 +1,39 @@
-// Lists what a new swarm would not get back from the exported stacks.
-import type { Network } from '../../../protocol/results/networks.ts';
+// Lists what a rebuild does not bring back.
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
-import type { SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
+import { formatRecord, holdsLocalData } from '../../swarm/services/inventory/record.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
-import type { CachedService } from '../../swarm/services/state.ts';
-import type { LastKnownDeps } from '../stacks/export/last-known.ts';
-import { readNewestContent } from '../stacks/export/newest-content.ts';
-import { getStackLabel } from '../stacks/stack-state.ts';
+import type { LostState } from './lost-state.ts';
 
+/** A rebuild restores networks and node labels. Their kinds remain for the clients that name them. */
 export const lossKinds = {
   SECRET: 'Values of secrets, which Skep never stores',
-  CONFIG: 'Contents of configs that the export lacks',
-  SERVICE: 'Services that no exported stack has',
-  NETWORK: 'Networks that belong to no stack',
+  CONFIG: 'Contents of configs that no stored version has',
+  SERVICE: 'Services that are not created, such as one-shots',
+  NETWORK: 'Networks',
   NODE_LABEL: 'Node labels',
   LOCAL_DATA: 'Volumes and bind mounts on the lost managers, which a copy of the swarm’s state lacks too',
+  ANONYMOUS_DATA: 'Anonymous volumes, which new tasks do not get',
 } as const;
 export type Loss = { kind: keyof typeof lossKinds; names: string[] };
-export type LossDeps = LastKnownDeps & { dataTracker: DataTracker };
 
-/** Without environment values, a stack file would be wrong. */
-export const listExportableStacks = async (
-  { lastKnown }: LastKnownDeps,
-  clusterId: string,
-  services: readonly CachedService[],
-  hasManager: boolean,
-): Promise<string[]> =>
-  hasManager || (await lastKnown.hasValues(clusterId))
-    ? [...new Set(services.flatMap((service) => getStackName(service) ?? []))].sort()
-    : [];
+export const listAnonymousRecords = (dataTracker: DataTracker, clusterId: string) =>
+  [...dataTracker.listAnonymousData(clusterId).values()].flat().filter(holdsLocalData);
 
-export const listLosses = async (
-  deps: LossDeps,
-  { id: clusterId, nodes }: Cluster,
-  services: readonly CachedService[],
-  { hasManager, withConfigs }: { hasManager: boolean; withConfigs: boolean },
-): Promise<Loss[]> => {
-  const { lastKnown, versions, dataTracker } = deps;
-  const stacks = new Set(await listExportableStacks(deps, clusterId, services, hasManager));
-  const isExported = (stack: string | null): boolean => stack !== null && stacks.has(stack);
-  const storedConfigs = new Set<string | null>();
-  for (const stack of stacks)
-    for (const { id, data } of (await readNewestContent(versions, clusterId, stack)).configs)
-      if (data !== null) storedConfigs.add(id);
-  const [secrets, configs, networks] = await Promise.all([
-    lastKnown.listObjects<SecretOrConfig>(clusterId, 'SECRET'),
-    lastKnown.listObjects<SecretOrConfig>(clusterId, 'CONFIG'),
-    lastKnown.listObjects<Network>(clusterId, 'NETWORK'),
-  ]);
-  const toNames = (items: readonly { name: string }[]): string[] => items.map(({ name }) => name);
-  const namesByKind: Record<Loss['kind'], string[]> = {
-    SECRET: toNames(secrets),
-    CONFIG: toNames(
-      configs.filter(
-        (item) =>
-          !(withConfigs && isExported(getStackLabel(item)) && (hasManager || storedConfigs.has(item.id))),
-      ),
-    ),
-    SERVICE: toNames(services.filter((service) => !isExported(getStackName(service)))),
-    NETWORK: toNames(networks.filter((network) => !network.ingress && !isExported(getStackLabel(network)))),
-    NODE_LABEL: [...nodes.values()].flatMap(({ hostname, labels }) =>
-      Object.entries(labels).map(([key, value]) => `${key}=${value} on ${hostname}`),
-    ),
-    LOCAL_DATA: [...nodes.values()]
-      .filter(({ managerStatus }) => !hasManager && managerStatus)
-      .flatMap(({ id }) => dataTracker.listStoredData(id))
-      .map(({ source, hostname }) => `${source} on ${hostname}`),
+/** @param lostNodeIds the managers whose machines are gone. */
+export const listLosses = (
+  dataTracker: DataTracker,
+  cluster: Cluster,
+  { files, services }: LostState,
+  lostNodeIds: readonly string[],
+): Loss[] => {
+  const listUnstored = (kind: string): string[] =>
+    files.filter((file) => file.kind === kind && file.data === null).map(({ name }) => name);
+  const namesByKind: Partial<Record<Loss['kind'], string[]>> = {
+    SECRET: listUnstored('SECRET'),
+    CONFIG: listUnstored('CONFIG'),
+    SERVICE: services.filter(({ obstacle }) => obstacle !== null).map(({ name }) => name),
+    LOCAL_DATA: lostNodeIds.flatMap((id) => dataTracker.listStoredData(id)).map(formatRecord),
+    ANONYMOUS_DATA: listAnonymousRecords(dataTracker, cluster.id).map(formatRecord),
   };
   return (Object.keys(lossKinds) as Loss['kind'][])
     .map((kind) => ({ kind, names: [...new Set(namesByKind[kind])].sort() }))

@@ -1,5 +1,5 @@
 // Plans the two ways out for a cluster that has lost all managers: restoring a copy of the swarm's state, and
-// moving its stacks to a new swarm.
+// rebuilding it in a new swarm.
 import { quoteForShell, sh } from '../../../shared/shell-quote.ts';
 import { stripPort } from '../../hosts/addresses.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -12,8 +12,12 @@ import {
   type ObservedManager,
 } from '../../swarm/clusters/health/manager-states.ts';
 import { isAutolocked } from '../../swarm/clusters/settings.ts';
-import { type Loss, type LossDeps, listExportableStacks, listLosses } from './losses.ts';
-import { listMountedFiles, type MountedFile } from './mounted-files.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
+import type { LastKnownDeps } from '../stacks/export/last-known.ts';
+import { type Loss, listAnonymousRecords, listLosses } from './losses.ts';
+import { type LostState, readLostState } from './lost-state.ts';
+import { listRebuildSteps } from './rebuild-steps.ts';
+import { listRescueSteps } from './rescue-steps.ts';
 
 export type RecoveryPlan = {
   observedAt: Date | null;
@@ -22,7 +26,7 @@ export type RecoveryPlan = {
   rebuildSteps: NextStep[];
   losses: Loss[];
 };
-export type RecoveryDeps = LossDeps & { hosts: Hosts };
+export type RecoveryDeps = LastKnownDeps & { hosts: Hosts; dataTracker: DataTracker };
 
 /** docs/recovery.md has the same commands. */
 const restoreCommand = [
@@ -38,39 +42,30 @@ const forEachStack = (stacks: readonly string[], command: string): string =>
 const stepIf = (condition: unknown, text: string, command?: string): NextStep[] =>
   condition ? [nextStep(text, command)] : [];
 
+/** The copy is for the user, in case Skep is lost too. Without environment values, a stack file would be wrong. */
 const listExportSteps = (
   cluster: string,
-  stacks: readonly string[],
-  losses: readonly Loss[],
-  files: readonly MountedFile[],
+  { services }: LostState,
+  hasValues: boolean,
   withConfigs: boolean,
 ): NextStep[] => {
-  const listNames = (kind: Loss['kind']): string[] => losses.find((loss) => loss.kind === kind)?.names ?? [];
-  const exportStack = `${sh`skep --cluster ${cluster}`} stack export "$stack"`;
-  return [
-    ...stepIf(
-      stacks.length,
-      withConfigs || listNames('CONFIG').length === 0
-        ? 'Export the stacks'
-        : 'Export the stacks. To include their configs, get this advice with a key that has config:reveal',
-      forEachStack(
-        stacks,
-        withConfigs
-          ? `${exportStack} --output-dir "$stack"`
-          : `mkdir -m 700 "$stack" && ${exportStack} > "$stack/stack.yml"`,
-      ),
-    ),
-    ...stepIf(
-      listNames('SERVICE').length,
-      'Save the specs of the other services',
-      `(umask 077 && ${sh`skep --cluster ${cluster}`} service inspect ${toWords(listNames('SERVICE'))} > services.json)`,
-    ),
-    ...stepIf(
-      files.length,
-      `If you have no other copy of a secret or config, read it on a host where a task that uses it still runs: ${files.map(({ name, service, path }) => `${name} is ${path} in ${service}`).join(', ')}`,
-      'docker exec CONTAINER cat PATH',
-    ),
+  const stacks = hasValues ? [...new Set(services.flatMap(({ stack }) => stack ?? []))].sort() : [];
+  const others = services.filter(({ stack }) => !hasValues || stack === null).map(({ name }) => name);
+  const skep = sh`skep --cluster ${cluster}`;
+  const exportStack = withConfigs
+    ? `${skep} stack export "$stack" --output-dir "$stack"`
+    : `mkdir -m 700 "$stack" && ${skep} stack export "$stack" > "$stack/stack.yml"`;
+  const commands = [
+    ...(stacks.length > 0 ? [forEachStack(stacks, exportStack)] : []),
+    ...(others.length > 0
+      ? [`(umask 077 && ${skep} service inspect ${toWords(others)} > services.json)`]
+      : []),
   ];
+  return stepIf(
+    commands.length,
+    `Save the stacks and services${withConfigs ? '' : '. To include their configs, get this advice with a key that has config:reveal'}`,
+    commands.join('; '),
+  );
 };
 
 /** A restored manager advertises its old address, also after `--force-new-cluster`. */
@@ -104,72 +99,6 @@ const listRestoreSteps = (cluster: Cluster, managers: readonly ObservedManager[]
   ];
 };
 
-const listRebuildSteps = (
-  { clusters, hosts }: RecoveryDeps,
-  { name, nodes, adoptedAt }: Cluster,
-  stacks: readonly string[],
-  losses: readonly Loss[],
-): NextStep[] => {
-  const names = new Set(clusters.list().map((cluster) => cluster.name));
-  let number = 2;
-  while (names.has(`${name}-${number}`)) number += 1;
-  const newName = `${name}-${number}`;
-  const members = [...nodes.keys()]
-    .flatMap((id) => hosts.findByMember(id) ?? [])
-    .filter(({ status, report }) => status === 'CONNECTED' && report?.swarm)
-    .map((host) => host.name)
-    .sort();
-  const [first = 'HOST', ...others] = members;
-  const skep = sh`skep --cluster ${newName}`;
-  const text =
-    'Save this advice and the exports first: neither is available afterwards. Then let the remaining hosts leave the old swarm. This stops all tasks; volumes stay';
-  const isLost = (kind: Loss['kind']): boolean => losses.some((loss) => loss.kind === kind);
-  return [
-    // A cluster that was never adopted is read-only, and adopting it needs a manager.
-    ...(adoptedAt === null || members.length === 0
-      ? [nextStep(`${text}. On each of them`, 'docker swarm leave --force')]
-      : [
-          nextStep(
-            text,
-            sh`skep cluster dissolve ${name} --confirm ${name} --override MEMBERS_LEFT_BEHIND --reason 'moving to a new swarm'`,
-          ),
-        ]),
-    nextStep('Create the new swarm', sh`skep swarm init --host ${first} --name ${newName}`),
-    ...stepIf(
-      others.length,
-      'Join the other hosts. Promote two of them, so that this does not happen again',
-      `${skep} swarm join ${others.map((host) => sh`--host ${host}`).join(' ')}`,
-    ),
-    ...stepIf(isLost('SECRET'), 'Create each secret again', `${skep} secret create NAME FILE`),
-    ...stepIf(
-      isLost('CONFIG'),
-      'Create each config that the export lacks',
-      `${skep} config create NAME FILE`,
-    ),
-    ...stepIf(
-      isLost('NETWORK'),
-      'Create each network that belongs to no stack',
-      `${skep} network create NAME`,
-    ),
-    ...stepIf(
-      isLost('NODE_LABEL'),
-      'Set the node labels again',
-      `${skep} node update --label-add KEY=VALUE NODE`,
-    ),
-    ...stepIf(
-      stacks.length > 0 || isLost('SERVICE'),
-      'If you use private registries, save their credentials again',
-      `${skep} registry add --username USER REGISTRY`,
-    ),
-    ...stepIf(
-      stacks.length,
-      'Deploy the stacks. First tie each service with a local volume to the node that has its data',
-      forEachStack(stacks, `${skep} stack deploy -c "$stack/stack.yml" "$stack"`),
-    ),
-    ...stepIf(isLost('SERVICE'), 'Create the other services again. Their specs are in services.json'),
-  ];
-};
-
 /** The other nodes look for the only manager at its old address. It can still be read, but not restored. */
 const isCutOff = ({ nodes }: Cluster, [only, ...others]: readonly ObservedManager[]): boolean =>
   only !== undefined &&
@@ -189,16 +118,17 @@ export const planRecovery = async (
   const managers = listManagers(cluster, deps.hosts);
   const isLost = cluster.readError !== null && areAllLost(managers);
   if (cluster.dissolvedAt || !(isLost || isCutOff(cluster, managers))) return null;
-  const known = await deps.lastKnown.getState(cluster.id);
-  const services = known?.services(cluster.id) ?? [];
-  const stacks = await listExportableStacks(deps, cluster.id, services, !isLost);
-  const losses = await listLosses(deps, cluster, services, { hasManager: !isLost, withConfigs });
-  const files = await listMountedFiles(deps, cluster.id, services, losses);
+  const lost = await readLostState(deps, cluster.id);
+  const lostNodeIds = managers.filter(({ state }) => state === 'AGENT_AWAY').map(({ node }) => node.id);
+  const takenNames = new Set(deps.clusters.list().map(({ name }) => name));
   return {
-    observedAt: known?.readAt(cluster.id).services ?? null,
-    exportSteps: listExportSteps(cluster.name, stacks, losses, files, withConfigs),
+    observedAt: lost.observedAt,
+    exportSteps: [
+      ...listExportSteps(cluster.name, lost, lost.hasValues || !isLost, withConfigs),
+      ...listRescueSteps(lost, listAnonymousRecords(deps.dataTracker, cluster.id), lostNodeIds),
+    ],
     restoreSteps: isLost ? listRestoreSteps(cluster, managers) : [],
-    rebuildSteps: listRebuildSteps(deps, cluster, stacks, losses),
-    losses,
+    rebuildSteps: listRebuildSteps(cluster, managers, lost, takenNames),
+    losses: listLosses(deps.dataTracker, cluster, lost, lostNodeIds),
   };
 };

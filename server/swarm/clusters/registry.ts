@@ -88,20 +88,24 @@ const storeNodes = async (tx: Transaction, before: Cluster, after: Cluster, now:
     tx.$sql.run(upsertNodeSql, [after.id, node.id, JSON.stringify(observation), unexplained, now]);
   }
   const removedIds = [...before.nodes.keys()].filter((id) => !after.nodes.has(id));
-  if (removedIds.length > 0)
+  // The rows of a dissolved cluster stay for a rebuild.
+  if (removedIds.length > 0 && !after.dissolvedAt)
     await tx.node.deleteMany({ where: { clusterId: after.id, id: { in: removedIds } } });
 };
 
 export const createClusters = async ({ db, events, audit, clock }: Omit<AuditDeps, 'log'>) => {
   const clusters = new Map<string, Cluster>();
-  for (const row of await db.read.cluster.findMany()) {
-    const nodes = await db.read.node.findMany({ where: { clusterId: row.id } });
-    const nodeEntries = nodes.map(({ id, observationJson, unexplained }): [string, ObservedNode] => [
-      id,
+  const readStoredNodes = async (clusterId: string): Promise<ObservedNode[]> =>
+    (await db.read.node.findMany({ where: { clusterId } })).map(({ observationJson, unexplained }) => ({
       // Defaults for rows that were stored before these two fields existed.
-      { downSince: null, hostId: null, ...JSON.parse(observationJson), unexplained },
-    ]);
-    clusters.set(row.id, fromRow(row, new Map(nodeEntries), clock.now()));
+      downSince: null,
+      hostId: null,
+      ...JSON.parse(observationJson),
+      unexplained,
+    }));
+  for (const row of await db.read.cluster.findMany()) {
+    const nodes = row.dissolvedAt ? [] : await readStoredNodes(row.id);
+    clusters.set(row.id, fromRow(row, new Map(nodes.map((node) => [node.id, node])), clock.now()));
   }
   let version = 0;
   const put = (cluster: Cluster): void => {
@@ -146,6 +150,8 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<AuditDep
     version: (): number => version,
     find: (id: string): Cluster | null => clusters.get(id) ?? null,
     list: (): readonly Cluster[] => [...clusters.values()],
+    /** Returns the nodes as last observed, also those that a dissolved cluster had. */
+    readStoredNodes,
     /** Finds the cluster that contains this node, by NodeID alone. */
     findByNode: (nodeId: string): Cluster | null =>
       [...clusters.values()].find(({ nodes }) => nodes.has(nodeId)) ?? null,

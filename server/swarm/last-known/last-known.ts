@@ -1,16 +1,25 @@
 // Provides the last known state of a cluster whose managers cannot be read. Guards, changes and problems never
 // use it.
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { AnnotatedService } from '../../../protocol/results/services.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { SwarmState } from '../services/state.ts';
-import { loadState, parseKey, readContents, readMarks, toServiceKey, valuesSuffix } from './rows.ts';
+import {
+  loadState,
+  networksKey,
+  parseKey,
+  readContents,
+  readMarks,
+  toServiceKey,
+  valuesSuffix,
+} from './rows.ts';
 import { createSaver, type SaveDeps } from './save.ts';
 
 export type LastKnown = Awaited<ReturnType<typeof createLastKnown>>;
 
 export const createLastKnown = async (deps: SaveDeps) => {
   const { db, clusters, state, withValues } = deps;
-  const { noteService, findUnsaved, stop } = await createSaver(deps);
+  const { noteService, noteNetworks, findNotedNetworks, findUnsaved, stop } = await createSaver(deps);
   /** A stored state is loaded when it is first needed, and dropped when the cluster was read again. */
   const loaded = new Map<string, Promise<SwarmState | null>>();
   const isInMemory = (clusterId: string): boolean => state.readAt(clusterId).tasks !== null;
@@ -33,6 +42,7 @@ export const createLastKnown = async (deps: SaveDeps) => {
 
   return {
     noteService,
+    noteNetworks,
     stop,
     /** Whether the values of environment variables and driver options are known. The setting may have changed. */
     hasValues: async (clusterId: string): Promise<boolean> =>
@@ -70,6 +80,11 @@ export const createLastKnown = async (deps: SaveDeps) => {
       const stored = await readContents<AnnotatedService>(deps, clusterId, keys);
       return [...unsaved, ...stored.map(({ content }) => content)];
     },
+    /** Returns the networks with their driver options, or null if none are stored. It checks no permission. */
+    readNetworks: async (clusterId: string): Promise<Network[] | null> =>
+      findNotedNetworks(clusterId) ??
+      (await readContents<Network[]>(deps, clusterId, [networksKey]))[0]?.content ??
+      null,
     /** Returns the networks, secrets or configs as the watcher last stored them, which is without values. */
     listObjects: async <Item>(clusterId: string, kind: 'NETWORK' | 'SECRET' | 'CONFIG'): Promise<Item[]> =>
       (await db.read.swarmObject.findMany({ where: { clusterId, kind } })).map(({ seenJson }) =>

@@ -1,5 +1,6 @@
 // The rows that hold a cluster's last known services and tasks. Their contents are encrypted.
 import { createHash } from 'node:crypto';
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { AnnotatedService } from '../../../protocol/results/services.ts';
 import { redactFields } from '../../../shared/redact.ts';
 import type { Database } from '../../platform/database/database.ts';
@@ -16,6 +17,7 @@ export type RowDraft = { key: string; mark: string; getContent: () => unknown };
 
 /** This row is written last, so it also shows that a cluster's rows are complete. */
 export const observedAtKey = 'observedAt';
+export const networksKey = 'networks';
 /** Ends the mark of a row that has the values of environment variables and driver options. */
 export const valuesSuffix = ' values';
 /** Ends the mark of a row with tasks whose observed times may decide the kind of their service. */
@@ -44,6 +46,17 @@ export const toServiceRow = (service: Service, raw: AnnotatedService, withValues
     key: toServiceKey(id),
     mark: withValues ? `${mark}${valuesSuffix}` : mark,
     getContent: () => (withValues ? raw : redactFields(raw, '')),
+  };
+};
+
+/** The watcher's own rows lack the driver options, which may be secret. A network does not change once it has a driver. */
+export const toNetworksRow = (networks: readonly Network[], withValues: boolean): RowDraft => {
+  const states = networks.map(({ id, driver, driverOptions }) => `${id} ${driver} ${!driverOptions}`).sort();
+  const mark = createHash('sha256').update(states.join()).digest('base64url').slice(0, 16);
+  return {
+    key: networksKey,
+    mark: withValues ? `${mark}${valuesSuffix}` : mark,
+    getContent: () => (withValues ? networks : networks.map(({ driverOptions: _, ...network }) => network)),
   };
 };
 

@@ -1,5 +1,6 @@
 // Saves the services and tasks that the server has observed, so that they outlive both the managers and a
 // restart. Changes are collected, and only the rows that differ are written.
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { AnnotatedService } from '../../../protocol/results/services.ts';
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -9,12 +10,14 @@ import type { Task } from '../nodes/tasks.ts';
 import type { SwarmState } from '../services/state.ts';
 import type { Service } from '../services/swarm-service.ts';
 import {
+  networksKey,
   observedAtKey,
   parseKey,
   type RowDeps,
   type RowDraft,
   readContents,
   readMarks,
+  toNetworksRow,
   toServiceRow,
   toTaskRows,
   valuesSuffix,
@@ -32,6 +35,8 @@ const minIntervalMs = 30_000;
 type ClusterRows = {
   /** The services that were read since the last save. The state has no complete specs. */
   unsaved: Map<string, { service: Service; raw: AnnotatedService }>;
+  /** Null until they are read. */
+  networks: RowDraft | null;
   /** Null until they are loaded. */
   marks: Map<string, string> | null;
   savedAtMs: number;
@@ -54,6 +59,7 @@ export const createSaver = async (deps: SaveDeps) => {
   const getRows = (clusterId: string): ClusterRows => {
     const rows = byCluster.get(clusterId) ?? {
       unsaved: new Map(),
+      networks: null,
       marks: null,
       savedAtMs: Number.NEGATIVE_INFINITY,
       cancelTimer: null,
@@ -79,6 +85,7 @@ export const createSaver = async (deps: SaveDeps) => {
     const drafts: RowDraft[] = unsaved
       .filter(([id]) => ids.has(id))
       .map(([, { service, raw }]) => toServiceRow(service, raw, withValues));
+    if (rows.networks) drafts.push(rows.networks);
     const taskLists = new Map<string, readonly Task[]>();
     await mapInSlices(state.services(clusterId), async (service) => {
       const { id } = service;
@@ -90,7 +97,7 @@ export const createSaver = async (deps: SaveDeps) => {
     const draftKeys = new Set(drafts.map(({ key }) => key));
     const removedKeys = [...marks.keys()].filter((key) => {
       const { kind, serviceId } = parseKey(key);
-      if (key === observedAtKey || draftKeys.has(key)) return false;
+      if (key === observedAtKey || key === networksKey || draftKeys.has(key)) return false;
       return !ids.has(serviceId) || (kind === 'tasks' && taskLists.has(serviceId));
     });
     const changed = drafts.filter(({ key, mark }) => marks.get(key) !== mark);
@@ -135,6 +142,15 @@ export const createSaver = async (deps: SaveDeps) => {
       if (state.service(clusterId, service.id)?.version === service.version)
         getRows(clusterId).unsaved.set(service.id, { service, raw });
     },
+    noteNetworks: (clusterId: string, networks: readonly Network[]): void => {
+      if (!clusters.find(clusterId)) return;
+      const [rows, row] = [getRows(clusterId), toNetworksRow(networks, withValues)];
+      if (rows.networks?.mark === row.mark) return;
+      rows.networks = row;
+      scheduleSave(clusterId);
+    },
+    findNotedNetworks: (clusterId: string): Network[] | undefined =>
+      byCluster.get(clusterId)?.networks?.getContent() as Network[] | undefined,
     findUnsaved: (clusterId: string, id: string): AnnotatedService | undefined =>
       byCluster.get(clusterId)?.unsaved.get(id)?.raw,
     /** Saves what is pending. */

@@ -28,6 +28,32 @@ const isMember = (host: Host, cluster: Cluster): boolean =>
   host.report?.swarm != null &&
   host.report.swarm.localState !== 'INACTIVE';
 
+/** Also removes the cluster's nodes. They remain in the audit log. */
+export const markDissolved = (
+  { clusters, clock }: Pick<MembershipDeps, 'clusters' | 'clock'>,
+  run: Run,
+  clusterId: string,
+): Promise<void> =>
+  clusters.change(
+    clusterId,
+    async (before, _, emit) => {
+      if (before.dissolvedAt) return null;
+      for (const node of before.nodes.values())
+        await emit({
+          topic: 'NODE',
+          kind: 'REMOVED',
+          clusterId,
+          subjectId: node.id,
+          before: toNodeScalars(node),
+          after: toNodeScalars(node),
+          changes: [],
+          operationId: run.operation.id,
+        });
+      return { dissolvedAt: clock.now(), nodes: new Map(), formerManagers: [] };
+    },
+    run.operation.id,
+  );
+
 export const dissolveClusterMutation = defineMutation('dissolveCluster', 'cluster:force', inputSchema);
 
 export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => {
@@ -106,28 +132,6 @@ export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => 
     };
   };
 
-  /** Also removes the cluster's nodes. They remain in the audit log. */
-  const markDissolved = (run: Run, clusterId: string): Promise<void> =>
-    clusters.change(
-      clusterId,
-      async (before, _, emit) => {
-        if (before.dissolvedAt) return null;
-        for (const node of before.nodes.values())
-          await emit({
-            topic: 'NODE',
-            kind: 'REMOVED',
-            clusterId,
-            subjectId: node.id,
-            before: toNodeScalars(node),
-            after: toNodeScalars(node),
-            changes: [],
-            operationId: run.operation.id,
-          });
-        return { dissolvedAt: clock.now(), nodes: new Map(), formerManagers: [] };
-      },
-      run.operation.id,
-    );
-
   return defineAction({
     ...dissolveClusterMutation,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
@@ -167,7 +171,8 @@ export const dissolveClusterAction = (deps: MembershipDeps & NodeEffectDeps) => 
       const hasRemainingManager = run.operation.targets.some(
         ({ id, state }) => id !== null && managers.has(id) && state !== 'SUCCEEDED',
       );
-      if (!hasRemainingManager) await run.step('mark dissolved', null, () => markDissolved(run, cluster));
+      if (!hasRemainingManager)
+        await run.step('mark dissolved', null, () => markDissolved(deps, run, cluster));
     },
   });
 };

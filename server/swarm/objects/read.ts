@@ -1,9 +1,9 @@
 // Reads the changes to a cluster's services, networks, secrets or configs, without any secret values.
 
 import { createHmac } from 'node:crypto';
+import type { Network } from '../../../protocol/results/networks.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
-import { readNetworks } from '../networks/network.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { readSecretsOrConfigs } from '../secrets/secret-or-config.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
 import type { WritableSwarmState } from '../services/state.ts';
@@ -37,11 +37,14 @@ export const createReadObjects = ({
   changes,
   state,
   digest,
+  onNetworks,
   ...deps
 }: ManagerDeps & {
   changes: ReadChanges;
   state: WritableSwarmState;
   digest: (values: readonly string[]) => string;
+  /** Receives the networks with their driver options, which nothing else may see. */
+  onNetworks: (clusterId: string, networks: readonly Network[]) => void;
 }): ReadObjects => {
   /** The previous spec is omitted, because it contains environment values too. */
   const toServiceSnapshot = (
@@ -67,7 +70,10 @@ export const createReadObjects = ({
       };
     }
     if (kind === 'NETWORK') {
-      const { networks } = await readNetworks(deps, clusterId, true);
+      const body = { kind: 'ReadNetworks', withoutServices: true, withOptions: true } as const;
+      const read = await queryManager(deps, clusterId, body);
+      onNetworks(clusterId, read.networks);
+      const networks = read.networks.map(({ driverOptions: _, ipamDriver: __, ...network }) => network);
       state.setNetworks(clusterId, networks);
       return toFullRead(
         networks.map(({ optionNames: _, ...network }) => ({ ...network, clusterId, version: 0 })),

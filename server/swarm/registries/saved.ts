@@ -47,6 +47,19 @@ export const createRegistries = async ({
   }
   clusters.onForgotten(forget);
 
+  const save = async (
+    { clusterId, registry, ...fields }: SavedCredentials,
+    password: string,
+  ): Promise<void> => {
+    const key = toKey(clusterId, registry);
+    const row = { clusterId, registry, ...fields, passwordSealed: seal.encrypt(password, key) };
+    await db.write(async (tx) => {
+      await tx.registryCredentials.deleteMany({ where: { clusterId, registry } });
+      await tx.registryCredentials.create({ data: row });
+    });
+    rows.set(key, row);
+  };
+
   return {
     /** Lists the credentials without their passwords, sorted by registry. */
     list: (clusterId: string): SavedCredentials[] =>
@@ -54,14 +67,14 @@ export const createRegistries = async ({
         .filter((row) => row.clusterId === clusterId)
         .map(({ passwordSealed: _, ...fields }) => fields)
         .sort((a, b) => (a.registry < b.registry ? -1 : 1)),
-    save: async ({ clusterId, registry, ...fields }: SavedCredentials, password: string): Promise<void> => {
-      const key = toKey(clusterId, registry);
-      const row = { clusterId, registry, ...fields, passwordSealed: seal.encrypt(password, key) };
-      await db.write(async (tx) => {
-        await tx.registryCredentials.deleteMany({ where: { clusterId, registry } });
-        await tx.registryCredentials.create({ data: row });
-      });
-      rows.set(key, row);
+    save,
+    /** Gives another cluster the same credentials for a registry. */
+    copy: async (fromId: string, toId: string, registry: string): Promise<void> => {
+      const key = toKey(fromId, registry);
+      const row = rows.get(key);
+      const password = row && seal.decrypt(row.passwordSealed, key);
+      if (row && password != null)
+        await save({ clusterId: toId, registry, username: row.username, savedAt: row.savedAt }, password);
     },
     remove,
     /**

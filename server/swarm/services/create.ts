@@ -102,7 +102,8 @@ const buildSpec = (
     TaskTemplate: { ContainerSpec: {} },
     ...withPlatforms(
       spec ? mergeSpecChange(spec, toSpecChange({ image: options.image })) : toSpecChange(options),
-      pinned?.platforms,
+      // If the registry named no platforms, those of the spec stay.
+      pinned?.platforms ?? undefined,
     ),
     Name: name,
     Mode: spec?.Mode ?? (everyNode ? { Global: {} } : { Replicated: { Replicas: options.replicas ?? 1 } }),

@@ -86,6 +86,15 @@ export const createVersionFiles = (db: Database, seal: Seal) => {
     },
     /** Call it in the write that stores the version: since `split`, another write may have deleted a file as unused. */
     insertMissing,
+    /** Gives the files of a subject to the one of the same name in another cluster. */
+    move: async (tx: Transaction, from: VersionSubject, to: VersionSubject): Promise<void> => {
+      for (const digest of await listDigests(tx, from)) {
+        const row = await tx.versionFile.findFirst({ where: { ...toSubject(from), digest } });
+        const data = row && seal.decrypt(row.contentSealed, toSealContext(from, digest));
+        if (data !== null) await insertMissing(tx, to, new Map([[digest, data]]));
+      }
+      await tx.versionFile.deleteMany({ where: toSubject(from) });
+    },
     /** Returns null if a file cannot be read, because its version was deleted meanwhile. */
     join: async (subject: VersionSubject, json: string): Promise<VersionContent | null> => {
       const { configs, source, ...rest }: StoredContent = JSON.parse(json);

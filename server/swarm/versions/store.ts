@@ -163,6 +163,27 @@ export const createVersionStore = async ({
     });
   };
 
+  const moveSubject = (from: VersionSubject, clusterId: string, rewrite: (json: string) => string) =>
+    db.write(async (tx) => {
+      const to = { ...from, clusterId };
+      const earlier = await tx.version.findMany({ where: from });
+      // What Skep observed in the other cluster may be a stack with only some of its services.
+      const later = await tx.version.findMany({ where: { ...to, cause: { not: 'OBSERVED' } } });
+      await tx.version.deleteMany({ where: from });
+      await tx.version.deleteMany({ where: to });
+      const lastNumber = Math.max(0, ...earlier.map(({ number }) => number));
+      for (const row of [...earlier, ...later]) {
+        const json = seal.decrypt(row.contentSealed, toSealContext({ ...row, kind: from.kind }));
+        if (json === null) continue;
+        const offset = row.clusterId === clusterId ? lastNumber : 0;
+        const key = { ...to, number: row.number + offset };
+        const contentSealed = seal.encrypt(rewrite(json), toSealContext(key));
+        const restoredFrom = row.restoredFrom && row.restoredFrom + offset;
+        await tx.version.create({ data: { ...row, ...key, restoredFrom, contentSealed } });
+      }
+      await files.move(tx, from, to);
+    });
+
   return {
     /** False if the server is set to store no versions. Writes then return null. */
     isEnabled,
@@ -195,6 +216,15 @@ export const createVersionStore = async ({
      * @param resolved replaces the content with what the engine stored, including the ids of new objects.
      */
     finish,
+    /**
+     * Moves all versions to another cluster, where they come before its own. They keep their numbers.
+     * @param rewrite changes the JSON of each content.
+     */
+    move: async (fromId: string, toId: string, rewrite: (json: string) => string): Promise<void> => {
+      const subjects = await db.read.version.groupBy({ by: ['kind', 'name'], where: { clusterId: fromId } });
+      for (const { kind, name } of subjects)
+        await moveSubject({ clusterId: fromId, kind: kind as VersionSubject['kind'], name }, toId, rewrite);
+    },
     /** Corrects the outcome of versions that turned out not to run. */
     markFailed: async (subject: VersionSubject, versions: readonly Version[]): Promise<void> => {
       const numbers = versions.map(({ number }) => number);

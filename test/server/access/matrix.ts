@@ -403,6 +403,10 @@ export const matrix: Record<'Query' | 'Mutation' | 'Subscription', Record<string
       permission: 'cluster:force',
       selection: `dissolveCluster(input: { cluster: "nosuch", confirm: "x", ${dryRun} }) ${operation}`,
     },
+    rebuildCluster: {
+      permission: 'cluster:force',
+      selection: `rebuildCluster(input: { cluster: "nosuch", into: "other", confirm: "x", ${dryRun} }) ${operation}`,
+    },
     recoverCluster: {
       permission: 'cluster:force',
       selection: `recoverCluster(input: { cluster: "nosuch", host: "nosuch", confirm: "x", ${dryRun} }) ${operation}`,

@@ -92,6 +92,7 @@ export const mutationInputs: Record<string, ((objects: ClusterObjects) => Record
   pruneHosts: ({ host }) => ({ hosts: [host] }),
   decommissionNodes: ({ node }) => ({ nodes: [node] }),
   demoteNodes: ({ node }) => ({ nodes: [node] }),
+  rebuildCluster: ({ cluster }) => ({ cluster, into: cluster, confirm: 'of-theirs' }),
   dissolveCluster: ({ cluster }) => ({ cluster, confirm: 'of-theirs' }),
   drainNodes: ({ node }) => ({ nodes: [node] }),
   forgetCluster: ({ cluster }) => ({ cluster }),

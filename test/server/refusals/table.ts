@@ -493,6 +493,24 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
       of: 'a cluster that Skep did not make',
       input: ({ other }) => ({ cluster: other.cluster, confirm: other.name }),
     },
+    {
+      mutation: 'rebuildCluster',
+      code: 'NOT_FOUND',
+      of: 'a new cluster that is not there',
+      input: ({ cluster }) => ({ cluster, into: unknownId, confirm: 'test' }),
+    },
+    {
+      mutation: 'rebuildCluster',
+      code: 'NOT_CONFIRMED',
+      of: 'another name than the cluster’s',
+      input: ({ cluster, other }) => ({ cluster, into: other.cluster, confirm: 'tests' }),
+    },
+    {
+      mutation: 'rebuildCluster',
+      code: 'HAS_QUORUM',
+      of: 'a cluster that works',
+      input: ({ cluster, other }) => ({ cluster, into: other.cluster, confirm: 'test' }),
+    },
     ...forRecovery('NOT_FOUND', 'a cluster that is not there', () => ({ cluster: unknownId })),
     ...forRecovery('NOT_FOUND', 'a host that is not there', () => ({ host: unknownId })),
     ...forRecovery('NOT_CONFIRMED', 'another name than the cluster’s', () => ({ confirm: 'Test' })),
@@ -744,6 +762,8 @@ export const refusals: Record<Situation, readonly Refusal[]> = {
 
 /** The codes that other files test, such as quorum.test.ts, operations/ and access/. */
 export const codesTestedElsewhere: Record<string, readonly string[]> = {
+  // test/server/features/rebuild/
+  rebuildCluster: ['CLUSTER_NOT_EMPTY', 'LOCAL_DATA'],
   // stacks/deploy.slow.test.ts; STACK_FILE is a warning.
   deployStack: [
     'BAD_USER_INPUT',

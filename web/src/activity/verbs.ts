@@ -47,6 +47,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   promoteNodes: ['promote', 'promoting', 'promoted', '{} to manager'],
   pruneHosts: ['prune', 'pruning', 'pruned'],
   rebalanceCluster: ['rebalance', 'rebalancing', 'rebalanced'],
+  rebuildCluster: ['rebuild', 'rebuilding', 'rebuilt', 'the cluster'],
   recoverCluster: ['recover', 'recovering', 'recovered'],
   redeliver: ['resend', 'resending', 'resent', 'a webhook message'],
   releaseHost: ['release', 'releasing', 'released', '{} from quarantine'],

@@ -7,11 +7,11 @@ import { type Loss, lossKinds } from '../losses.ts';
 import { planRecovery, type RecoveryPlan } from '../recovery-plan.ts';
 
 const LossKindEnum = builder.enumType('RecoveryLossKind', {
-  description: 'A kind of thing that exported stacks do not bring back.',
+  description: 'A kind of thing that a rebuild does not bring back. NETWORK and NODE_LABEL no longer occur.',
   values: Object.keys(lossKinds) as Loss['kind'][],
 });
 const LossRef = builder.objectRef<Loss>('RecoveryLoss').implement({
-  description: 'Things of one kind that a new swarm does not get from the exported stacks.',
+  description: 'Things of one kind that `rebuildCluster` does not restore.',
   fields: (t) => ({
     kind: t.expose('kind', { type: LossKindEnum }),
     text: t.string({ description: 'For people.', resolve: ({ kind }) => lossKinds[kind] }),
@@ -32,7 +32,10 @@ const RecoveryPlanRef = builder.objectRef<RecoveryPlan>('RecoveryPlan').implemen
       type: [NextStepRef],
       description: 'Restore a copy of the swarm’s state. Empty if that cannot help.',
     }),
-    rebuildSteps: t.expose('rebuildSteps', { type: [NextStepRef], description: 'Move to a new swarm.' }),
+    rebuildSteps: t.expose('rebuildSteps', {
+      type: [NextStepRef],
+      description: 'Rebuild the cluster in a new swarm.',
+    }),
     losses: t.expose('losses', { type: [LossRef] }),
   }),
 });

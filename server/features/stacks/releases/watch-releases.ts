@@ -76,7 +76,9 @@ export const watchReleases = (
 
   const isBusy = (clusterId: string, stack: string): boolean =>
     listOpenOperations().some(
-      (operation) => operation.clusterId === clusterId && Object(operation.plan).stack === stack,
+      (operation) =>
+        operation.clusterId === clusterId &&
+        (Object(operation.plan).stack === stack || operation.action === 'rebuildCluster'),
     );
 
   const review = async (clusterId: string, name: string, stack: WatchedStack): Promise<void> => {

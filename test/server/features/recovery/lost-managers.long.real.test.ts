@@ -1,5 +1,5 @@
-// Destroys the only manager twice: the first time the swarm is restored from a copy, the second time its stack
-// moves to a new swarm. Then a node stays down until its certificate is at risk.
+// Destroys the only manager twice: the first time the swarm is restored from a copy, the second time it is
+// rebuilt in a new one. Then a node stays down until its certificate is at risk.
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -142,7 +142,7 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
     }, 'the audit log has the change that the restore made');
   }, 400_000);
 
-  it('moves the stack to a new swarm', async () => {
+  it('rebuilds the cluster in a new swarm', async () => {
     await paste('skep node update --label-add zone=restored web-2');
     await paste('skep service update --env-add ADDED=later shop_web');
     await destroyManager();
@@ -150,21 +150,19 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
     const useKey = await useOperatorKey(system, ['config:reveal']);
     const { output, findCommand } = await readAdvice(shell, `${useKey} ${nextStep.command}`);
     expect(output).toMatch(/Values of secrets.*: shop_token$/m);
-    expect(output).toMatch(/Services that no exported stack has: single$/m);
-    expect(output).toContain('zone=restored');
     await paste(`${useKey} ${findCommand('stack export')}`);
-    await paste(findCommand('service inspect'));
-    const containers = await listContainers();
-    const index = containers.findIndex(Boolean);
-    const [container = ''] = at(containers, index).split('\n');
-    const readSecret = findCommand('docker exec')
-      .replace('CONTAINER', container)
-      .replace('PATH', /shop_token is (\S+) in shop_web/.exec(output)?.[1] ?? '');
-    shell.save('rescued', (await at(workers, index).exec?.(['sh', '-c', readSecret])) ?? '');
+    const [, hostname, read = '', file = ''] =
+      /ssh -- (\S+) '(.*)' > (\S+)\)$/.exec(findCommand('docker exec')) ?? [];
+    shell.save(
+      file,
+      (await workers.find((host) => host.hostname === hostname)?.exec?.(['sh', '-c', read])) ?? '',
+    );
 
-    for (const text of ['cluster dissolve', 'swarm init', 'swarm join']) await paste(findCommand(text));
-    await paste(findCommand('secret create').replace('NAME FILE', 'shop_token rescued'));
-    await paste(findCommand('stack deploy'));
+    await paste(findCommand('host forget').replace(/ &&.*/, ''));
+    manager = await system.enrol(await system.machines.addHost());
+    for (const text of ['swarm init', 'cluster rebuild']) await paste(findCommand(text));
+    expect(await paste('skep node inspect web-2')).toContain('restored');
+    expect(await paste('skep service ls')).toMatch(/single +replicated +1\/1/);
     const [moved = ''] = at(await listContainers(), 1).split('\n');
     const script = 'echo "$PASSWORD $ADDED"; cat /settings /run/secrets/token';
     expect(await docker(at(workers, 1), 'exec', moved, 'sh', '-c', script)).toBe(
@@ -174,7 +172,7 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
   }, 400_000);
 
   it('warns before the certificate of a node that stays down expires', async () => {
-    await paste('skep stack rm shop && skep swarm update --cert-expiry 1h');
+    await paste('skep stack rm shop && skep service rm single && skep swarm update --cert-expiry 1h');
     const down = at(workers, 1);
     await down.powerOff();
     await waitForProblem(system, 'NODE_DOWN');
@@ -187,6 +185,6 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
     expect(what).toBe(`the certificate of ${down.hostname} expires while it is down`);
     await paste(nextStep.command);
     await waitForProblemToEnd(system, 'NODE_CERTIFICATE_EXPIRES');
-    expect(await listNodes(at(workers, 0))).toHaveLength(1);
+    expect(await listNodes(manager.host)).toHaveLength(2);
   }, 400_000);
 });

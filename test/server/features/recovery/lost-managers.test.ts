@@ -103,20 +103,21 @@ describe('all managers are lost, on simulated engines', () => {
   it('advises both ways out, and exports the stack', async () => {
     const usePlainKey = await useOperatorKey(system, []);
     const plain = await readAdvice(shell, `${usePlainKey} skep cluster advice`);
-    expect(plain.output).toMatch(/Contents of configs.*: shop_settings$/m);
-    expect(plain.output).toContain(
-      'shop_token is /run/secrets/token in shop_web, shop_settings is /settings in shop_web',
+    expect(plain.findCommand('docker exec')).toMatch(
+      / 'docker exec \w{12} cat \/run\/secrets\/token' > shop_token\.secret\)$/,
     );
-    expect(plain.findCommand('config create')).toBe('skep --cluster test-2 config create NAME FILE');
+    const { hostname } = at(system.members, 0).host;
+    expect(plain.findCommand('swarm init')).toBe(`skep swarm init --host ${hostname} --name test-2`);
+    expect(plain.findCommand('cluster rebuild')).toBe(
+      `skep cluster rebuild test --into test-2 --confirm test --powered-off ${hostname} --secret shop_token=shop_token.secret`,
+    );
     const script = `${usePlainKey} mkdir plain; cd plain; ${plain.findCommand('stack export')}; cat shop/stack.yml`;
     expect(await pasteOrFail(shell, script)).toContain(`PASSWORD: ${envValue}`);
 
     const useKey = await useOperatorKey(system, ['config:reveal']);
     const { output, findCommand } = await readAdvice(shell, `${useKey} skep cluster advice`);
     expect(output).toContain(`${at(system.members, 0).host.address} for`);
-    expect(output).toMatch(
-      /Values of secrets.*: shop_token\n +Services that no exported stack has: single$/m,
-    );
+    expect(output).toMatch(/new swarm:\n +Values of secrets.*: shop_token\n$/);
     const files = await pasteOrFail(
       shell,
       `${useKey} ${findCommand('stack export')}; cat shop/stack.yml shop/configs/*`,
@@ -124,8 +125,8 @@ describe('all managers are lost, on simulated engines', () => {
     expect(files).toContain(`PASSWORD: ${envValue}`);
     expect(files).toContain(configContent);
     expect(files).toContain('subnet: 10.201.0.0/24');
-    expect(output).not.toContain('config create');
-    expect(files.match(/Warning: .*/g)).toEqual([expect.stringContaining('last known state')]);
+    expect(await pasteOrFail(shell, 'cat services.json')).toContain('TOKEN=of-single');
+    expect(files.match(/Warning: .*/g)).toEqual(Array(2).fill(expect.stringContaining('last known state')));
   });
 
   it('stores no values without versions, and forgets removed services', async () => {
@@ -139,7 +140,7 @@ describe('all managers are lost, on simulated engines', () => {
       'the cluster is read',
     );
     await until(
-      async () => (await queryDatabase(system.dir, 'SELECT * FROM "LastKnownObject"')).length >= 3,
+      async () => (await queryDatabase(system.dir, 'SELECT * FROM "LastKnownObject"')).length >= 4,
       'saved',
     );
     await agent.stop();
@@ -156,8 +157,8 @@ describe('all managers are lost, on simulated engines', () => {
     await agent.start();
     await removeServices(host);
     await until(
-      async () => (await queryDatabase(system.dir, 'SELECT * FROM "LastKnownObject"')).length === 1,
-      'removed',
+      async () => (await queryDatabase(system.dir, 'SELECT * FROM "LastKnownObject"')).length === 2,
+      'only the time and the networks are left',
     );
   });
 

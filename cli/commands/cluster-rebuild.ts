@@ -1,0 +1,83 @@
+// `skep cluster rebuild`, for a cluster whose managers are all lost.
+import type { Command } from 'commander';
+import { usageError } from '../cli-error.ts';
+import { addSubcommand, type CliRuntime, repeatableOption, repeatableParsedOption } from '../command.ts';
+import { RebuildClusterDocument } from '../generated/documents.ts';
+import { toSingleLine } from '../printable.ts';
+import { resolveCluster } from '../resolve-names.ts';
+import { performAction, reportResult } from '../run-action.ts';
+import { parseLabel } from '../values.ts';
+import { printWarnings } from '../warnings.ts';
+import { readValue } from './secrets-and-configs.ts';
+
+type Pair = { key: string; value: string };
+type RebuildOptions = { into?: string; confirm?: string } & Partial<
+  Record<'poweredOff' | 'startEmpty' | 'skip', string[]> & Record<'secret' | 'config' | 'place', Pair[]>
+>;
+
+const createPairOption = (flag: string, form: string, description: string) =>
+  repeatableParsedOption(`${flag} <${form.toLowerCase()}>`, description, (text): Pair => {
+    const pair = parseLabel(text);
+    if (pair.key === '' || pair.value === '') throw usageError(`${flag} needs ${form}.`);
+    return pair;
+  });
+
+const splitNames = (values: readonly string[] = []): string[] =>
+  values.flatMap((value) => value.split(',')).filter((name) => name.trim() !== '');
+
+/** @param cluster the `skep cluster` command group */
+export const addClusterRebuild = (runtime: CliRuntime, cluster: Command): void => {
+  addSubcommand<RebuildOptions>(
+    runtime,
+    cluster,
+    'rebuild <cluster>',
+    {
+      summary: 'Restore a cluster whose managers are all lost in a new one; run skep cluster advice first',
+      isAction: true,
+      examples: [
+        'cluster rebuild shop --into shop-2 --confirm shop --powered-off cloud01 --dry-run',
+        'cluster rebuild shop --into shop-2 --confirm shop --powered-off cloud01 --secret db-password=password.txt',
+      ],
+    },
+    (command) =>
+      command
+        .requiredOption('--into <cluster>', 'the new, empty cluster')
+        .requiredOption('--confirm <name>', 'repeat the name of the lost cluster to confirm')
+        .addOption(repeatableOption('--powered-off <host>', 'confirm that a silent machine is off for good'))
+        .addOption(createPairOption('--secret', 'NAME=FILE', 'the value of a secret'))
+        .addOption(createPairOption('--config', 'NAME=FILE', 'the content of a config that is not stored'))
+        .addOption(
+          createPairOption('--place', 'SERVICE=NODE', 'run a service on the node where you put its data'),
+        )
+        .addOption(repeatableOption('--start-empty <service>', 'start a service without its data'))
+        .addOption(repeatableOption('--skip <service>', 'leave a service out')),
+    async (session, [ref], options) => {
+      const readValues = (pairs: readonly Pair[] = []) =>
+        pairs.map(({ key, value }) => ({
+          name: key,
+          value: readValue(session, value),
+          encoding: 'BASE64' as const,
+        }));
+      const input = {
+        secrets: readValues(options.secret),
+        configs: readValues(options.config),
+        cluster: (await resolveCluster(session, ref)).id,
+        into: (await resolveCluster(session, options.into)).id,
+        confirm: options.confirm ?? '',
+        poweredOff: splitNames(options.poweredOff),
+        startEmpty: splitNames(options.startEmpty),
+        skip: splitNames(options.skip),
+        placements: options.place?.map(({ key, value }) => ({ service: key, node: value })),
+      };
+      const result = await performAction(session, RebuildClusterDocument, input, options);
+      const { state, dryRun, targets, warnings } = result.operation;
+      if (state !== 'SUCCEEDED' || session.format === 'json') return reportResult(session, result);
+      printWarnings(session, warnings, result.printedWarnings);
+      session.out(
+        dryRun ? 'Dry run: nothing was changed. The rebuild would:' : 'Rebuilt. These steps are done:',
+      );
+      for (const { name } of targets) session.out(`  ${toSingleLine(name)}`);
+      return 'succeeded';
+    },
+  );
+};

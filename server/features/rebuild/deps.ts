@@ -1,0 +1,34 @@
+// What a rebuild depends on.
+import type { Accounts } from '../../access/accounts.ts';
+import type { ApiKeys } from '../../access/api-keys.ts';
+import type { Principals } from '../../access/principals.ts';
+import type { Users } from '../../access/users.ts';
+import type { Operations } from '../../operations/operations.ts';
+import type { Database } from '../../platform/database/database.ts';
+import type { ApprovalStore } from '../../swarm/approvals/store.ts';
+import type { MembershipDeps } from '../../swarm/membership/join.ts';
+import type { Registries } from '../../swarm/registries/saved.ts';
+import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
+import type { Declarations } from '../fleet/declarations.ts';
+import type { GitSources } from '../git/follow/store.ts';
+import type { RepositoryService } from '../git/repository/repositories.ts';
+import type { LastKnownDeps } from '../stacks/export/last-known.ts';
+import type { Webhooks } from '../webhooks/registry.ts';
+
+export type RebuildDeps = MembershipDeps &
+  LastKnownDeps & {
+    /** A getter, because the operations are created from their actions, including this one. */
+    operations: () => Operations;
+    db: Database;
+    principals: Principals;
+    apiKeys: ApiKeys;
+    accounts: Accounts;
+    users: Users;
+    registries: Registries;
+    approvals: ApprovalStore;
+    dataTracker: DataTracker;
+    declarations: Declarations;
+    repositories: RepositoryService;
+    gitSources: GitSources;
+    webhooks: Webhooks;
+  };

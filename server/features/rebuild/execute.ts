@@ -1,0 +1,152 @@
+// Runs the steps of a rebuild as child operations, stage by stage.
+import type { Run } from '../../operations/action.ts';
+import type { Operation, Target } from '../../operations/operation.ts';
+import { skipPendingTargets } from '../../operations/skip-targets.ts';
+import { type ConcurrencyLimit, createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
+import { Failure, interrupted } from '../../platform/failure.ts';
+import { findExistingChild, startChild, toChildFailure, waitForChild } from '../fleet/child-operation.ts';
+import { type RebuildContext, readContext } from './context.ts';
+import type { RebuildDeps } from './deps.ts';
+import { parseFileValues, type RebuildOptions } from './input.ts';
+import { joinRefusals, planRebuild, type RebuildPlan } from './plan.ts';
+import { readRebuildRecord, saveRebuildRecord } from './record.ts';
+import { listServicesToCreate } from './service-steps.ts';
+import { type RebuildStep, type Stage, stages } from './step.ts';
+import { takeOver } from './take-over.ts';
+
+/** A step without its input, which may have secrets. */
+type StoredStep = Pick<RebuildStep, 'stage' | 'key' | 'mutation'>;
+/** `steps` is in the order of the targets. The last target, the takeover, has no step. */
+export type StoredPlan = { options: RebuildOptions; steps: StoredStep[] };
+
+const maxConcurrentStarts = 4;
+
+/** An engine reports that it has left before it has removed its containers. */
+const checkOldTasksEnded = async (
+  { commands }: RebuildDeps,
+  { machines, lost }: RebuildContext,
+): Promise<void> => {
+  const oldIds = new Set<string | null>(lost.services.map(({ id }) => id));
+  const checks = machines.map(async ({ host, name, state }) => {
+    const refuse = (detail: string): Failure =>
+      new Failure(
+        'BUSY',
+        `${name} ${detail}, so services would run twice`,
+        'stop it there, then run the command again',
+      );
+    if (state === 'MEMBER') throw refuse('is still in the old swarm');
+    if (state === 'SILENT' || host?.status !== 'CONNECTED' || !host.report?.allow.includes('ReadVolumes'))
+      return;
+    const { volumes } = await commands.read(host.id, { kind: 'ReadVolumes' });
+    const container = volumes
+      .flatMap(({ containers }) => containers)
+      .find(({ serviceId, isRunning }) => isRunning && oldIds.has(serviceId));
+    if (container) throw refuse(`still runs the container ${container.name}`);
+  });
+  await Promise.all(checks);
+};
+
+const planStage = async (
+  deps: RebuildDeps,
+  run: Run,
+  { options }: StoredPlan,
+  stage: Stage,
+): Promise<RebuildPlan> => {
+  const plan = await planRebuild(deps, options, parseFileValues(run.secrets));
+  const refusal = joinRefusals(plan.refusals);
+  if (refusal) throw refusal;
+  if (stage !== 'services') return plan;
+  if (plan.steps.some((step) => step.stage === 'leave' || step.stage === 'join'))
+    throw interrupted('a host of the old swarm came back during the rebuild');
+  await checkOldTasksEnded(deps, plan.context);
+  return plan;
+};
+
+/** A child that lost its secret input in a restart is started again, under the next key. */
+const executeStep = async (
+  deps: RebuildDeps,
+  run: Run,
+  { key, mutation }: StoredStep,
+  { getPlan, limit }: { getPlan: () => Promise<RebuildPlan>; limit: ConcurrencyLimit },
+): Promise<void> => {
+  const operations = deps.operations();
+  for (let attempt = 1; ; attempt += 1) {
+    const childKey = `${key}:${attempt}`;
+    const existing = await findExistingChild(operations, run.operation, childKey, { mutation });
+    const start = async (): Promise<Operation | undefined> => {
+      const step = (await getPlan()).steps.find((candidate) => candidate.key === key);
+      return step && startChild(operations, run, { ...step, key: childKey });
+    };
+    const child = existing ?? (await limit(start));
+    if (!child) return run.skip(key, null, 'nothing to do');
+    const isDone = await run.step(key, null, async (report) => {
+      report(`operation ${child.id}`, { childOperationId: child.id });
+      const failure = toChildFailure(await waitForChild(operations, run, child.id));
+      if (failure && !(existing && failure.code === 'INTERRUPTED')) throw failure;
+      return failure === null;
+    });
+    if (isDone) return;
+  }
+};
+
+/** Services need their registry credentials, and the record lets a second run accept them. */
+const begin = async (
+  { db, clusters, registries }: RebuildDeps,
+  { cluster, into }: RebuildOptions,
+): Promise<void> => {
+  const name = clusters.find(cluster)?.name ?? '';
+  if ((await readRebuildRecord(db, cluster))?.into !== into)
+    await saveRebuildRecord(db, cluster, { into, name, isTakenOver: false });
+  const existing = new Set(registries.list(into).map(({ registry }) => registry));
+  for (const { registry } of registries.list(cluster))
+    if (!existing.has(registry)) await registries.copy(cluster, into, registry);
+};
+
+export const executeRebuild = async (deps: RebuildDeps, run: Run, plan: StoredPlan): Promise<void> => {
+  const { targets } = run.operation;
+  const canContinue = (): boolean =>
+    !run.cancel.aborted && !targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
+  const runTarget = async (target: Target | undefined, work: () => Promise<void>): Promise<void> => {
+    if (target) await run.runTarget(target, work);
+    run.progress({
+      done: targets.filter(({ state }) => state === 'SUCCEEDED').length,
+      total: targets.length,
+      unit: 'steps',
+    });
+  };
+  await run.persist();
+  await begin(deps, plan.options);
+  for (const stage of stages) {
+    const indexes = plan.steps.flatMap((step, index) => (step.stage === stage ? [index] : []));
+    // A stage that began before a restart is finished, because its children exist.
+    if (!canContinue() && !indexes.some((index) => targets[index]?.state === 'RUNNING')) continue;
+    let planned: Promise<RebuildPlan> | undefined;
+    const getPlan = (): Promise<RebuildPlan> => {
+      planned ??= planStage(deps, run, plan, stage);
+      return planned;
+    };
+    const shared = { getPlan, limit: createConcurrencyLimit(maxConcurrentStarts) };
+    const runStep = (index: number) =>
+      runTarget(targets[index], () => executeStep(deps, run, plan.steps[index] as StoredStep, shared));
+    // Services wait for each other, so all of them start before the first one runs.
+    if (stage === 'services') await Promise.all(indexes.map(runStep));
+    else for (const index of indexes) await runStep(index);
+  }
+  if (canContinue())
+    await runTarget(targets.at(-1), () =>
+      run.step('take over', plan.options.into, async () => {
+        const startedAt = deps.clock.now();
+        const context = await readContext(deps, plan.options, parseFileValues({}));
+        const [missing] = listServicesToCreate(context);
+        if (missing)
+          throw new Failure(
+            'NOT_OBSERVED',
+            `${context.into.name} has no service ${missing.name}`,
+            'run the command again',
+          );
+        await takeOver(deps, run, context);
+        run.observed(startedAt);
+      }),
+    );
+  skipPendingTargets(run);
+};

@@ -1,0 +1,112 @@
+// Plans how the remaining hosts move to the new cluster, and get their labels and availability back.
+import { sh } from '../../../shared/shell-quote.ts';
+import { Failure } from '../../platform/failure.ts';
+import { formatNames } from '../../platform/format-names.ts';
+import type { RebuildContext } from './context.ts';
+import type { FutureNode, Machine } from './machines.ts';
+import { createPlanPart, notRestored, type PlanPart, type RebuildStep, toLabelList } from './step.ts';
+
+const listNames = (machines: readonly Machine[]): string[] =>
+  [...new Set(machines.map(({ name }) => name))].sort();
+
+const findUnconfirmed = ({ machines, options }: RebuildContext): Failure[] => {
+  const confirmed = new Set(options.poweredOff.map((name) => name.toLowerCase()));
+  const names = listNames(
+    machines.filter(
+      ({ state, name, node }) =>
+        state === 'SILENT' && ![name, node.hostname].some((item) => confirmed.has(item.toLowerCase())),
+    ),
+  );
+  if (names.length === 0) return [];
+  return [
+    new Failure(
+      'NOT_CONFIRMED',
+      `${formatNames(names)} ${names.length === 1 ? 'does' : 'do'} not respond and may still run tasks, which would then run twice`,
+      `start the agent and engine there, or switch the machine off for good and add ${names.map((name) => sh`--powered-off ${name}`).join(' ')}`,
+    ),
+  ];
+};
+
+const planLeave = ({ from, machines }: RebuildContext): RebuildStep[] => {
+  const members = machines.filter(({ state }) => state === 'MEMBER');
+  if (members.length === 0) return [];
+  const name = `stop all tasks on ${formatNames(listNames(members))} and leave the old swarm`;
+  const target = { stage: 'leave', key: 'leave', kind: 'CLUSTER', name } as const;
+  return [
+    from.dissolvedAt
+      ? {
+          ...target,
+          mutation: 'leaveSwarm',
+          input: { hosts: members.map(({ host }) => host?.id), force: true },
+        }
+      : {
+          ...target,
+          mutation: 'dissolveCluster',
+          input: { cluster: from.id, confirm: from.name },
+          // The user has confirmed each of these members as powered off.
+          overrides: ['MEMBERS_LEFT_BEHIND'],
+        },
+  ];
+};
+
+const planJoins = ({ into, nodes }: RebuildContext): RebuildStep[] =>
+  (['WORKER', 'MANAGER'] as const).flatMap((role): RebuildStep[] => {
+    const joining = nodes.filter((node) => node.current === null && node.observedRole === role);
+    if (joining.length === 0) return [];
+    const hosts = joining.map(({ host, status }) => ({
+      host: host?.id,
+      advertiseAddr: host?.report?.addresses.find(({ address }) => address === status.address)?.address,
+    }));
+    return [
+      {
+        stage: 'join',
+        key: `join:${role}`,
+        kind: 'HOST',
+        name: `join as ${role.toLowerCase()}: ${formatNames(joining.map(({ hostname }) => hostname))}`,
+        mutation: 'joinHosts',
+        input: { cluster: into.id, hosts, role },
+      },
+    ];
+  });
+
+const toNodeStep = (
+  { into }: RebuildContext,
+  { id, host, hostname }: FutureNode,
+  { mutation, name, ...input }: { mutation: string; name: string } & Record<string, unknown>,
+): RebuildStep => ({
+  stage: 'nodes',
+  key: `${mutation}:${host?.id ?? id}`,
+  kind: 'NODE',
+  name: `${name} ${hostname}`,
+  mutation,
+  input: { cluster: into.id, nodes: [id], ...input },
+});
+
+export const planNodes = (context: RebuildContext): PlanPart => {
+  const { machines, nodes } = context;
+  const part = createPlanPart();
+  part.refusals.push(...findUnconfirmed(context));
+  part.steps.push(...planLeave(context), ...planJoins(context));
+  for (const node of nodes) {
+    const set = toLabelList(node.labels).filter(({ key }) => node.current?.labels[key] === undefined);
+    if (set.length > 0)
+      part.steps.push(toNodeStep(context, node, { mutation: 'updateNodeLabels', name: 'label', set }));
+    const { availability } = node;
+    if (availability !== (node.current?.availability ?? 'ACTIVE'))
+      part.steps.push(
+        toNodeStep(context, node, {
+          mutation: 'setNodeAvailability',
+          name: availability.toLowerCase(),
+          availability,
+        }),
+      );
+  }
+  for (const { node, name } of machines) {
+    const labels = toLabelList(node.labels).map(({ key, value }) => `${key}=${value}`);
+    if (labels.length > 0 && !nodes.some(({ predecessor }) => predecessor?.hostname === node.hostname))
+      part.warnings.push(
+        notRestored(`no node replaces ${name}, which had the labels ${formatNames(labels)}`),
+      );
+  }
+  return part;
+};

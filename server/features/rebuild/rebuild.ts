@@ -1,0 +1,91 @@
+// The rebuildCluster action: restores a cluster whose managers are all lost in a new, empty one.
+import { defineAction } from '../../operations/action.ts';
+import { defineMutation } from '../../operations/mutation.ts';
+import type { Target } from '../../operations/operation.ts';
+import { noEffect } from '../../operations/task-effect.ts';
+import { Failure } from '../../platform/failure.ts';
+import { checkConfirmed, findCluster, requireCluster } from '../../swarm/clusters/find.ts';
+import type { RebuildDeps } from './deps.ts';
+import { executeRebuild, type StoredPlan } from './execute.ts';
+import { type FileValues, parseFileValues, rebuildInputSchema } from './input.ts';
+import { planRebuild } from './plan.ts';
+import { checkLost, validateRebuild } from './validate.ts';
+
+export const rebuildClusterMutation = defineMutation('rebuildCluster', 'cluster:force', rebuildInputSchema);
+
+const toTarget = (kind: string, name: string, id: string | null = null): Target => ({
+  kind,
+  id,
+  name,
+  state: 'PENDING',
+  failure: null,
+});
+
+export const rebuildClusterAction = (deps: RebuildDeps) => {
+  const { clusters, hosts, principals, scopeOf } = deps;
+  /** The values of secrets and configs are held only in memory. */
+  const valuesByPlan = new WeakMap<StoredPlan, FileValues>();
+  return defineAction({
+    ...rebuildClusterMutation,
+    secrets: ['secrets', 'configs'],
+    writesServerData: true,
+    namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
+    resolve: async ({ secrets, configs, ...options }, requester) => {
+      const from = findCluster(clusters, options.cluster, scopeOf, requester);
+      const into = findCluster(clusters, options.into, scopeOf, requester);
+      if (from.id === into.id)
+        throw new Failure(
+          'INVALID_ARGUMENT',
+          `${from.name} cannot be rebuilt into itself`,
+          'create a new cluster with initCluster',
+        );
+      if (!principals.isOwner(requester.actor))
+        throw new Failure(
+          'FORBIDDEN',
+          'only an owner can rebuild a cluster, because that moves the access of others',
+          principals.getOwnerHint(),
+        );
+      const plan: StoredPlan = { options, steps: [] };
+      valuesByPlan.set(plan, parseFileValues({ secrets, configs }));
+      return {
+        clusterId: into.id,
+        plan,
+        targets: [{ kind: 'CLUSTER', id: from.id, name: from.name }],
+        locks: [`rebuild:${from.id}`, `rebuild:${into.id}`],
+      };
+    },
+    // After a restart, a host whose agent has not reconnected yet would count as lost.
+    isReachable: async ({ options }) =>
+      (await deps.read.isReachable(options.into)) &&
+      hosts
+        .list()
+        .filter(
+          ({ membership }) =>
+            membership?.clusterId === options.cluster || membership?.clusterId === options.into,
+        )
+        .every(
+          ({ status, name, report }) =>
+            status === 'CONNECTED' ||
+            [name, report?.hostname].some((item) => options.poweredOff.includes(item ?? '')),
+        ),
+    validate: async (plan, operation) => {
+      const from = requireCluster(clusters, plan.options.cluster);
+      checkConfirmed(from, plan.options.confirm);
+      checkLost(deps, from);
+      const planned = await planRebuild(deps, plan.options, valuesByPlan.get(plan) ?? parseFileValues({}));
+      const result = await validateRebuild(deps, planned, operation);
+      plan.steps = planned.steps.map(({ stage, key, mutation }) => ({ stage, key, mutation }));
+      operation.targets = [
+        ...planned.steps.map(({ kind, name }) => toTarget(kind, name)),
+        toTarget(
+          'CLUSTER',
+          `take over the name, versions, grants, approvals, channels and repositories of ${from.name}`,
+          from.id,
+        ),
+      ];
+      // Each step predicts its own effect.
+      return { ...result, effect: noEffect };
+    },
+    execute: (run, plan) => executeRebuild(deps, run, plan),
+  });
+};

@@ -1,0 +1,44 @@
+// docs/rebuild.md, on simulated engines.
+import { expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { checkConsoleExamples } from '../../support/console-examples.ts';
+import { prepare, startManualSwarm } from '../../support/manual-shell.ts';
+import { waitForProblem } from '../../support/wait-for-problem.ts';
+
+const stackFile = `services:
+  db:
+    image: postgres:17-alpine
+    secrets: [token]
+    volumes: [data:/var/lib/postgresql/data]
+    deploy: { placement: { constraints: [node.role==worker] } }
+  migrate:
+    image: postgres:17-alpine
+    command: sh -c 'exit 0'
+    deploy: { mode: replicated-job }
+secrets:
+  token: { file: ./token.txt }
+volumes:
+  data:
+`;
+
+it('docs/rebuild.md', async () => {
+  const { system, shell } = await startManualSwarm();
+  shell.save('stack.yml', stackFile);
+  shell.save('token.txt', 'token');
+  await prepare(
+    shell,
+    `skep node update --availability pause web-3
+    skep stack deploy -c stack.yml shop
+    skep node update --availability active --label-add zone=west web-3`,
+  );
+  // Simulated tasks create no volumes.
+  at(system.machines.world?.engines() ?? [], 1).disk.volumes.set('shop_data', { bytes: 1_000 });
+  await system.enrol(await system.machines.addHost());
+  const { host, agent } = at(system.members, 0);
+  await agent.stop();
+  await host.powerOff();
+  await waitForProblem(system, 'CLUSTER_UNREACHABLE');
+
+  await checkConsoleExamples('docs/rebuild.md', shell);
+  expect(await prepare(shell, 'skep cluster ls')).toMatch(/production-lost/);
+});
