@@ -11,8 +11,8 @@ const markerPermissions: Record<Exclude<MarkerKind, 'cluster' | 'secret'>, strin
   config: 'config:reveal',
 };
 
-/** The objects of these mutations do not exist here, so even a caller who is allowed gets NOT_FOUND. */
-const mutationsWithoutTarget = new Set([
+/** The objects of these fields do not exist here, so even a caller who is allowed gets NOT_FOUND. */
+const fieldsWithoutTarget = new Set([
   'pauseMaintenance',
   'proceedMaintenance',
   'resumeMaintenance',
@@ -21,6 +21,10 @@ const mutationsWithoutTarget = new Set([
   'resumeStack',
   'unfollowStack',
   'syncRepository',
+  'followStack',
+  'planFollow',
+  'updateRepository',
+  'removeRepository',
 ]);
 
 const mayRead = (grants: readonly Grant[], { kind, place }: Marker): boolean =>
@@ -108,7 +112,7 @@ export const compareResults = (
     const isRefused = refusals.every((code) => ['FORBIDDEN', 'NOT_FOUND', 'EMPTY'].includes(code ?? ''));
     return isRefused ? leaks : [...leaks, `is not refused: ${JSON.stringify(results).slice(0, 200)}`];
   }
-  if (mutationsWithoutTarget.has(request.field))
+  if (fieldsWithoutTarget.has(request.field))
     return refusals.every((code) => code === 'NOT_FOUND') ? leaks : [...leaks, `is refused: ${refusals}`];
   const refused = results.find(
     (_, index) => refusals[index] && !(refusals[index] === 'EMPTY' && request.rule.mayBeEmpty),
