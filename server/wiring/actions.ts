@@ -22,7 +22,7 @@ import { forgetFleetAction } from '../features/fleet/forget.ts';
 import type { FollowDeps } from '../features/git/follow/deps.ts';
 import { followStackAction } from '../features/git/follow/follow.ts';
 import { pauseStackAction, resumeStackAction, unfollowStackAction } from '../features/git/follow/pause.ts';
-import { withPause, withPauseCheck } from '../features/git/follow/stack-hooks.ts';
+import { withPause, withSyncChecks } from '../features/git/follow/stack-hooks.ts';
 import { syncRepositoryAction } from '../features/git/follow/sync-repository.ts';
 import {
   addRepositoryAction,
@@ -228,7 +228,7 @@ export const createActions = (deps: ActionDeps): AnyAction[] => {
     acceptDataMoveAction(deps),
     rotateSecretOrConfigAction(deps, 'SECRET'),
     rotateSecretOrConfigAction(deps, 'CONFIG'),
-    withPauseCheck(deps, deployStackAction(deps)),
+    withSyncChecks(deps, deployStackAction(deps)),
     withPause(deps, removeStackAction(deps), 'the stack was removed'),
     withPause(deps, rollbackStackAction(deps), 'the stack was rolled back'),
     approveStackAction(deps),

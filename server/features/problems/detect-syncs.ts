@@ -44,7 +44,7 @@ const describeIssue = (deps: Deps, source: GitSource, issue: SyncIssue): Details
     severity: kind === 'FAILED' ? 'ERROR' : 'WARNING',
     what: `the sync of ${source.stack} to ${describeCommit(issue)} ${kind === 'FAILED' ? outcome : 'is waiting'}`,
     since: new Date(issue.since),
-    cause: `${failure.message} (${JSON.stringify(commit.subject)} by ${commit.author})`,
+    cause: `${JSON.stringify(commit.subject)} by ${commit.author}: ${failure.message.replaceAll('\n', '; ')}`,
     next: suggestFix(deps, source, issue),
     graceMs: kind === 'RETRYING' || kind === 'NEEDS_OBJECT' ? 4 * deps.connectionGraceMs : 0,
   };

@@ -181,6 +181,7 @@ const openAttempt = async (
     inputHash: inputs.hash,
     commit: inputs.commit,
     pull: request?.isPending ? request.pull : isRetry && previous.pull,
+    isRequested: request?.isPending === true || (isRetry && previous.isRequested),
     isRepeated: isRetry && (previous.isRepeated || previous.hasBegun === true),
     retries: isRetry && previous.retryAt !== null ? previous.retries + 1 : 0,
     approvalsHash: hashApprovals(deps, source),

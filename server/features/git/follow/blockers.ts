@@ -79,7 +79,7 @@ const waitForApprovals = (
   const descriptions = needed.map(({ description }) => description);
   return waitForUser(
     `${source.stack} has no approval for: ${formatNames(descriptions, 5)}`,
-    'review and approve it',
+    `review and approve it${rootFlags.length > 0 ? '; whoever can push then has root on the hosts' : ''}`,
     formatFollowCommand(deps, source, '--approve', ...new Set(rootFlags)),
   );
 };
@@ -95,6 +95,12 @@ export const findBlocker = async (
   { input }: ReadyInputs,
   refusal: FailureInfo,
 ): Promise<AttemptIssue | null> => {
+  if (refusal.code === 'LOCAL_DATA')
+    return waitForUser(
+      refusal.message,
+      'push a commit that protects the data, or deploy this one anyway',
+      formatFollowCommand(deps, source),
+    );
   if (refusal.code !== 'FORBIDDEN' && refusal.code !== 'INVALID_ARGUMENT') return null;
   const { clusterId, stack: name } = source;
   const actor = toSourceActor(deps, source);

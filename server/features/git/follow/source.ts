@@ -32,6 +32,8 @@ export type SyncAttempt = {
   commit: DeployedCommit;
   /** Whether the tags of unchanged images are resolved again. */
   pull: boolean;
+  /** A user asked for it, and so accepts its warnings about data. */
+  isRequested: boolean;
   /** An earlier attempt with the same inputs may have run jobs. */
   isRepeated: boolean;
   /** How many attempts with the same inputs ended in a transient failure before this one. */
@@ -70,7 +72,7 @@ export type SyncStatus = {
   attempt: SyncAttempt | null;
   /** The last successful attempt. */
   synced: { commit: DeployedCommit; at: string } | null;
-  /** A user rolled the stack back or removed it after that attempt. */
+  /** A user deployed the stack, rolled it back or removed it after that attempt. */
   isOverridden: boolean;
   request: SyncRequest | null;
   /** The local files that are held only in memory until a sync succeeds. */

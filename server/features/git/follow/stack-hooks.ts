@@ -1,7 +1,9 @@
 // Connects the actions of stacks with their sources, so that a sync and a user never revert each other.
+
 import { sh } from '../../../../shared/shell-quote.ts';
 import type { AnyAction, ValidationWithEffect } from '../../../operations/action.ts';
 import type { Operation } from '../../../operations/operation.ts';
+import { Failure } from '../../../platform/failure.ts';
 import { createPausedFailure, pauseSource } from './pause.ts';
 import type { GitSource } from './source.ts';
 import type { GitSources } from './store.ts';
@@ -44,13 +46,49 @@ export const withPause = (deps: Deps, action: AnyAction, reason: string): AnyAct
     },
   }) as AnyAction;
 
-/** Refuses a sync whose stack was paused while it waited for its turn, for example by the rollback before it. */
-export const withPauseCheck = ({ gitSources }: Deps, deployAction: AnyAction): AnyAction =>
-  ({
+/** The warnings for which `skep` and the console would ask a user. Nobody reads those of an automatic sync. */
+const dataWarningCodes: ReadonlySet<string> = new Set(['LOCAL_DATA', 'ANONYMOUS_DATA', 'TWO_WRITERS']);
+
+/** @throws Failure LOCAL_DATA unless a user requested this sync. */
+const assertDataIsSafe = (
+  { status: { attempt } }: GitSource,
+  operation: Operation,
+  { effect }: ValidationWithEffect,
+): void => {
+  if (attempt?.isRequested && attempt.idempotencyKey === operation.idempotencyKey) return;
+  const risks = effect.warnings.filter(({ code }) => dataWarningCodes.has(code));
+  if (risks.length > 0) throw new Failure('LOCAL_DATA', risks.map(({ message }) => message).join('; '));
+};
+
+/**
+ * Refuses a sync that puts data at risk, or whose stack was paused while it waited for its turn, for example by the
+ * rollback before it. A user's deployment of a followed stack gets a warning.
+ */
+export const withSyncChecks = (deps: Deps, deployAction: AnyAction): AnyAction => {
+  const listOverridden = (operation: Operation): GitSource[] =>
+    listSources(deps, operation).filter(({ id }) => id !== operation.actor.id);
+  return {
     ...deployAction,
     validate: async (plan, operation) => {
-      const source = gitSources.get(operation.actor.id);
+      const source = deps.gitSources.get(operation.actor.id);
       if (source?.pause) throw createPausedFailure(source.stack);
-      return (await deployAction.validate?.(plan, operation)) as ValidationWithEffect;
+      const validation = (await deployAction.validate?.(plan, operation)) as ValidationWithEffect;
+      if (source) assertDataIsSafe(source, operation, validation);
+      const warnings = listOverridden(operation)
+        .filter(({ pause, isManual }) => pause === null && !isManual)
+        .map(({ stack }) => ({
+          code: 'STACK_FILE_OUTDATED',
+          message: `${stack} follows git, so its next commit reverts this deployment; to prevent that: ${sh`skep stack pause ${stack}`}`,
+          target: stack,
+        }));
+      return { ...validation, warnings: [...(validation.warnings ?? []), ...warnings] };
     },
-  }) as AnyAction;
+    execute: async (run, plan) => {
+      for (const { id } of listOverridden(run.operation)) {
+        await run.recorded;
+        await deps.gitSources.updateStatus(id, () => ({ isOverridden: true }));
+      }
+      return deployAction.execute(run, plan);
+    },
+  } as AnyAction;
+};

@@ -58,12 +58,22 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
     return cluster !== null && !cluster.readError && deps.managers.listConnected(cluster).length > 0;
   };
 
+  /** followStack stores its approvals before its request, and both would cause a deployment. */
+  const isBeingFollowed = ({ clusterId, stack }: GitSource): boolean =>
+    deps
+      .operations()
+      .listOpen()
+      .some(
+        (open) =>
+          open.action === 'followStack' && open.clusterId === clusterId && open.stacks.includes(stack),
+      );
+
   /** Waiting uses up no try: the same inputs deploy again once the cause may be gone. */
   const isRetryDue = (source: GitSource): boolean => {
     const { attempt } = source.status;
     if (!attempt?.issue || source.pause || hasNewInputs(source.status)) return false;
     if (attempt.retryAt !== null) return Date.parse(attempt.retryAt) <= clock.now().getTime();
-    if (attempt.issue.kind === 'FAILED') return false;
+    if (attempt.issue.kind === 'FAILED' || isBeingFollowed(source)) return false;
     return foundObjects.has(source.id) || attempt.approvalsHash !== hashApprovals(deps, source);
   };
 
@@ -145,7 +155,13 @@ export const createSyncLoop = (loopDeps: SyncLoopDeps) => {
     );
     const hasWork = gitSources
       .list()
-      .some((source) => !source.pause && (isSyncDue(source) || source.status.attempt?.retryAt));
+      .some(
+        (source) =>
+          !source.pause &&
+          (isSyncDue(source) ||
+            source.status.attempt?.retryAt ||
+            (source.status.attempt?.issue && isBeingFollowed(source))),
+      );
     return hasWork || isWaiting.includes(true) ? 1_000 : maxIdleMs;
   };
 

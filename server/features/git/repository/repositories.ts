@@ -114,7 +114,11 @@ export const openRepositories = async ({
           if (error.kind !== 'REF_MISSING')
             throw new FetchError(error.kind, `cannot fetch ${ref} of ${stored.name}: ${error.message}`);
         }
-      throw new Failure('NOT_FOUND', `${stored.name} has no branch, tag or commit ${ref}`, 'push it first');
+      throw new Failure(
+        'NOT_FOUND',
+        `${stored.name} has no branch, tag or commit ${ref}`,
+        'push it first; a commit needs its full hash',
+      );
     },
     getVariables: (id) => {
       const { secrets } = requireMirror(id).stored;

@@ -1,6 +1,8 @@
 // Whoever can push has the rights of a source. These never exceed what its creator had and approved by name.
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type FollowFixture, startFollowFixture, toStackFile } from '../../../support/git/follow-fixture.ts';
+import { writingCommand } from '../../../support/services.ts';
 import { service } from '../../../support/stack-system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -81,6 +83,45 @@ describe('the rights of a followed stack', () => {
     await fixture.perform('approveStack', { stack: 'held', resources });
     await fixture.waitForCommit('held', id);
     await until(async () => (await fixture.listProblems('held')).length === 0, 'the problem ends');
+  });
+
+  it('hold a commit that leaves data behind until a user deploys it', async () => {
+    const toFile = (volume: string): string =>
+      toStackFile(
+        { db: service('1', { entrypoint: writingCommand, volumes: [`${volume}:/data`] }) },
+        { volumes: { [volume]: {} } },
+      );
+    const repo = await fixture.addRepository('rows', { 'rows.yml': toFile('old') });
+    await repo.follow({ rows: {} });
+    const tasks = await fixture.listTaskIds('rows_db');
+    const id = await repo.push({ 'rows.yml': toFile('new') });
+    await fixture.waitForSource('rows', needsApproval(id));
+    expect(
+      await until(async () => (await fixture.listProblems('rows'))[0], 'the wait is listed'),
+    ).toMatchObject({
+      cause: expect.stringContaining('rows_old'),
+      nextStep: { command: 'skep stack follow rows --repo rows -c rows.yml' },
+    });
+    expect(await fixture.listTaskIds('rows_db')).toEqual(tasks);
+    await repo.follow({ rows: {} });
+    await fixture.waitForCommit('rows', id);
+  });
+
+  it('deploy a failing commit only once when it is approved by following again', async () => {
+    const repo = await fixture.addRepository('once', { 'once.yml': plain });
+    await repo.follow({ once: {} });
+    const web = service('2', { entrypoint: ['sh', '-c', 'exit 1'], volumes: ['/srv/once:/data'] });
+    await fixture.waitForSource('once', needsApproval(await repo.push({ 'once.yml': toStackFile({ web }) })));
+    await repo.tryFollow({ once: { approvals: [{ kind: 'HOST_PATH', name: '/srv/once' }] } });
+    const states = (await fixture.listDeployments('once')).map(({ state }) => state);
+    expect(states).toEqual(['SUCCEEDED', 'REFUSED', 'FAILED']);
+  });
+
+  it('warn a user who deploys other files, and show the stack as out of sync', async () => {
+    await (await fixture.addRepository('hand', { 'hand.yml': plain })).follow({ hand: {} });
+    const { warnings } = await fixture.deploy('hand', { web: service('2') });
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('skep stack pause hand') }]);
+    await fixture.waitForSource('hand', { state: 'OUT_OF_SYNC' });
   });
 
   it('include root only by name, and only an equal user can redirect such a stack', async () => {
