@@ -59,6 +59,8 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     stacks: `cluster: "${theirs}"`,
     planStack: `input: { cluster: "${theirs}", stack: "shop", files: [{ name: "a.yml", content: "services: {web: {image: x}}" }] }`,
     planRepository: `cluster: "${theirs}", repository: "x"`,
+    // Nothing listens on this port, so a scan would fail.
+    scanHostKeys: `cluster: "${theirs}", url: "ssh://git@127.0.0.1:1/x.git"`,
     planFollow: `input: { cluster: "${theirs}", repository: "x", paths: ["*"] }`,
     stackRequirements: `input: { cluster: "${theirs}" }`,
     exportStack: `cluster: "${theirs}", stack: "shop"`,
@@ -165,7 +167,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     const scoped = await perform('createApiKey', {
       name: 'scoped',
       role: 'ADMIN',
-      permissions: ['secret:reveal', 'config:reveal', 'cluster:force'],
+      permissions: ['secret:reveal', 'config:reveal', 'cluster:force', 'repository:write'],
       clusters: [mine],
     });
     scopedKey = scoped.payload.key;
@@ -229,7 +231,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       const answer = await overHttp(system.server, scopedKey, document);
       expect(answer.code).toBeNull();
       expect(found(answer.data)).toEqual([]);
-      if (args) expect(answer.data?.[name]).toBeNull();
+      if (args) expect(answer.data?.[name]).toEqual(name === 'scanHostKeys' ? [] : null);
       // All that is hidden is there: otherwise this test would find nothing whatever it is told.
       const asAdmin = await overHttp(system.server, system.server.adminKey, document);
       const hidesNothing = [
@@ -250,6 +252,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         'planStack',
         'planRepository',
         'planFollow',
+        'scanHostKeys',
         'stackRequirements',
         'stackApprovals',
         'exportStack',
