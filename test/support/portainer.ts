@@ -112,7 +112,8 @@ export const deployWithoutSkep = async (
     getVariable: (name) => variables[name] ?? null,
     readFile: (path) => Buffer.from(files[path] ?? ''),
   });
-  for (const { name, spec } of stack.networks) await callDocker(host, 'POST', '/networks/create', { ...spec, Name: name });
+  for (const { name, spec } of stack.networks)
+    await callDocker(host, 'POST', '/networks/create', { ...spec, Name: name });
   for (const { spec, data } of stack.secrets)
     await callDocker(host, 'POST', '/secrets/create', {
       ...spec,
