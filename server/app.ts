@@ -8,6 +8,7 @@ import { getPublicUrls } from './api/public-urls.ts';
 import { recordRestore } from './audit/restored.ts';
 import { startRetention } from './audit/retention.ts';
 import type { Config } from './config/config.ts';
+import { rehash } from './features/key-rotation/hash-keys.ts';
 import { startHeartbeat } from './features/notifications/heartbeat.ts';
 import { openFeatures } from './features/open.ts';
 import { bootstrapAdmin, type FirstStart } from './first-start.ts';
@@ -17,6 +18,7 @@ import { startOperationRetention } from './operations/retention.ts';
 import { storeActiveServer } from './platform/database/metadata.ts';
 import type { Log } from './platform/log.ts';
 import { createSeal } from './platform/seal.ts';
+import { createDigest } from './swarm/objects/read.ts';
 import { openSwarm } from './swarm/open.ts';
 import { version } from './version.ts';
 import { wireAgentEndpoint } from './wiring/agent-endpoint.ts';
@@ -79,7 +81,7 @@ export const createApp = async ({
   clock = createClockFromSpec(config.clockSpeed, log),
 }: AppOptions): Promise<App> => {
   const storage = await openStorage({ config, migrations, onStandby, onLeaseLost, clock, log });
-  const { db, events, identity, dataGeneration, tls } = storage;
+  const { db, events, identity, hashKeys, dataGeneration, tls } = storage;
   const isRestored = dataGeneration.restored !== null;
   const telemetry = await createTelemetry({ otlpUrl: config.otlpUrl, version, clock, log });
   const auditLog = await wireAuditLog({ storage, telemetry, clock, log });
@@ -100,7 +102,7 @@ export const createApp = async ({
     agentConnections,
     commands,
     scopeOf,
-    digestKey: identity.sign('skep: digests of environments'),
+    digest: createDigest(hashKeys.environments, (hash) => rehash(hash, hashKeys.rotations)),
     seal: createSeal(identity.derive('registries')),
     versionSeal: createSeal(identity.derive('versions')),
     openOperations: () => operations.listOpen(),
@@ -125,6 +127,7 @@ export const createApp = async ({
     principals,
     apiKeys: access.apiKeys,
     identity,
+    hashKeys,
     rejectedAgents,
     dataPathFaults,
     serverVersion: version,

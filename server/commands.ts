@@ -263,6 +263,22 @@ const createProgram = (migrations: string): Command => {
     .addOption(dataFolderOption())
     .action((options, command: Command) => move(options, command, migrations));
   addCommand(
+    'rotate-key',
+    'replace the server’s key',
+    'Replaces the server’s key and a self-signed TLS key, encrypts the stored data again, and ends all sessions. Stop all servers first. Afterwards, agents refuse the server until you paste a new line of skep host add on their hosts. If it is interrupted, run it again.',
+    ['skep-server rotate-key --data /var/lib/skep'],
+  )
+    .addOption(dataFolderOption())
+    .addOption(
+      new Option('--database <address>', 'the server’s PostgreSQL, if it uses one').env('SKEP_DATABASE'),
+    )
+    .action(async ({ data, database }: { data: string; database?: string }, command: Command) => {
+      const problem = database ? validateAddress(database) : null;
+      if (problem !== null) command.error(`error: ${problem}`);
+      const { rotateKey } = await import('./rotate-key.ts');
+      print(await rotateKey({ data: resolve(data), postgresUrl: database || null, migrations }));
+    });
+  addCommand(
     'sign-in-link',
     'print a link that signs you in to the console',
     'Prints a link that signs you in to the console as an owner. It works once, within five minutes. Run this on the server’s machine while the server runs, as root or as the server’s user.',

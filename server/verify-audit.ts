@@ -5,7 +5,7 @@ import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs
 import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { SignedHead } from '../protocol/messages.ts';
-import { type AuditCheckResult, createAuditChecker } from './audit/offline/check.ts';
+import { type AuditCheckResult, createAuditChecker, type ExportLine } from './audit/offline/check.ts';
 import { InvalidExportError, readDatabase, readExport } from './audit/offline/read-lines.ts';
 
 export const usage = `Usage: verify-audit [--heads FILE]… [--server-key FILE|TEXT] [--json] FILE…
@@ -92,14 +92,33 @@ const verify = async (args: readonly string[]): Promise<number> => {
     .find((file) => existsSync(file));
   const keySource = values['server-key'] ?? (positionals.some(isDatabase) ? adjacentKeyFile : undefined);
   const publicKey = keySource === undefined ? null : readPublicKey(keySource);
-  const check = createAuditChecker({ savedHeads: values.heads.flatMap(readHeads), publicKey });
-  for (const file of positionals) {
-    if (isDatabase(file) && publicKey === null)
-      throw new InvalidExportError(`${basename(file)}: server-key.pem is not beside it; use --server-key`);
-    for await (const line of isDatabase(file) ? readDatabase(file, publicKey ?? '') : readExport(file))
-      check.take(line);
-  }
+  const readLines = (file: string): AsyncGenerator<ExportLine> => {
+    if (!isDatabase(file)) return readExport(file);
+    if (publicKey !== null) return readDatabase(file, publicKey);
+    throw new InvalidExportError(`${basename(file)}: server-key.pem is not beside it; use --server-key`);
+  };
+  // Files from before a rotation come first, but only later ones name the current key and the retired ones.
+  const headers: Extract<ExportLine, { kind: 'export' }>[] = [];
+  for (const file of positionals)
+    for await (const line of readLines(file)) {
+      if (line.kind === 'export') headers.push(line);
+      break;
+    }
+  const check = createAuditChecker({
+    savedHeads: values.heads.flatMap(readHeads),
+    publicKey: publicKey ?? headers.at(-1)?.publicKey ?? '',
+    retiredKeys: headers.at(-1)?.retiredKeys ?? [],
+  });
+  for (const file of positionals) for await (const line of readLines(file)) check.take(line);
   const findings = check.end();
+  if (publicKey === null)
+    findings.notes.push(
+      'signatures are checked with the key in the export itself; use --server-key to check the key too',
+    );
+  else if (headers.at(-1)?.publicKey !== publicKey)
+    findings.notes.push(
+      'the last file names another server key; after a rotation, end with a newer export and use the new key',
+    );
   if (values.json) console.log(JSON.stringify(findings, null, 2));
   else printFindings(findings);
   return findings.ok ? 0 : 1;

@@ -26,6 +26,7 @@ const slices = [
   'swarm/objects',
   'swarm',
   'features/backup',
+  'features/key-rotation',
   'features/usage',
   'features/volumes',
   'features/logs',

@@ -48,18 +48,21 @@ export function openAuditHeadStore({
     if (!existsSync(path) || readFileSync(path, 'utf8') !== content) replaceFile(path, content);
   }
 
+  // Heads of a replaced server key stay as evidence. They never block a new head, because a thief could have sent them.
+  const isTrusted = (head: SignedHead): boolean =>
+    verifySignature(serverKey() ?? '', formatAuditHead(head), head.signature);
+
   return {
     /** Oldest first. */
     all: (): readonly SignedHead[] => heads,
     /** The head is durable when this returns. It throws if the write fails. */
     receive: (head: SignedHead): ReceiveResult => {
-      if (!verifySignature(serverKey() ?? '', formatAuditHead(head), head.signature))
-        return { refused: head, by: null };
+      if (!isTrusted(head)) return { refused: head, by: null };
       const sameGeneration = heads.filter(({ generation }) => generation === head.generation);
-      const sameSeq = sameGeneration.find(({ seq }) => seq === head.seq);
+      const sameSeq = sameGeneration.find((stored) => stored.seq === head.seq && isTrusted(stored));
       if (sameSeq?.hash === head.hash) return { kept: sameSeq };
       // The audit log only grows, so a head below the newest one comes from a truncated log.
-      const by = sameSeq ?? sameGeneration.findLast(({ seq }) => seq > head.seq);
+      const by = sameSeq ?? sameGeneration.findLast((stored) => stored.seq > head.seq && isTrusted(stored));
       if (by !== undefined) {
         recordRefusal(folder, head, by);
         return { refused: head, by };

@@ -1,7 +1,7 @@
 # Installs the Skep agent on this host, or updates it. `skep host add` prints the line that runs this.
 # The server writes its address and keys above this line (server/hosts/agents/install.ts).
 #
-# SKEP_ENROL             enrolment secret; not needed on a host that is enrolled
+# SKEP_ENROL             enrolment secret; an enrolled host needs it only after the server's key was rotated
 # SKEP_ALLOW_ADD         rights to add to what the agent may do (SKEP_AGENT_ALLOW)
 # SKEP_ALLOW             all that the agent may do; replaces what it may do now
 # SKEP_RUN               systemd, container, or foreground for a supervisor of your own; default: what the host has
@@ -62,11 +62,37 @@ find_node() {
   fail "This host needs Node.js 20.19 or newer. Install it (https://nodejs.org/en/download), then run the line again."
 }
 
-# Whether the enrolment of this host is with the server that sent this script.
-is_of_this_server() {
+# Prints the pin of the server key that this host trusts.
+get_trusted_pin() {
   "$node" -e 'const { serverKey } = JSON.parse(require("fs").readFileSync(process.argv[1]));
     const hash = require("crypto").createHash("sha256").update(Buffer.from(serverKey, "base64url"));
-    process.exit(hash.digest("base64url") === process.argv[2] ? 0 : 1)' "$state/membership.json" "$identity_pin"
+    console.log(hash.digest("base64url"))' "$state/membership.json"
+}
+
+# Only the host's id stays: a thief of the old key could have raised the stored term.
+trust_new_key() {
+  "$node" -e 'const fs = require("fs");
+    const [, file, serverKey] = process.argv;
+    const { host } = JSON.parse(fs.readFileSync(file));
+    const { uid, gid } = fs.statSync(file);
+    fs.rmSync(`${file}.new`, { force: true });
+    fs.writeFileSync(`${file}.new`, `${JSON.stringify({ host, serverKey })}\n`, { flag: "wx", flush: true });
+    fs.lchownSync(`${file}.new`, uid, gid);
+    fs.renameSync(`${file}.new`, file)' "$state/membership.json" "$identity_key"
+  say "This host now trusts the server's new key."
+}
+
+# A rotated key is accepted only if the pasted line names it, because a thief of the old key could announce one too.
+check_server_key() {
+  trusted_pin=$(get_trusted_pin) || trusted_pin=invalid
+  [ "$trusted_pin" != "$identity_pin" ] || return 0
+  case ,$retired_pins, in
+    *,"$trusted_pin",*) ;;
+    *) fail "This host belongs to another Skep server. To move it here, stop its agent, delete $state and run the line again." ;;
+  esac
+  [ "${secret##*.}" = "$identity_pin" ] ||
+    fail "The server has a new key, which this line does not name. Print a new line with 'skep host add'."
+  trust_new_key
 }
 
 # get_setting NAME: prints its value without quotes, or nothing
@@ -355,8 +381,7 @@ main() {
   download_program agent.cjs "$agent_sha256"
   if [ "$how" != foreground ] && command -v docker > /dev/null; then take_over_container; fi
   if [ -e "$state/membership.json" ]; then
-    is_of_this_server ||
-      fail "This host belongs to another Skep server. To move it here, stop its agent, delete $state and run the line again."
+    check_server_key
   elif [ -z "$secret" ]; then
     fail "This host is not enrolled yet. Run the whole line that 'skep host add' prints."
   fi

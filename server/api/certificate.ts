@@ -115,6 +115,23 @@ const loadOrCreateSelfSigned = async (
   return { cert: stored, key: stored };
 };
 
+/** Returns the self-signed certificate of a data folder in PEM, or null if it has none. */
+export const readSelfSigned = (dataDir: string): string | null => {
+  const file = join(dataDir, 'tls.pem');
+  if (!existsSync(file)) return null;
+  const certificate = new X509Certificate(readFileSync(file));
+  return certificate.verify(certificate.publicKey) ? certificate.toString() : null;
+};
+
+/** Generates a self-signed certificate with the same names and a new key. */
+export const generateReplacement = (cert: string): Promise<Certificate> => {
+  const matches = (new X509Certificate(cert).subjectAltName ?? '').matchAll(/(?:DNS|IP Address):([^,]+)/g);
+  return generateCertificate(
+    [...matches].map(([, name = '']) => name),
+    null,
+  );
+};
+
 const readSettingFile = (setting: string, path: string): string => {
   try {
     return readFileSync(path, 'utf8');

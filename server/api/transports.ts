@@ -9,6 +9,7 @@ import { createSessionCookie, createSignInCookie, createSignOutCookie } from '..
 import { createSessionEndpoint } from '../access/session-endpoint.ts';
 import type { AuditDeps } from '../audit/deps.ts';
 import { createExportEndpoint } from '../audit/export-endpoint.ts';
+import type { Installation } from '../audit/signing-keys.ts';
 import type { Config } from '../config/config.ts';
 import { createGitWebhookEndpoint, gitWebhookPath } from '../features/git/repository/webhook-endpoint.ts';
 import { createMetricsEndpoint } from '../features/metrics/endpoint.ts';
@@ -41,7 +42,7 @@ export const createTransports = ({
   deps: Deps;
   config: Config;
   scrape: Scrape;
-  server: { server: string; generation: string; publicKey: string };
+  server: Installation;
   openShell: OpenShell;
   slowReaderLimits: SlowReaderLimits | undefined;
 }) => {

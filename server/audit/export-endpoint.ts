@@ -14,6 +14,7 @@ import type { AuditDeps } from './deps.ts';
 import { type ExportSelection, exportLines, readRecordPages } from './export.ts';
 import { redactRecord } from './redact-record.ts';
 import type { ResolveAuditFilter } from './resolve-filter.ts';
+import type { Installation } from './signing-keys.ts';
 
 /**
  * Authorizes an export and returns its scope.
@@ -82,7 +83,7 @@ export const createExportEndpoint = ({
 }: AuditDeps & {
   admit: AuthorizeExport;
   resolveAuditFilter: ResolveAuditFilter;
-  server: { server: string; generation: string; publicKey: string };
+  server: Installation;
   auditLogLock: AuditLogLock;
 }): Endpoint => {
   let running = 0;

@@ -6,6 +6,7 @@ import type { Database } from '../platform/database/database.ts';
 import type { RecordFilter } from './filter.ts';
 import { toSignedHead } from './heads.ts';
 import { readRecords } from './read-records.ts';
+import type { Installation } from './signing-keys.ts';
 
 const pageSize = 500;
 
@@ -62,7 +63,7 @@ const formatLine = (kind: string, content: object): string => `${JSON.stringify(
 export async function* exportLines(
   { read, sql }: ReadAccess,
   selection: ExportSelection,
-  header: { server: string; generation: string; publicKey: string; at: Date; sealed?: true },
+  header: Installation & { at: Date; sealed?: true },
 ): AsyncGenerator<string> {
   const isComplete =
     selection.scope === null && Object.values(selection.filter).every((value) => value == null);

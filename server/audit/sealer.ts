@@ -17,6 +17,7 @@ import { readExport } from './offline/read-lines.ts';
 import { type AuditSeal, formatSealText } from './seal.ts';
 import { hashFile, toUnsealedName } from './sealed-file.ts';
 import { toSharedFileRow } from './shared-files.ts';
+import type { Installation } from './signing-keys.ts';
 
 export type AuditSealer = ReturnType<typeof createAuditSealer>;
 
@@ -48,7 +49,7 @@ export const createAuditSealer = ({
 }: AuditDeps & {
   folder: string;
   isShared: boolean;
-  installation: { server: string; generation: string; publicKey: string };
+  installation: Installation;
   sign: (text: string) => string;
   auditLogLock: AuditLogLock;
 }) => {
@@ -78,7 +79,7 @@ export const createAuditSealer = ({
 
   /** @throws Error unless the file is a valid audit log that covers exactly this range. */
   const verifyFile = async (file: string, fromSeq: number, toSeq: number): Promise<void> => {
-    const check = createAuditChecker({ savedHeads: [], publicKey: installation.publicKey });
+    const check = createAuditChecker({ savedHeads: [], ...installation });
     for await (const line of readExport(join(folder, toUnsealedName(file)))) check.take(line);
     const { ok, from, to, records, faults } = check.end();
     if (ok && from === fromSeq && to === toSeq && records === toSeq - fromSeq + 1) return;

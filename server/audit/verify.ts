@@ -1,13 +1,12 @@
 // Verifies the audit log: its chain, the heads that the server signed, and the heads that agents saved.
 import { setImmediate } from 'node:timers/promises';
 import type { PrismaClient } from '../../prisma/generated/client.ts';
-import { formatAuditHead } from '../../protocol/head-text.ts';
 import type { SignedHead } from '../../protocol/messages.ts';
-import { verifySignature } from '../../shared/signature.ts';
 import type { PreparedRead } from '../platform/database/prepared-sql.ts';
 import { type ChainVerification, verifyChain } from './chain.ts';
-import { type ComparedHead, compareHeads } from './compare-heads.ts';
+import { type ComparedHead, compareHeads, readRecordHashes } from './compare-heads.ts';
 import { toSignedHead } from './heads.ts';
+import { type SigningKeys, toRotationFault, verifyHeadSignature } from './signing-keys.ts';
 import { verifySeals } from './verify-seals.ts';
 
 /** The heads that an agent holds outside the database. All are signed by this server. */
@@ -32,16 +31,16 @@ export const createVerifyAudit =
     read,
     sql,
     server,
-    publicKey,
+    keys,
     generation,
     sealedFolder,
     collectTestimonies,
   }: {
     read: PrismaClient;
     sql: PreparedRead;
-    /** The installation's id and key. */
+    /** The installation's id. */
     server: string;
-    publicKey: string;
+    keys: SigningKeys;
     generation: string;
     sealedFolder: string;
     /** Queries the agents for their saved heads. */
@@ -68,7 +67,7 @@ export const createVerifyAudit =
         take: pageSize,
       });
       const heads = rows.map((row) => toSignedHead(server, row));
-      const forged = heads.find((head) => !verifySignature(publicKey, formatAuditHead(head), head.signature));
+      const forged = heads.find((head) => !verifyHeadSignature(keys, head));
       if (forged) fault ??= { seq: forged.seq, message: 'its signed head has an invalid signature' };
       for (const compared of await compareHeads(sql, generation, heads))
         fault ??= toFault(compared, 'the server’s signed head');
@@ -78,6 +77,16 @@ export const createVerifyAudit =
       after = { at: last.at, seq: last.seq };
       await setImmediate();
     }
+
+    // `verifySeals` checks the rotations whose records are in sealed files.
+    const sealedUpTo = (await read.auditSeal.findFirst({ orderBy: { toSeq: 'desc' } }))?.toSeq ?? 0;
+    const rotations = keys.retiredKeys.filter(({ seq }) => seq > sealedUpTo);
+    const hashes = await readRecordHashes(
+      sql,
+      rotations.map(({ seq }) => seq),
+    );
+    const contradictedRotation = rotations.find(({ seq, hash }) => hashes.get(seq) !== hash);
+    if (contradictedRotation) fault ??= toRotationFault(contradictedRotation);
 
     const witnesses: WitnessVerdict[] = [];
     for (const { host, heads } of testimonies) {
@@ -95,6 +104,6 @@ export const createVerifyAudit =
     const kept = testimonies.flatMap(({ host, heads }) =>
       heads.map((head) => ({ head, from: `the agent of ${host.name}` })),
     );
-    fault ??= await verifySeals({ read, folder: sealedFolder, publicKey, generation, savedHeads: kept });
+    fault ??= await verifySeals({ read, folder: sealedFolder, keys, generation, savedHeads: kept });
     return { ...chain, ok: fault === null, fault, signedHeads, witnesses };
   };

@@ -21,6 +21,7 @@ import { createFleetPlanner } from './fleet/plan.ts';
 import { createDriftWatcher } from './fleet/watch.ts';
 import { openGitSources } from './git/follow/open.ts';
 import { type GitSettings, openRepositories } from './git/repository/repositories.ts';
+import { type HashKeys, hashGitInputs } from './key-rotation/hash-keys.ts';
 import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
 import { trackEngineOutages } from './maintenance/engine-outages.ts';
@@ -52,6 +53,7 @@ export const openFeatures = async ({
   principals,
   apiKeys,
   identity,
+  hashKeys,
   rejectedAgents,
   dataPathFaults,
   consoleUrl,
@@ -81,6 +83,7 @@ export const openFeatures = async ({
     principals: Principals;
     apiKeys: ApiKeys;
     identity: ServerIdentity;
+    hashKeys: HashKeys;
     serverVersion: string;
     /** The script of `skep-server`. */
     program: string;
@@ -138,7 +141,7 @@ export const openFeatures = async ({
     repositories,
     parseStack,
     collectSource,
-    seal: createSeal(identity.derive('git sources')),
+    seal: { ...createSeal(identity.derive('git sources')), digest: (text) => hashGitInputs(hashKeys, text) },
     db,
     events,
     clock,

@@ -52,6 +52,7 @@ export const createOperations = ({
   getLimits = () => null,
   findObservedChanges = async () => [],
   inputHashKey = null,
+  rehashInput = (hash) => hash,
   waitForAgents = async () => undefined,
   trace = noopTrace,
   clock,
@@ -73,6 +74,8 @@ export const createOperations = ({
    * could be guessed from its hash.
    */
   inputHashKey?: string | null;
+  /** Does to a new input hash what the rotations of the server's key did to the stored ones. */
+  rehashInput?: (hash: string) => string;
   /**
    * Resolves when the agents that a new operation needs have reconnected after a server start, or are no
    * longer expected to.
@@ -117,7 +120,7 @@ export const createOperations = ({
     requestId: requester.requestId,
     sourceAddress: requester.sourceAddress,
     idempotencyKey: common.idempotencyKey,
-    inputHash: hashInput({ ...redactedInput, ...references }, inputHashKey),
+    inputHash: rehashInput(hashInput({ ...redactedInput, ...references }, inputHashKey)),
     input: redact(JSON.parse(JSON.stringify(redactedInput))),
     plan: null,
     locks: [],
@@ -157,7 +160,7 @@ export const createOperations = ({
       await store.releaseKey(found.id);
       return null;
     }
-    if (found.inputHash !== operation.inputHash && found.inputHash !== hashInput(input, null))
+    if (found.inputHash !== operation.inputHash && found.inputHash !== rehashInput(hashInput(input, null)))
       throw new Failure(
         'IDEMPOTENCY_CONFLICT',
         `operation ${found.id} already used this idempotency key with other input`,

@@ -56,6 +56,11 @@ export const commandFailpointNames = [
   'restore.unpacked',
   'restore.whole',
   'restore.oldMoved',
+  'rotateKey.staged',
+  'rotateKey.tableRewritten',
+  'rotateKey.beforeCommit',
+  'rotateKey.committed',
+  'rotateKey.beforeRename',
 ] as const;
 
 export const { armFailpoints, failpoint } = createFailpoints('SKEP_FAILPOINTS', [

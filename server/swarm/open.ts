@@ -35,7 +35,7 @@ import { createFindNodes } from './nodes/reference.ts';
 import { createRoleSettler } from './nodes/settle.ts';
 import { createWorkloadReader } from './nodes/workload.ts';
 import { createPublishObjects } from './objects/publish.ts';
-import { createDigest, createReadObjects } from './objects/read.ts';
+import { createReadObjects } from './objects/read.ts';
 import { createObjectWatcher } from './objects/watch.ts';
 import { createRegistries } from './registries/saved.ts';
 import { getCachedImpactState } from './services/impact-state.ts';
@@ -51,7 +51,7 @@ import { createVersionStore } from './versions/store.ts';
 export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 
 /**
- * @param digestKey this installation's key for digests of environment variables.
+ * @param digest computes the keyed digests of environment variables.
  * @param seal encrypts registry credentials.
  * @param versionSeal encrypts versions and the last known services.
  * @param openOperations returns all unfinished operations in order of arrival.
@@ -63,7 +63,7 @@ export const openSwarm = async ({
   agentConnections,
   commands,
   scopeOf,
-  digestKey,
+  digest,
   seal,
   versionSeal,
   openOperations,
@@ -77,7 +77,7 @@ export const openSwarm = async ({
 }: AuditDeps &
   Pick<ClusterDeps, 'hosts' | 'agentConnections' | 'commands' | 'scopeOf'> & {
     config: { watchIntervalMs: number; objectsIntervalMs: number; ownHost: string; maxVersions: number };
-    digestKey: string;
+    digest: (values: readonly string[]) => string;
     seal: Seal;
     versionSeal: Seal;
     openOperations: () => readonly Operation[];
@@ -141,8 +141,8 @@ export const openSwarm = async ({
       commands,
       changes: readChanges,
       state,
-      digest: createDigest(digestKey),
       onNetworks: lastKnown.noteNetworks,
+      digest,
     }),
     changes: readChanges,
     state,

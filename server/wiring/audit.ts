@@ -81,7 +81,7 @@ export const wireAuditArchive = async ({
     read: db.read,
     sql: db.sql,
     server: identity.id,
-    publicKey: identity.publicKey,
+    keys: installation,
     generation,
     sealedFolder: folder,
     collectTestimonies: witnesses.collectTestimonies,

@@ -22,6 +22,7 @@ export const openDatabase = async ({
   onWaiting,
   onLeaseLost,
   log,
+  ...writeOptions
 }: {
   folder: string;
   postgresUrl: string | null;
@@ -29,6 +30,7 @@ export const openDatabase = async ({
   onWaiting: (state: StandbyState) => void;
   onLeaseLost: (error: DatabaseError) => void;
   log: Log;
+  writeTimeoutMs?: number;
 }): Promise<Database> => {
   try {
     createFolder(folder);
@@ -56,7 +58,7 @@ export const openDatabase = async ({
         onLost: onLeaseLost,
         warn: (text) => log.warn({}, text),
       }),
-      { log },
+      { log, ...writeOptions },
     );
   }
   if (isMovedToPostgres(folder))
@@ -73,7 +75,7 @@ export const openDatabase = async ({
         'updating the database to this version, after a copy of it; a large one takes minutes: do not stop the server',
       ),
   });
-  const db = await createDatabase({ file, log });
+  const db = await createDatabase({ file, log, ...writeOptions });
   chmodSync(file, 0o600);
   return db;
 };

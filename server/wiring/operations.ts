@@ -2,6 +2,7 @@
 
 import type { Clock } from '../../shared/clock.ts';
 import type { Access } from '../access/open.ts';
+import { rehash } from '../features/key-rotation/hash-keys.ts';
 import type { Features } from '../features/open.ts';
 import { createStackLimits } from '../features/stacks/stack-limits.ts';
 import { getHostClusterId } from '../hosts/host.ts';
@@ -20,7 +21,7 @@ import type { Storage } from './storage.ts';
 import type { Telemetry } from './telemetry.ts';
 
 export const wireOperations = ({
-  storage: { db, events, identity },
+  storage: { db, events, hashKeys },
   auditLog: { audit, denials },
   archive,
   access,
@@ -145,7 +146,8 @@ export const wireOperations = ({
     audit,
     principals,
     denials,
-    inputHashKey: identity.sign('skep: hashes of inputs'),
+    inputHashKey: hashKeys.operationInputs,
+    rehashInput: (hash) => rehash(hash, hashKeys.rotations),
     onRecorded: features.onAuditWrite,
     waitForAgents: swarm.waitForAgents,
     findObservedChanges: createFindNodeChanges(db.sql),

@@ -6,6 +6,8 @@ import { getCertificateNames, openCertificate } from '../api/certificate.ts';
 import { getPublicNames } from '../api/public-urls.ts';
 import { createStandby } from '../api/standby.ts';
 import type { Config } from '../config/config.ts';
+import { readHashKeys } from '../features/key-rotation/hash-keys.ts';
+import { finishKeyRotation, hasStagedKey, readRetiredKeys } from '../features/key-rotation/key-files.ts';
 import { openServerIdentity, validateKeyFile } from '../hosts/agents/server-identity.ts';
 import { openGeneration } from '../platform/database/generation.ts';
 import { getOrCreateId, readActivePublicKey } from '../platform/database/metadata.ts';
@@ -48,6 +50,16 @@ export const openStorage = async ({
     onLeaseLost,
     log,
   }).finally(standby.close);
+  if ((await finishKeyRotation(db, config.dataDir)) !== null)
+    log.warn(
+      {},
+      'finished an interrupted rotation of the server’s key; paste a new line of skep host add on each host',
+    );
+  else if (hasStagedKey(config.dataDir))
+    log.warn(
+      {},
+      'skep-server rotate-key was interrupted before it changed anything; stop the server and run it again',
+    );
   let certificate = await openTls();
   const dataGeneration = await openGeneration({
     db,
@@ -65,16 +77,22 @@ export const openStorage = async ({
   });
   const problem = isShared ? validateKeyFile(keyFile, await readActivePublicKey(db)) : null;
   if (problem !== null) throw new Error(problem);
-  const identity = openServerIdentity({ id: await getOrCreateId(db, 'id'), file: keyFile });
+  const identity = openServerIdentity({
+    id: await getOrCreateId(db, 'id'),
+    file: keyFile,
+    retiredKeys: await readRetiredKeys(db),
+  });
+  const { publicKey, retiredKeys } = identity;
   return {
     db,
     events,
     dataGeneration,
     generation,
     identity,
+    hashKeys: await readHashKeys(db, identity),
     keyFile,
     /** Identifies this installation in exported and sealed audit logs. */
-    installation: { server: identity.id, generation, publicKey: identity.publicKey },
+    installation: { server: identity.id, generation, publicKey, retiredKeys },
     /** Whether other servers can use the same database and take over. */
     isShared,
     /** Whether this server was a standby before it became active. */

@@ -1,11 +1,16 @@
 // Verifies an audit log line by line, without a server or a database: its chain, seals, signed heads and the
 // agents' heads.
 
-import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { SignedHead } from '../../../protocol/messages.ts';
-import { verifySignature } from '../../../shared/signature.ts';
 import { type ChainedContent, hashRecord } from '../chain.ts';
-import { type AuditSeal, formatSealText } from '../seal.ts';
+import type { AuditSeal } from '../seal.ts';
+import {
+  type RetiredKey,
+  selectRetiredKeys,
+  toRotationFault,
+  verifyHeadSignature,
+  verifySealSignature,
+} from '../signing-keys.ts';
 
 export type ExportLine =
   | {
@@ -14,6 +19,8 @@ export type ExportLine =
       /** Marks a sealed file, after which the log continued. */
       sealed?: boolean;
       publicKey: string;
+      /** Missing in the files of earlier versions. */
+      retiredKeys?: readonly RetiredKey[];
       generation: string;
       server: string;
     }
@@ -50,14 +57,17 @@ const maxFaults = 100;
 
 /**
  * @param savedHeads heads that agents or others saved outside the database.
- * @param publicKey the server's key. If null, the key in the export is used, which proves less.
+ * @param publicKey the server's key.
+ * @param retiredKeys the server's earlier keys. Only those that its key has signed count.
  */
 export const createAuditChecker = ({
   savedHeads,
   publicKey,
+  retiredKeys,
 }: {
   savedHeads: readonly { head: SignedHead; from: string }[];
-  publicKey: string | null;
+  publicKey: string;
+  retiredKeys: readonly RetiredKey[];
 }): AuditChecker => {
   const faults: AuditFault[] = [];
   const notes: string[] = [];
@@ -69,7 +79,7 @@ export const createAuditChecker = ({
   const branchPoints = new Map<string, number>();
   const seals: AuditSeal[] = [];
   const sealed = new Map<string, unknown>();
-  let key = publicKey;
+  const keys = { publicKey, retiredKeys: selectRetiredKeys(publicKey, retiredKeys) };
   let generation: string | null = null;
   let isComplete = true;
   let endsSealed = false;
@@ -111,14 +121,16 @@ export const createAuditChecker = ({
     }
     const endingSeal = seals.find(({ toSeq }) => toSeq === row.seq);
     if (endingSeal && endingSeal.lastHash !== row.hash) addFault(row.seq, 'its seal has another hash for it');
+    for (const retired of keys.retiredKeys)
+      if (retired.seq === row.seq && retired.hash !== row.hash)
+        addFault(row.seq, toRotationFault(retired).message);
     previous = { seq: row.seq, hash: row.hash };
   };
 
   const checkHead = (head: SignedHead): void => {
     signedHeads += 1;
     lastHead = Math.max(lastHead, head.seq);
-    if (key !== null && !verifySignature(key, formatAuditHead(head), head.signature))
-      addFault(head.seq, 'its signed head has an invalid signature');
+    if (!verifyHeadSignature(keys, head)) addFault(head.seq, 'its signed head has an invalid signature');
     if (previous?.seq === head.seq && previous.hash !== head.hash)
       addFault(head.seq, 'the server’s signed head has another hash for it');
   };
@@ -126,8 +138,7 @@ export const createAuditChecker = ({
   const checkSeal = (seal: AuditSeal): void => {
     if (seals.some(({ digest }) => digest === seal.digest)) return;
     seals.push(seal);
-    if (key !== null && !verifySignature(key, formatSealText(seal), seal.signature))
-      addFault(seal.toSeq, 'its seal has an invalid signature');
+    if (!verifySealSignature(keys, seal)) addFault(seal.toSeq, 'its seal has an invalid signature');
   };
 
   return {
@@ -140,12 +151,6 @@ export const createAuditChecker = ({
           inFile = 0;
           sawEnd = false;
           if (!isComplete) notes.push('the export is filtered, so missing records cannot be detected');
-          if (key === null) {
-            key = line.publicKey;
-            notes.push(
-              'signatures are checked with the key in the export itself; use --server-key to check the key too',
-            );
-          }
           break;
         case 'record':
           checkRecord(line);
@@ -168,10 +173,17 @@ export const createAuditChecker = ({
       const last = previous?.seq ?? 0;
       if (isComplete && lastHead > last)
         addFault(lastHead, 'the server signed this record, but the log ends before it');
+      const missingRotation = keys.retiredKeys.find(({ seq }) => seq > last);
+      if (missingRotation && isComplete && !endsSealed)
+        addFault(missingRotation.seq, toRotationFault(missingRotation).message);
+      else if (missingRotation)
+        notes.push(
+          `the files end before the key was rotated in record ${missingRotation.seq}, so the old key could have forged them`,
+        );
       let [contradicted, branched, notReached] = [0, 0, 0];
       const contradict = (saved: { head: SignedHead; from: string }, description: string): void => {
         const { head, from } = saved;
-        if (key !== null && !verifySignature(key, formatAuditHead(head), head.signature))
+        if (!verifyHeadSignature(keys, head))
           return void notes.push(`${from}: the server did not sign its head of record ${head.seq}`);
         if (
           generation !== null &&

@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { createGunzip } from 'node:zlib';
 import type { Sqlite } from '../../platform/database/open-sqlite.ts';
+import { parseRetiredKeys, type RetiredKey, retiredKeysSetting } from '../signing-keys.ts';
 import type { ExportLine } from './check.ts';
 
 /** An invalid export. The message includes the line number. */
@@ -51,12 +52,18 @@ export async function* readDatabase(path: string, publicKey: string): AsyncGener
   }
 }
 
+/** Their signatures are not checked yet. */
+export const readRetiredKeyRows = (db: Sqlite): RetiredKey[] =>
+  parseRetiredKeys(
+    db.prepare<string>('SELECT value FROM Setting WHERE key = ?').pluck().get(retiredKeysSetting),
+  );
+
 /** Yields the export lines of an open database. */
 export function* readRows(db: Sqlite, publicKey: string): Generator<ExportLine> {
   const settings = db.prepare<{ key: string; value: string }>('SELECT key, value FROM Setting').all();
   const getSetting = (key: string): string => settings.find((row) => row.key === key)?.value ?? '';
   const header = { server: getSetting('id'), generation: getSetting('generation'), publicKey };
-  yield { kind: 'export', whole: true, ...header };
+  yield { kind: 'export', whole: true, ...header, retiredKeys: readRetiredKeyRows(db) };
   for (const seal of db.prepare('SELECT * FROM AuditSeal ORDER BY toSeq').all())
     yield { kind: 'seal', ...(seal as object) } as ExportLine;
   const heads = db

@@ -19,11 +19,12 @@ export const isBackupPath = (path: string): boolean =>
 
 /**
  * Files that are deliberately not backed up: the live database files, which the copy replaces;
- * `generation.json`, which the server uses to detect an older database; copies from before a migration or a
- * restore; the cache of git repositories; and the socket.
+ * `generation.json`, which the server uses to detect an older database; copies from before a migration, a
+ * restore or a rotation; the cache of git repositories; and the socket.
  */
 const isExcluded = (name: string): boolean =>
   /^skep\.db(-wal|-shm|\.lock.*|\.before-.*)?$/.test(name) ||
+  name.startsWith(`${serverKeyFileName}.before-`) ||
   name === 'generation.json' ||
   name === 'lost+found' ||
   name === gitCacheFolderName ||

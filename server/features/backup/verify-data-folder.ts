@@ -5,7 +5,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { exportPublicKey } from '../../../shared/signature.ts';
 import { createAuditChecker } from '../../audit/offline/check.ts';
-import { InvalidExportError, readExport, readRows } from '../../audit/offline/read-lines.ts';
+import {
+  InvalidExportError,
+  readExport,
+  readRetiredKeyRows,
+  readRows,
+} from '../../audit/offline/read-lines.ts';
 import type { AuditSeal } from '../../audit/seal.ts';
 import { findSealedFile, hashFile } from '../../audit/sealed-file.ts';
 import { checkIntegrity } from '../../platform/database/back-up.ts';
@@ -62,7 +67,7 @@ const readContents = (db: Sqlite, publicKey: string, lastMigration: string): Bac
 /** @throws BackupError if the hash chain, a signature, a seal or a sealed file was modified. */
 const verifyAuditLog = async (db: Sqlite, folder: string, publicKey: string): Promise<void> => {
   const seals = db.prepare<AuditSeal>('SELECT * FROM AuditSeal ORDER BY toSeq').all();
-  const check = createAuditChecker({ savedHeads: [], publicKey });
+  const check = createAuditChecker({ savedHeads: [], publicKey, retiredKeys: readRetiredKeyRows(db) });
   for (const { file, digest } of seals) {
     const path = findSealedFile(join(folder, sealedFolderName), file);
     if (path === null) throw invalidBackup(`${file}, a sealed part of the audit log, is missing`);
@@ -108,6 +113,10 @@ export const verifyDataFolder = async (folder: string, migrations: string): Prom
     findPendingMigrations(appliedMigrations, readMigrations(migrations));
     const lastMigration = appliedMigrations.at(-1)?.migration_name;
     if (lastMigration === undefined) throw invalidBackup('the database is empty: no server has used it yet');
+    if (readRetiredKeyRows(db).some((retired) => retired.publicKey === publicKey))
+      throw invalidBackup(
+        `${serverKeyFileName} is a retired key; if skep-server rotate-key was interrupted, run it again`,
+      );
     const auditFault = await verifyAuditLog(db, folder, publicKey).then(() => null, toAuditFault);
     return { ...readContents(db, publicKey, lastMigration), ...(auditFault !== null && { auditFault }) };
   } catch (error) {

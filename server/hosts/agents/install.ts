@@ -8,7 +8,7 @@ import { computePin } from '../../../shared/certificate-pin.ts';
 import { createEndpoint, type Endpoint } from '../../platform/endpoint.ts';
 import type { Log } from '../../platform/log.ts';
 import { toAllowVariables } from './allow-input.ts';
-import type { ServerIdentity } from './server-identity.ts';
+import { computeKeyPin, type ServerIdentity } from './server-identity.ts';
 
 export type AgentInstall = ReturnType<typeof createAgentInstall>;
 
@@ -95,6 +95,8 @@ export const createAgentInstall = ({
       install_url: installUrl(),
       tls_pin: tlsPin() ?? '',
       identity_pin: identity.pin,
+      identity_key: identity.publicKey,
+      retired_pins: identity.retiredKeys.map(({ publicKey }) => computeKeyPin(publicKey)).join(),
       binding: behindProxy ? 'none' : 'required',
       agent_sha256: readAgent().sha256,
       node_sha256: (await nodeHash) ?? '',

@@ -50,8 +50,9 @@ export const createRestoreDetector = ({
   onOlder: () => void;
 }) => {
   const reportedGenerations = new Set<string>();
-  // Heads must be signed with this server's key, so that an agent cannot forge one.
-  const isOurs = createIsOurHead(identity);
+  // Heads must be signed with this server's current key, so that neither an agent nor the thief of a retired
+  // key can forge one.
+  const isOurs = createIsOurHead({ ...identity, retiredKeys: [] });
 
   /**
    * Every attaching agent needs this, so one query serves an entire event loop iteration. Returns null if

@@ -37,7 +37,7 @@ export const parseKey = (key: string): { kind: string; serviceId: string } => {
   const [kind = '', serviceId = ''] = key.split(' ');
   return { kind, serviceId };
 };
-const toSealContext = (clusterId: string, key: string): string => `last known ${clusterId} ${key}`;
+export const toSealContext = (clusterId: string, key: string): string => `last known ${clusterId} ${key}`;
 
 export const toServiceRow = (service: Service, raw: AnnotatedService, withValues: boolean): RowDraft => {
   const { id, version, runningTasks, desiredTasks, completedTasks, updateStatus } = service;

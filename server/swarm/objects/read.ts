@@ -25,11 +25,15 @@ export type ReadObjects = (
  * Each digest is prefixed with an id of the key, so that digests from different keys are never compared.
  * @param key this installation's key. It is not in the database, because a short password could otherwise be
  * recovered from its digest.
+ * @param rehash does to a new digest what the rotations of the server's key did to the stored ones.
  */
-export const createDigest = (key: string): ((values: readonly string[]) => string) => {
+export const createDigest = (
+  key: string,
+  rehash: (digest: string) => string,
+): ((values: readonly string[]) => string) => {
   const keyId = createHmac('sha256', key).update('name').digest('base64url').slice(0, 8);
   return (values) =>
-    `${keyId}:${createHmac('sha256', key).update(JSON.stringify(values.toSorted())).digest('base64url')}`;
+    `${keyId}:${rehash(createHmac('sha256', key).update(JSON.stringify(values.toSorted())).digest('base64url'))}`;
 };
 
 /** @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, NO_SUITABLE_MANAGER, or the engine's. */

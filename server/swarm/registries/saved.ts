@@ -9,7 +9,7 @@ import type { Clusters } from '../clusters/registry.ts';
 export type SavedCredentials = Omit<Row, 'passwordSealed'>;
 export type Registries = Awaited<ReturnType<typeof createRegistries>>;
 
-const toKey = (clusterId: string, registry: string): string => `registry ${clusterId} ${registry}`;
+export const toKey = (clusterId: string, registry: string): string => `registry ${clusterId} ${registry}`;
 
 export const createRegistries = async ({
   db,

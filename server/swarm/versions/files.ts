@@ -20,7 +20,7 @@ type StoredContent = Omit<VersionContent, 'configs' | 'source'> & {
 /** `json` is the content without its large files, which `files` has by digest. */
 export type SplitContent = { json: string; files: ReadonlyMap<string, string> };
 
-const toSealContext = ({ clusterId, kind, name }: VersionSubject, digest: string): string =>
+export const toSealContext = ({ clusterId, kind, name }: VersionSubject, digest: string): string =>
   `file ${clusterId} ${kind} ${name} ${digest}`;
 
 const listDigests = async (

@@ -44,7 +44,7 @@ const isOutdated = (expectedNewest: number | undefined, newest: Version | undefi
   expectedNewest !== undefined && expectedNewest !== (newest?.number ?? 0);
 
 /** Binds the ciphertext to its row, so that it cannot be read as the version of another stack. */
-const toSealContext = ({ clusterId, kind, name, number }: VersionKey): string =>
+export const toSealContext = ({ clusterId, kind, name, number }: VersionKey): string =>
   `version ${clusterId} ${kind} ${name} ${number}`;
 
 const getStack = ({ kind, name }: VersionSubject, { services }: VersionContent): string | null =>

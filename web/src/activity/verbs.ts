@@ -116,6 +116,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   exportStack: ['export', 'exporting', 'exported', 'the stack {}'],
   firstStart: ['start', 'starting', 'started', 'for the first time'],
   generationBegan: ['begin', 'beginning', 'began', 'a new generation of the audit log'],
+  serverKeyRotated: ['rotate', 'rotating', 'rotated', 'the server’s key'],
   nodeAdded: ['add', 'adding', 'added', '{} to the swarm'],
   nodeChanged: ['change', 'changing', 'changed'],
   nodeRemoved: ['remove', 'removing', 'removed', '{} from the swarm'],

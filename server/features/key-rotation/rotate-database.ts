@@ -1,0 +1,99 @@
+// Moves the database to a new server key in one transaction, so that it is never partly rotated.
+import { randomBytes } from 'node:crypto';
+import { formatAuditHead } from '../../../protocol/head-text.ts';
+import type { Clock } from '../../../shared/clock.ts';
+import { systemActor } from '../../audit/actor.ts';
+import { toSignedHead } from '../../audit/heads.ts';
+import { createAudit } from '../../audit/record.ts';
+import {
+  formatRetirementText,
+  retiredKeysSetting,
+  selectRetiredKeys,
+  verifyHeadSignature,
+} from '../../audit/signing-keys.ts';
+import type { ServerKey } from '../../hosts/agents/server-identity.ts';
+import type { Database } from '../../platform/database/database.ts';
+import { createEvents } from '../../platform/events/events.ts';
+import { failpoint } from '../../platform/failpoints.ts';
+import { hashKeysSetting, readHashKeys, rehash, sealHashKeys } from './hash-keys.ts';
+import { readRetiredKeys } from './key-files.ts';
+import { keyedColumns } from './keyed-columns.ts';
+import { createReencryptor } from './reencryptor.ts';
+
+export type RotationCounts = { reencrypted: number; unreadable: number; sessions: number };
+
+const readSetting = async (db: Database, key: string): Promise<string> =>
+  (await db.read.setting.findUnique({ where: { key } }))?.value ?? '';
+
+/** Whether the key signed the newest head of the audit log. A server signs one at each start that added records. */
+export const isKeyOfDatabase = async (db: Database, { publicKey }: ServerKey): Promise<boolean> => {
+  const row = await db.read.auditHead.findFirst({ orderBy: { seq: 'desc' } });
+  const head = row && toSignedHead(await readSetting(db, 'id'), row);
+  return head === null || verifyHeadSignature({ publicKey, retiredKeys: [] }, head);
+};
+
+/** @param db must allow a write of any duration. */
+export const rotateDatabase = async ({
+  db,
+  oldKey,
+  newKey,
+  clock,
+}: {
+  db: Database;
+  oldKey: ServerKey;
+  newKey: ServerKey;
+  clock: Clock;
+}): Promise<RotationCounts> => {
+  const [server, generation] = [await readSetting(db, 'id'), await readSetting(db, 'generation')];
+  const earlierKeys = selectRetiredKeys(oldKey.publicKey, await readRetiredKeys(db));
+  const hashKeys = await readHashKeys(db, oldKey);
+  const rehashKey = randomBytes(32).toString('base64');
+  const reencryptor = createReencryptor(oldKey, newKey);
+  const context = {
+    ...reencryptor,
+    rehash: (hash: string) => rehash(hash, [rehashKey]),
+    fileDigests: new Map<string, string>(),
+  };
+  const events = await createEvents({ db, clock, generation });
+
+  return events.transact(async (tx, emit) => {
+    for (const { run } of keyedColumns) {
+      await run(tx, context);
+      await failpoint('rotateKey.tableRewritten');
+    }
+    const now = clock.now();
+    const sessions = await tx.session.count({ where: { endedAt: null, expiresAt: { gt: now } } });
+    await tx.session.deleteMany();
+    // The secret of an enrolment contains the pin of the old key.
+    await tx.enrolment.updateMany({
+      where: { usedAt: null, expiresAt: { gt: now } },
+      data: { expiresAt: now },
+    });
+
+    const counts = { ...reencryptor.counts, sessions };
+    const { seq } = await createAudit({ clock }).append(tx, emit, {
+      phase: 'OBSERVED',
+      action: 'serverKeyRotated',
+      actor: systemActor,
+      input: { oldPublicKey: oldKey.publicKey, newPublicKey: newKey.publicKey, ...counts },
+    });
+    const { hash } = await tx.auditRecord.findFirstOrThrow({ where: { seq }, select: { hash: true } });
+    const head = { generation, seq, hash, at: now };
+    const signature = newKey.sign(formatAuditHead({ ...head, server, at: now.toISOString() }));
+    await tx.auditHead.create({ data: { ...head, signature } });
+
+    const sealedUpTo = (await tx.auditSeal.findFirst({ orderBy: { toSeq: 'desc' } }))?.toSeq ?? 0;
+    const retiredKeys = [...earlierKeys, { publicKey: oldKey.publicKey, seq, hash, sealedUpTo }];
+    const settings = {
+      [retiredKeysSetting]: JSON.stringify(
+        retiredKeys.map((key) => ({ ...key, signature: newKey.sign(formatRetirementText(key)) })),
+      ),
+      [hashKeysSetting]: sealHashKeys({ ...hashKeys, rotations: [...hashKeys.rotations, rehashKey] }, newKey),
+      publicKey: newKey.publicKey,
+    };
+    for (const [key, value] of Object.entries(settings))
+      await tx.setting.upsert({ where: { key }, create: { key, value }, update: { value } });
+    await failpoint('rotateKey.beforeCommit');
+    return counts;
+  });
+};

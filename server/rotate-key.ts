@@ -1,0 +1,142 @@
+// `skep-server rotate-key`: replaces the key of a stopped server, and its self-signed TLS key.
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { computePin } from '../shared/certificate-pin.ts';
+import { createClock } from '../shared/clock.ts';
+import { generateReplacement, readSelfSigned } from './api/certificate.ts';
+import { toBackupError } from './features/backup/backup-error.ts';
+import { databaseFileName, serverKeyFileName } from './features/backup/data-folder.ts';
+import { withPostgresSnapshot } from './features/backup/from-postgres.ts';
+import { finishKeyRotation, stageKeyFiles } from './features/key-rotation/key-files.ts';
+import {
+  isKeyOfDatabase,
+  type RotationCounts,
+  rotateDatabase,
+} from './features/key-rotation/rotate-database.ts';
+import { generateServerKey, parseServerKey } from './hosts/agents/server-identity.ts';
+import type { Database } from './platform/database/database.ts';
+import { DatabaseError } from './platform/database/database-error.ts';
+import { failpoint } from './platform/failpoints.ts';
+import { createLog } from './platform/log.ts';
+import { openDatabase } from './wiring/database.ts';
+
+type RotateKeyOptions = { data: string; postgresUrl: string | null; migrations: string };
+
+/** The longest delay of a timer. */
+const writeTimeoutMs = 2 ** 31 - 1;
+
+/** Opening a database creates it, so a wrong folder or address is refused first. */
+const assertDataExists = async ({ data, postgresUrl }: RotateKeyOptions): Promise<void> => {
+  if (!existsSync(join(data, serverKeyFileName)))
+    throw new Error(
+      `cannot read ${serverKeyFileName} in ${data}; run this as root or as the server’s user, and set its data folder with --data`,
+    );
+  if (postgresUrl === null) {
+    if (existsSync(join(data, databaseFileName))) return;
+    throw new Error(
+      `there is no ${databaseFileName} in ${data}; if the server uses PostgreSQL, set SKEP_DATABASE or --database`,
+    );
+  }
+  const { rows } = await withPostgresSnapshot(postgresUrl, ({ query }) =>
+    query(`SELECT to_regclass('"Setting"') AS "table"`),
+  );
+  if (rows[0].table === null)
+    throw new Error('this PostgreSQL database has no data of Skep; check its address');
+};
+
+const openExclusively = ({ data, postgresUrl, migrations }: RotateKeyOptions): Promise<Database> =>
+  openDatabase({
+    folder: data,
+    postgresUrl,
+    migrations,
+    writeTimeoutMs,
+    onWaiting: ({ reason }) => {
+      throw new DatabaseError(
+        'DATABASE_UNUSABLE',
+        reason ?? 'a server uses this PostgreSQL database; stop all its servers first',
+      );
+    },
+    onLeaseLost: () => {
+      process.stderr.write('skep-server rotate-key: the connection to PostgreSQL was lost; run this again\n');
+      process.exit(2);
+    },
+    log: createLog({ level: 'error', destination: process.stderr }),
+  }).catch((error: unknown) => {
+    const isInUse = error instanceof DatabaseError && error.code === 'DATABASE_IN_USE';
+    throw isInUse ? new Error(`a server is running on ${data}; stop it first`) : error;
+  });
+
+const rotate = async (db: Database, data: string): Promise<RotationCounts> => {
+  const keyFile = join(data, serverKeyFileName);
+  const oldKey = parseServerKey(readFileSync(keyFile));
+  if (!(await isKeyOfDatabase(db, oldKey)))
+    throw new Error(`${keyFile} is not the key of this database; put the server’s current key there first`);
+  const pem = generateServerKey();
+  const selfSigned = readSelfSigned(data);
+  const tls = selfSigned === null ? null : await generateReplacement(selfSigned);
+  stageKeyFiles(data, {
+    [serverKeyFileName]: pem,
+    ...(tls && { 'tls.pem': tls.key + tls.cert, 'tls-certificate.pem': tls.cert }),
+  });
+  await failpoint('rotateKey.staged');
+  const counts = await rotateDatabase({ db, oldKey, newKey: parseServerKey(pem), clock: createClock() });
+  await failpoint('rotateKey.committed');
+  return counts;
+};
+
+const formatReport = (
+  { data, postgresUrl }: RotateKeyOptions,
+  counts: RotationCounts | null,
+  oldKeyFile: string,
+): string => {
+  const { publicKey } = parseServerKey(readFileSync(join(data, serverKeyFileName)));
+  const selfSigned = readSelfSigned(data);
+  const pin = selfSigned && computePin(selfSigned);
+  const rows = [
+    ['public key', publicKey],
+    ['TLS pin', pin],
+    ['encrypted', counts && `${counts.reencrypted} values`],
+    ['unreadable', counts?.unreadable && `${counts.unreadable} values of an earlier key, left as they were`],
+    ['sessions', counts && `${counts.sessions} ended`],
+    ['old key', oldKeyFile],
+  ].filter(([, value]) => value);
+  const steps = [
+    postgresUrl === null
+      ? 'Start the server.'
+      : `Copy ${join(data, '*.pem')} to every other server, then start them all.`,
+    pin && `If skep connects with a pin: skep context update NAME --pin ${pin}`,
+    'Agents refuse the server until you paste a new line on each host: skep host add',
+    'Make a new backup. Older ones restore the old key.',
+    'If a backup leaked, change the passwords and tokens in it: see docs/key-rotation.md.',
+  ].filter(Boolean);
+  return [
+    counts
+      ? 'The server has a new key:'
+      : 'Finished an earlier, interrupted rotation. The server has a new key:',
+    ...rows.map(([name, value]) => `  ${String(name).padEnd(12)} ${value}`),
+    '\nNext:',
+    ...steps.map((step, index) => `  ${index + 1}. ${step}`),
+  ].join('\n');
+};
+
+/**
+ * After an error or a kill, either nothing was changed, or the next run or server start finishes the rotation.
+ * @returns the text for the operator.
+ */
+export const rotateKey = async (options: RotateKeyOptions): Promise<string> => {
+  const { data } = options;
+  await assertDataExists(options);
+  const db = await openExclusively(options);
+  try {
+    const interrupted = await finishKeyRotation(db, data);
+    if (interrupted !== null) return formatReport(options, null, interrupted);
+    const counts = await rotate(db, data);
+    const oldKeyFile = await finishKeyRotation(db, data);
+    if (oldKeyFile === null) throw new Error('the database does not show the rotation; run this again');
+    return formatReport(options, counts, oldKeyFile);
+  } catch (error) {
+    throw toBackupError(error, data);
+  } finally {
+    await db.close();
+  }
+};
