@@ -25,24 +25,28 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.system.stop());
 
-const deploy = (release: number) => {
+let release = 0;
+const deploy = () => {
+  release += 1;
   const spec = service(String(release), { deploy: { replicas: 2 } });
   return lab.deploy('shop', { web: spec, api: spec, worker: spec });
 };
 
-const [warmUps, count] = [24, 40];
+const [minWarmUps, maxWarmUps, count] = [24, 80, 40];
 
 it('replays after a restart what live subscribers got', async () => {
-  for (let release = 0; release < warmUps; release += 1) await deploy(release);
+  const hasBlocks = async (): Promise<boolean> =>
+    (await queryDatabase(lab.system.dir, 'SELECT DISTINCT "topic" FROM "EventBlock"')).length === 3;
+  // The number of events for each deployment depends on timing.
+  while (release < minWarmUps || (release < maxWarmUps && !(await hasBlocks()))) await deploy();
+  expect(await hasBlocks()).toBe(true);
   const live = liveStreams.map(({ received }) => [...received]);
   for (const stream of liveStreams) stream.stop();
-  const topics = await queryDatabase(lab.system.dir, 'SELECT DISTINCT "topic" FROM "EventBlock"');
-  expect(topics.map(({ topic }) => topic)).toEqual(expect.arrayContaining(['OPERATION', 'SERVICE']));
   await lab.system.server.stop();
   await lab.system.server.start();
   for (const [index, stream] of subscribe().entries()) {
     const expected = live[index] ?? [];
-    expect(expected.length).toBeGreaterThan(warmUps);
+    expect(expected.length).toBeGreaterThan(minWarmUps);
     await until(() => stream.received.length >= expected.length, 'all events are replayed');
     stream.stop();
     expect(stream.received.slice(0, expected.length)).toEqual(expected);
@@ -58,7 +62,7 @@ it.skipIf(postgresLacks('the size of a file'))(
        WHERE topic IN ('OPERATION', 'SERVICE', 'AUDIT')) AS bytes, (SELECT count(*) FROM Event) AS events
     FROM pragma_page_count, pragma_freelist_count, pragma_page_size`;
     const [before] = await queryDatabase(lab.system.dir, sql);
-    for (let release = warmUps; release < warmUps + count; release += 1) await deploy(release);
+    for (let index = 0; index < count; index += 1) await deploy();
     const [after] = await queryDatabase(lab.system.dir, sql);
     expect(after?.events).toBeLessThan(450);
     expect((after?.bytes - before?.bytes) / count).toBeLessThan(25_000);
