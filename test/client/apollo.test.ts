@@ -1,4 +1,5 @@
 // With the configuration of the client package, the cache of Apollo Client returns what the server sent.
+
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { ApolloClient, ApolloLink, gql, HttpLink, InMemoryCache } from '@apollo/client';
@@ -18,6 +19,7 @@ import { entityTypes } from '../../client/generated/cache-types.ts';
 import { startReceiver } from '../server/features/webhooks/receiver.ts';
 import { at } from '../support/at.ts';
 import { signIn } from '../support/console-session.ts';
+import { startGitServer } from '../support/git/http-server.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -70,6 +72,9 @@ describe('Apollo Client, on SIMULATED engines', () => {
     worker = at(system.members, 1).host.hostname;
     const receiver = await startReceiver();
     await receiver.close();
+    const gitServer = await startGitServer();
+    const origin = await gitServer.createRepository('infra');
+    await origin.commit({ 'blog.yml': 'services: { web: { image: "bb:1" } }' });
     const account = { name: 'alice', password: 'a long enough password' };
     const steps: [string, Record<string, unknown>][] = [
       ['createAccount', { ...account, role: 'VIEWER' }],
@@ -80,6 +85,11 @@ describe('Apollo Client, on SIMULATED engines', () => {
       ['approveStack', { stack: 'shop', resources: [{ kind: 'VOLUME', name: 'media' }] }],
       ['createSecret', { name: 'password', value: 'a' }],
       ['createSilence', { node: worker, seconds: 86_400, reason: 'a test' }],
+      ['addRepository', { name: 'infra', url: origin.url, intervalSeconds: 86_400 }],
+      [
+        'followStack',
+        { repository: 'infra', stacks: [{ stack: 'blog', paths: ['blog.yml'], resolveImage: 'NEVER' }] },
+      ],
       ['drainNodes', { nodes: [worker] }],
       ['setNodeAvailability', { nodes: [worker], availability: 'ACTIVE' }],
       [
@@ -89,6 +99,7 @@ describe('Apollo Client, on SIMULATED engines', () => {
     ];
     for (const [mutation, input] of steps)
       expect(await perform(mutation, input)).toMatchObject({ state: 'SUCCEEDED' });
+    await gitServer.close();
     await perform('removeNodes', { nodes: [worker] });
     await signIn(system.server, account);
   });
@@ -178,7 +189,7 @@ describe('Apollo Client, on SIMULATED engines', () => {
 
 describe('the schema', () => {
   it('has an id only on types that it identifies, or deprecates it', () => {
-    const identified = [...entityTypes, 'Engine', 'FailedTask', 'WebhookDelivery'];
+    const identified = [...entityTypes, 'Commit', 'Engine', 'FailedTask', 'WebhookDelivery'];
     const misnamed = typesWithId.filter(
       (type) => !identified.includes(type.name) && !type.getFields().id?.deprecationReason,
     );

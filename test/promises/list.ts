@@ -306,8 +306,8 @@ export const corePromises: readonly ProductPromise[] = [
         name: 'detects a forged seal that hides deleted records',
         broken: {
           file: 'server/audit/verify-seals.ts',
-          find: 'if (!verifySignature(publicKey, formatSealText(seal), seal.signature))',
-          replace: "if (publicKey === '')",
+          find: 'if (!verifySealSignature(keys, seal))',
+          replace: "if (seal.signature === '')",
         },
       },
     ],
