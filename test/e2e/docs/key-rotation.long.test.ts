@@ -100,6 +100,8 @@ it('docs/key-rotation.md', async () => {
   );
   const firstRun = pasteOnHost(oldLine);
   const hosts = await waitForHosts();
+  const headsFile = join(dir, 'web-1/heads.jsonl');
+  await until(() => readFileSync(headsFile, 'utf8').includes('\n'), 'the agent has stored a head');
 
   await app.close();
   await checkConsoleExamples('docs/key-rotation.md', shell, {
@@ -129,7 +131,6 @@ it('docs/key-rotation.md', async () => {
   );
 
   // A head that the old key signed far ahead must not stop the agent from storing new ones.
-  const headsFile = join(dir, 'web-1/heads.jsonl');
   const [stored = ''] = readFileSync(headsFile, 'utf8').split('\n');
   appendFileSync(headsFile, `${JSON.stringify({ ...JSON.parse(stored), seq: 1_000_000 })}\n`);
 
