@@ -32,7 +32,9 @@ export const listLosses = (
     SECRET: listUnstored('SECRET'),
     CONFIG: listUnstored('CONFIG'),
     SERVICE: services.filter(({ obstacle }) => obstacle !== null).map(({ name }) => name),
-    LOCAL_DATA: lostNodeIds.flatMap((id) => dataTracker.listStoredData(id)).map(formatRecord),
+    LOCAL_DATA: lostNodeIds
+      .flatMap((id) => dataTracker.listStoredData(id))
+      .map(({ source, hostname }) => `${source} on ${hostname}`),
     ANONYMOUS_DATA: listAnonymousRecords(dataTracker, cluster.id).map(formatRecord),
   };
   return (Object.keys(lossKinds) as Loss['kind'][])

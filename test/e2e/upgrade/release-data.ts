@@ -37,7 +37,7 @@ export const expectAuditLogIntact = async (graphql: GraphQLRequester, name: stri
 };
 
 /**
- * The wording of messages is not guaranteed. A start can find problems, which are events and move the cursor,
+ * The wording of messages and advice is not guaranteed. A start can find problems, which are events and move the cursor,
  * and the request itself updates the key's `lastUsedAt`.
  */
 const unstableFields = new Set([
@@ -45,18 +45,26 @@ const unstableFields = new Set([
   'description',
   'detail',
   'eventCursor',
+  'exportSteps',
   'hint',
   'lastUsedAt',
   'message',
+  'rebuildSteps',
   'remedy',
   'trouble',
 ]);
+/** `rebuildCluster` restores these, so they are no longer losses. */
+const rebuiltKinds = new Set(['SERVICE', 'NETWORK', 'NODE_LABEL']);
 /** @param releasePermissions the permissions that the release had, because later versions may add more. */
 const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>): unknown =>
   JSON.parse(
     JSON.stringify(value, (name, inner) => {
       if (name === 'permissions' && Array.isArray(inner))
         return inner.filter((permission) => releasePermissions.has(permission.name ?? permission));
+      if (name === 'losses')
+        return inner
+          .filter(({ kind }: any) => !rebuiltKinds.has(kind))
+          .map(({ kind, names }: any) => ({ kind, names }));
       // Values of driver options are masked now; masking.slow.test.ts checks that.
       if (name === 'Options') return Object.keys(inner ?? {});
       if (/\.Options\./.test(inner?.path)) return inner.path;
