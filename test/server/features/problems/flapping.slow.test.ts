@@ -69,7 +69,9 @@ it('warns from the third outage on, and escalates only when the node stays down'
     await recover('NODE_FLAPPING');
   }
   await until(() => listMessages().length > 0, 'a message is sent');
-  expect(await waitForProblem(system, 'NODE_FLAPPING')).toMatchObject({
+  // While the node is down, the warning says how to bring it back. That ends with the next detection.
+  const isBack = ({ nextStep }: any): boolean => nextStep.command !== 'systemctl restart docker';
+  expect(await waitForProblem(system, 'NODE_FLAPPING', isBack)).toMatchObject({
     severity: 'WARNING',
     nextStep: { command: 'skep swarm update --cluster test --dispatcher-heartbeat 20s' },
   });

@@ -118,7 +118,11 @@ it('counts a mail as delivered if one recipient gets it, and retries a deferred 
 it('tells the other channels that one cannot deliver', async () => {
   mail.refusals.set('ops@example.org', 451);
   await createExpiringKey('two');
-  await until(async () => (await listDeliveries(ops))[0]?.attempts[0]?.smtpStatus === 451, 'ops has failed');
+  // The jump of the clock can cause further messages, which wait behind the first one.
+  await until(
+    async () => (await listDeliveries(ops)).some(({ attempts }) => attempts[0]?.smtpStatus === 451),
+    'ops has failed',
+  );
   expect((await listProblems(server)).map(({ kind }) => kind)).not.toContain('DELIVERY_FAILING');
   await server.advance(hourMs);
   expect(await waitForProblem(server, 'DELIVERY_FAILING')).toMatchObject({

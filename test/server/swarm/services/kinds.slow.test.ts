@@ -102,7 +102,9 @@ it('reports a failed run as one problem, until a run succeeds', async () => {
   });
   await release(0);
   await problems.waitForNone();
-  const listed = (await problems.history()).filter(({ what }) => /cleanup|migrate|backup/.test(what));
+  const listed = (await problems.history()).filter(
+    ({ kind, what }) => kind !== 'NO_BACKUP' && /cleanup|migrate|backup/.test(what),
+  );
   expect(listed.map(({ kind }) => kind)).toEqual(['RUN_FAILED', 'RUN_FAILED']);
 });
 
