@@ -1,9 +1,10 @@
 // Formats git repositories for `skep repo`.
+import { shortenCommitId } from '../shared/git-wording.ts';
 import type { RepositoryFieldsFragment as Repository } from './generated/documents.ts';
 import { type Column, formatTimeAgo } from './print.ts';
 
 export const formatHead = ({ head }: Pick<Repository, 'head'>): string =>
-  head ? `${head.id.slice(0, 7)} ${head.subject} (${head.author})` : 'none';
+  head ? `${shortenCommitId(head.id)} ${head.subject} (${head.author})` : 'none';
 
 export const formatHostKey = ({ type, fingerprint }: { type: string; fingerprint: string }): string =>
   `${fingerprint} (${type})`;
@@ -17,7 +18,7 @@ export const repositoryColumns: Column<Repository>[] = [
   ['NAME', ({ name }) => name],
   ['URL', ({ url }) => url],
   ['BRANCH', ({ branch }) => branch ?? 'default'],
-  ['COMMIT', ({ head }) => head?.id.slice(0, 7) ?? ''],
+  ['COMMIT', ({ head }) => shortenCommitId(head?.id ?? '')],
   ['FETCHED', ({ fetchedAt }) => formatTimeAgo(fetchedAt) || 'never'],
   ['STATUS', formatStatus],
 ];

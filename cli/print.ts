@@ -75,3 +75,5 @@ export const formatTimeAgo = (time: string | null | undefined): string => {
 /** Uses binary units and four significant digits: `7.912 GiB`. */
 export const formatValue = (value: unknown): string =>
   value === null || value === undefined ? 'none' : typeof value === 'string' ? value : JSON.stringify(value);
+
+export const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;

@@ -27,6 +27,11 @@ const readStackFiles = (paths: readonly string[]): { name: string; text: string 
   return paths.map((path) => ({ name: path === '-' ? 'standard input' : path, text: readDocument(path) }));
 };
 
+export const assertHostFolder = (hostFolder: string): void => {
+  if (!hostFolder.startsWith('/'))
+    throw usageError(`The host folder '${hostFolder}' is not an absolute path.`, 'Example: /srv/shop');
+};
+
 /** Relative paths in all files resolve against the folder of the first file. */
 const getBaseFolder = ([first = '-', ...others]: readonly string[], workingFolder: string): string =>
   first === '-' && others.length === 0 ? workingFolder : dirname(resolve(workingFolder, first));
@@ -36,8 +41,7 @@ const getBaseFolder = ([first = '-', ...others]: readonly string[], workingFolde
  * The referenced files are still read next to the stack file.
  */
 const createFileAccess = (paths: readonly string[], hostFolder: string | undefined) => {
-  if (hostFolder !== undefined && !hostFolder.startsWith('/'))
-    throw usageError(`The host folder '${hostFolder}' is not an absolute path.`, 'Example: /srv/shop');
+  if (hostFolder !== undefined) assertHostFolder(hostFolder);
   const localFolder = getBaseFolder(paths, process.cwd());
   const folder = hostFolder ?? getBaseFolder(paths, getWorkingFolder());
   const resolver = createFileResolver({

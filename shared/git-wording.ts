@@ -2,6 +2,17 @@
 
 export const shortenCommitId = (id: string): string => id.slice(0, 7);
 
+/** Returns a text such as `1a2b3c4: Add the stacks (ci)`. */
+export const formatCommit = ({
+  id,
+  subject,
+  author,
+}: {
+  id: string;
+  subject: string;
+  author: string;
+}): string => `${shortenCommitId(id)}: ${subject} (${author})`;
+
 const issueVerbs: Readonly<Record<string, string>> = {
   RETRYING: 'will be tried again',
   NEEDS_APPROVAL: 'waits for an approval',

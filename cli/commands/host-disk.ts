@@ -1,5 +1,6 @@
 // `skep host df` and `skep host prune`: the equivalents of `docker system df` and `docker system prune` for
 // hosts.
+
 import type { Command } from 'commander';
 import { formatBytes } from '../../shared/format-bytes.ts';
 import { usageError } from '../cli-error.ts';
@@ -11,7 +12,7 @@ import {
   PruneHostsDocument,
   type PruneHostsMutation,
 } from '../generated/documents.ts';
-import { formatTable, printList } from '../print.ts';
+import { formatTable, pluralize, printList } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
 import { resolveHost, resolveHosts } from '../resolve-names.ts';
 import { performAction, reportResult } from '../run-action.ts';
@@ -21,7 +22,6 @@ import { printWarnings } from '../warnings.ts';
 type HostPrune = PruneHostsMutation['pruneHosts']['hosts'][number];
 type HostLogs = NonNullable<NonNullable<HostDiskQuery['host']>['disk']>['containerLogs'];
 
-const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 const formatNameList = (noun: string, names: readonly string[], qualifier = ''): string[] =>
   names.length === 0 ? [] : [`  ${pluralize(names.length, noun)}${qualifier}: ${names.join(', ')}`];
 

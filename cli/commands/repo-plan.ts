@@ -1,10 +1,13 @@
 // `skep repo plan`: shows what a branch would change in the stacks that follow a repository.
+
 import type { Command } from 'commander';
+import { formatCommit } from '../../shared/git-wording.ts';
 import { notFoundError } from '../cli-error.ts';
 import { formatHint } from '../cli-wording.ts';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { formatStackPlan, formatStackWarnings } from '../format-stack-plan.ts';
 import { PlanRepositoryDocument, type PlanRepositoryQuery } from '../generated/documents.ts';
+import { pluralize } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
 import { resolveCluster } from '../resolve-names.ts';
 
@@ -12,8 +15,6 @@ type RepositoryPlan = NonNullable<PlanRepositoryQuery['planRepository']>;
 type SourcePlan = RepositoryPlan['stacks'][number];
 
 const differs = ({ hasChanges, problems }: SourcePlan): boolean => hasChanges || problems.length > 0;
-
-const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 const formatSourcePlan = (plan: SourcePlan): string => {
   const steps = plan.steps.filter(({ action, restarts }) => action !== 'KEEP' || restarts > 0);
@@ -40,12 +41,12 @@ const formatSummary = (stacks: readonly SourcePlan[]): string => {
     ...(blocked.length > 0 ? [`${blocked.length} blocked`] : []),
     `${stacks.length - changed.length - blocked.length} unchanged`,
   ];
-  return `${formatCount(stacks.length, 'stack')}: ${parts.join(', ')}. ${formatCount(restarts, 'task')} to restart or end.`;
+  return `${pluralize(stacks.length, 'stack')}: ${parts.join(', ')}. ${pluralize(restarts, 'task')} to restart or end.`;
 };
 
 const formatRepositoryPlan = ({ commit, stacks }: RepositoryPlan): string =>
   [
-    toSingleLine(`Commit ${commit.id.slice(0, 7)}: ${commit.subject} (${commit.author})`),
+    toSingleLine(`Commit ${formatCommit(commit)}`),
     ...stacks.filter((plan) => differs(plan) || plan.warnings.length > 0).map(formatSourcePlan),
     formatSummary(stacks),
   ].join('\n\n');

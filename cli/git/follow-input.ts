@@ -3,7 +3,7 @@ import { usageError } from '../cli-error.ts';
 import type { FileOptions } from '../commands/stack-options.ts';
 import type { LocalFileInput, ResolveImage } from '../generated/documents.ts';
 import type { Session } from '../session.ts';
-import { readVariables } from '../stack-source.ts';
+import { assertHostFolder, readVariables } from '../stack-source.ts';
 import { readSecret } from '../values.ts';
 import { fetchGitSources } from './sources.ts';
 
@@ -37,8 +37,7 @@ export const toStackOptions = (options: FollowOptions) => {
     dotEnv,
     deadline,
   } = options;
-  if (hostFolder && !hostFolder.startsWith('/'))
-    throw usageError(`The host folder '${hostFolder}' is not an absolute path.`, 'Example: /srv/shop');
+  if (hostFolder) assertHostFolder(hostFolder);
   const deadlineSeconds = deadline === undefined ? undefined : Math.ceil(deadline);
   return {
     hostFolder,

@@ -5,7 +5,7 @@ import {
   listFollowProblems,
   listNeededApprovals,
 } from '../../shared/follow-plan.ts';
-import { shortenCommitId } from '../../shared/git-wording.ts';
+import { formatCommit } from '../../shared/git-wording.ts';
 import { formatHint, toCliWording } from '../cli-wording.ts';
 import { formatStackPlan, formatStackWarnings } from '../format-stack-plan.ts';
 import type { FollowPlanFieldsFragment } from '../generated/documents.ts';
@@ -59,7 +59,7 @@ const formatMessages = (preview: FollowPreview): string[] => {
 export const formatFollowPlan = ({ commit, stacks }: FollowPlan): string => {
   const hints = new Set(stacks.flatMap(({ plan }) => (plan.hint ? formatHint(plan.hint) : [])));
   return [
-    toSingleLine(`Commit ${shortenCommitId(commit.id)}: ${commit.subject} (${commit.author})`),
+    toSingleLine(`Commit ${formatCommit(commit)}`),
     formatTable(['ACTION', 'STACK', 'CHANGES', 'RESTARTS', 'VARIABLES', 'APPROVALS'], stacks.flatMap(toRows)),
     ...stacks.filter((preview) => getFollowAction(preview) === 'update').map(formatUpdate),
     [...stacks.flatMap(formatMessages), ...hints].map(toSingleLine).join('\n'),

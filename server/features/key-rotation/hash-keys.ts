@@ -1,9 +1,11 @@
 // The keys of hashes that are stored without their input, so that a rotation cannot compute them again. It hashes
 // each stored one with a new key instead, and the server applies the same keys to new hashes. Equal inputs then still
 // have equal hashes, and the old server key no longer confirms a guess.
+
 import { createHmac } from 'node:crypto';
 import type { ServerKey } from '../../hosts/agents/server-identity.ts';
 import type { Database } from '../../platform/database/database.ts';
+import { readSetting } from '../../platform/database/metadata.ts';
 import { createSeal } from '../../platform/seal.ts';
 
 export type HashKeys = {
@@ -25,8 +27,9 @@ export const sealHashKeys = (hashKeys: HashKeys, serverKey: ServerKey): string =
   createSeal(serverKey.derive('hash keys')).encrypt(JSON.stringify(hashKeys), hashKeysSetting);
 
 export const readHashKeys = async (db: Database, serverKey: ServerKey): Promise<HashKeys> => {
-  const row = await db.read.setting.findUnique({ where: { key: hashKeysSetting } });
-  const json = row && createSeal(serverKey.derive('hash keys')).decrypt(row.value, hashKeysSetting);
+  const sealed = await readSetting(db, hashKeysSetting);
+  const json =
+    sealed === null ? null : createSeal(serverKey.derive('hash keys')).decrypt(sealed, hashKeysSetting);
   if (json !== null) return JSON.parse(json);
   return {
     operationInputs: serverKey.sign('skep: hashes of inputs'),

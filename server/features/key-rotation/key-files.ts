@@ -1,5 +1,6 @@
 // Replaces the key files of a data folder. They are staged before the database is rotated and renamed afterwards, so
 // the database decides whether an interrupted rotation happened.
+
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncPath } from '../../../shared/sync-path.ts';
@@ -11,6 +12,7 @@ import {
 } from '../../audit/signing-keys.ts';
 import { parseServerKey } from '../../hosts/agents/server-identity.ts';
 import type { Database } from '../../platform/database/database.ts';
+import { readSetting } from '../../platform/database/metadata.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { serverKeyFileName } from '../backup/data-folder.ts';
 import { chownToFolderOwner } from '../backup/restore.ts';
@@ -34,7 +36,7 @@ const writeFile = (data: string, path: string, content: string | Buffer, mode: n
 
 /** Their signatures are not checked yet. */
 export const readRetiredKeys = async (db: Database): Promise<RetiredKey[]> =>
-  parseRetiredKeys((await db.read.setting.findUnique({ where: { key: retiredKeysSetting } }))?.value);
+  parseRetiredKeys(await readSetting(db, retiredKeysSetting));
 
 export const hasStagedKey = (data: string): boolean => existsSync(getStagedPath(data, serverKeyFileName));
 

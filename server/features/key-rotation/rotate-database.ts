@@ -1,4 +1,5 @@
 // Moves the database to a new server key in one transaction, so that it is never partly rotated.
+
 import { randomBytes } from 'node:crypto';
 import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { Clock } from '../../../shared/clock.ts';
@@ -13,6 +14,7 @@ import {
 } from '../../audit/signing-keys.ts';
 import type { ServerKey } from '../../hosts/agents/server-identity.ts';
 import type { Database } from '../../platform/database/database.ts';
+import { readSetting, writeSetting } from '../../platform/database/metadata.ts';
 import { createEvents } from '../../platform/events/events.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { hashKeysSetting, readHashKeys, rehash, sealHashKeys } from './hash-keys.ts';
@@ -22,13 +24,10 @@ import { createReencryptor } from './reencryptor.ts';
 
 export type RotationCounts = { reencrypted: number; unreadable: number; sessions: number };
 
-const readSetting = async (db: Database, key: string): Promise<string> =>
-  (await db.read.setting.findUnique({ where: { key } }))?.value ?? '';
-
 /** Whether the key signed the newest head of the audit log. A server signs one at each start that added records. */
 export const isKeyOfDatabase = async (db: Database, { publicKey }: ServerKey): Promise<boolean> => {
   const row = await db.read.auditHead.findFirst({ orderBy: { seq: 'desc' } });
-  const head = row && toSignedHead(await readSetting(db, 'id'), row);
+  const head = row && toSignedHead((await readSetting(db, 'id')) ?? '', row);
   return head === null || verifyHeadSignature({ publicKey, retiredKeys: [] }, head);
 };
 
@@ -44,7 +43,10 @@ export const rotateDatabase = async ({
   newKey: ServerKey;
   clock: Clock;
 }): Promise<RotationCounts> => {
-  const [server, generation] = [await readSetting(db, 'id'), await readSetting(db, 'generation')];
+  const [server, generation] = [
+    (await readSetting(db, 'id')) ?? '',
+    (await readSetting(db, 'generation')) ?? '',
+  ];
   const earlierKeys = selectRetiredKeys(oldKey.publicKey, await readRetiredKeys(db));
   const hashKeys = await readHashKeys(db, oldKey);
   const rehashKey = randomBytes(32).toString('base64');
@@ -91,8 +93,7 @@ export const rotateDatabase = async ({
       [hashKeysSetting]: sealHashKeys({ ...hashKeys, rotations: [...hashKeys.rotations, rehashKey] }, newKey),
       publicKey: newKey.publicKey,
     };
-    for (const [key, value] of Object.entries(settings))
-      await tx.setting.upsert({ where: { key }, create: { key, value }, update: { value } });
+    for (const [key, value] of Object.entries(settings)) await writeSetting(tx, key, value);
     await failpoint('rotateKey.beforeCommit');
     return counts;
   });

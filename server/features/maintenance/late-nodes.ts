@@ -7,7 +7,7 @@ import { waitFor } from '../../operations/wait.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
-import { hasNotEnded } from '../../swarm/nodes/tasks.ts';
+import { hasNotEnded, isEnding } from '../../swarm/nodes/tasks.ts';
 import { listHomeNodeIds } from './data-homes.ts';
 import type { MaintenanceDeps } from './deps.ts';
 import type { MaintainedNode, MaintenancePlan } from './plan.ts';
@@ -57,8 +57,7 @@ const createLateNodeGuard = (
     if (node?.availability === 'PAUSE') {
       if (node.status.state !== 'READY') return;
       const tasks = await deps.workload.ofNode(clusterId, id);
-      if (tasks.some((task) => hasNotEnded(task) && ['SHUTDOWN', 'REMOVE'].includes(task.desiredState)))
-        return;
+      if (tasks.some((task) => hasNotEnded(task) && isEnding(task))) return;
       await run.step('activate late node', id, () => write(id, 'ACTIVE'));
     }
     work.lateNodeIds = (work.lateNodeIds ?? []).filter((other) => other !== id);

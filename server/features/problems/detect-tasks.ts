@@ -6,7 +6,7 @@ import { nextStep } from '../../operations/next-step.ts';
 import { explainUnschedulable } from '../../swarm/nodes/explain-placement.ts';
 import { suggestPlacementStep } from '../../swarm/nodes/placement-step.ts';
 import { awaitRestartText, type Cause } from '../../swarm/nodes/task-cause.ts';
-import { getLifetimeMs, isDelayed, type Task } from '../../swarm/nodes/tasks.ts';
+import { getLifetimeMs, isDelayed, isEnding, type Task } from '../../swarm/nodes/tasks.ts';
 import { suggestForcedUpdate } from '../../swarm/services/kinds/exited-server.ts';
 import { isOnActiveNode } from '../../swarm/services/kinds/run-status.ts';
 import { getRestartDelayMs } from '../../swarm/services/kinds/service-kind.ts';
@@ -145,7 +145,7 @@ const isSlotDesired = (service: Service, [newest]: readonly Task[], { nodes }: D
   if (!newest) return false;
   if (hasExitedForGood(service, newest))
     return !isJob(service) && (!isGlobal(service) || isOnActiveNode(newest, nodes));
-  return !['SHUTDOWN', 'REMOVE'].includes(newest.desiredState) || hasCrashed(newest);
+  return !isEnding(newest) || hasCrashed(newest);
 };
 
 /** Docker reports nothing for a global service that matches no node: the service simply has no tasks. */

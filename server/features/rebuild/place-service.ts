@@ -1,11 +1,13 @@
 // Decides on the constraints with which a service starts on the hosts that have its data. All functions are pure.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { matchesAllConstraints, matchesConstraint, parseConstraint } from '../../swarm/nodes/constraints.ts';
 import { classifyMounts, formatMount, hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import { isRunning } from '../../swarm/nodes/tasks.ts';
 import { isPerSlot } from '../../swarm/services/inventory/find-missed-data.ts';
-import { isRunning, type LostService } from '../recovery/lost-state.ts';
+import type { LostService } from '../recovery/lost-state.ts';
 import type { RebuildContext } from './context.ts';
 import { type DataPlace, type GetSourceState, getSource } from './data-places.ts';
 import type { FutureNode } from './machines.ts';

@@ -1,9 +1,11 @@
 // Collects what Skep has stored about a cluster without managers, for the advice and for a rebuild.
+
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { NetworkSpec } from '../../../shared/service-spec.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
 import type { Task } from '../../swarm/nodes/tasks.ts';
+import { isRunning } from '../../swarm/nodes/tasks.ts';
 import type { SecretOrConfig } from '../../swarm/secrets/secret-or-config.ts';
 import { getServiceKind, restartsAfterSuccess } from '../../swarm/services/kinds/service-kind.ts';
 import type { CachedService } from '../../swarm/services/state.ts';
@@ -30,9 +32,6 @@ export type LostState = {
   networks: Network[];
   files: LostFile[];
 };
-
-export const isRunning = ({ state, desiredState }: Task): boolean =>
-  state === 'RUNNING' && desiredState === 'RUNNING';
 
 /** A migration that failed looks like a server, so a service that may be either must have been running. */
 const describeOneShot = (service: CachedService, tasks: readonly Task[]): string | null => {

@@ -1,10 +1,12 @@
 // Lists the steps that save what only the running tasks still have: secrets, configs and anonymous volumes.
+
 import { posix } from 'node:path';
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
+import { isRunning } from '../../swarm/nodes/tasks.ts';
 import { type DataRecord, formatRecord } from '../../swarm/services/inventory/record.ts';
 import { getReferencedIds } from '../stacks/references.ts';
-import { isRunning, type LostFile, type LostState } from './lost-state.ts';
+import type { LostFile, LostState } from './lost-state.ts';
 
 /** Docker resolves a relative target against `folder`. */
 const referenceFields = {

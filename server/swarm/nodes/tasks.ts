@@ -113,6 +113,14 @@ const endedStates: ReadonlySet<string> = new Set([
 /** Whether the task is, or may be, still running. Only the observed state counts, never the desired state. */
 export const hasNotEnded = ({ state }: { state: string }): boolean => !endedStates.has(state);
 
+/** Whether the task runs, and Swarm wants it to. */
+export const isRunning = ({ state, desiredState }: Task): boolean =>
+  state === 'RUNNING' && desiredState === 'RUNNING';
+
+/** Swarmkit counts a task as a replica until its desired state is past COMPLETE. */
+export const isEnding = ({ desiredState }: Task): boolean =>
+  desiredState === 'SHUTDOWN' || desiredState === 'REMOVE';
+
 /** Whether the task's program exited with code 0. One that was stopped for its health check has an error. */
 export const hasCompleted = (task: Task | undefined): boolean => task?.state === 'COMPLETE' && !task.error;
 

@@ -17,7 +17,7 @@ import { computeCapacities, isEligibleNode, type NodeCapacity } from '../nodes/p
 import { suggestPlacementStep, suggestStopFirst } from '../nodes/placement-step.ts';
 import { type Cause, getTaskCause } from '../nodes/task-cause.ts';
 import { getHostPorts, getTaskRequirements, type TaskRequirements } from '../nodes/task-requirements.ts';
-import { isDelayed, type Task } from '../nodes/tasks.ts';
+import { isDelayed, isEnding, type Task } from '../nodes/tasks.ts';
 import { createAddressUsageCache, explainFullSubnet } from './full-subnet.ts';
 import { explainExitedServer } from './kinds/exited-server.ts';
 import { getServiceKind } from './kinds/service-kind.ts';
@@ -52,21 +52,18 @@ export type TaskExplainer = {
   countDisplaced(clusterId: string, requirements: TaskRequirements, serviceId: string): number;
 };
 
-/** Swarmkit counts a task as a replica until its desired state is past COMPLETE. */
-const endingStates: ReadonlySet<string> = new Set(['SHUTDOWN', 'REMOVE']);
 const placedTasks = new WeakMap<Task, ImpactTask>();
 export const toPlacedTask = (task: Task): ImpactTask => {
   const cached = placedTasks.get(task);
   if (cached) return cached;
   const { nanoCpus, memoryBytes, generic } = getTaskRequirements(task.spec, []);
-  const { serviceId, nodeId, slot, state, desiredState } = task;
-  const isEnding = endingStates.has(desiredState);
+  const { serviceId, nodeId, slot, state } = task;
   const placedTask = {
     serviceId,
     nodeId,
     slot,
     state,
-    isEnding,
+    isEnding: isEnding(task),
     nanoCpus,
     memoryBytes,
     ...(generic && { generic }),

@@ -1,4 +1,5 @@
 // The settings page for git repositories: their newest commit, and whether they can be fetched.
+import { shortenCommitId } from '../../../shared/git-wording.ts';
 import { wholeCluster } from '../../../shared/grants.ts';
 import { RemoveRepositoryDocument, RepositorySettingsDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
@@ -19,7 +20,8 @@ import { useClusterNames } from './grant.tsx';
 import { type Repository, RepositoryDialog } from './repository-dialog.tsx';
 import { HostKeyList } from './repository-fields.tsx';
 
-const formatHead = ({ head }: Repository): string | null => head && `${head.id.slice(0, 7)} ${head.subject}`;
+const formatHead = ({ head }: Repository): string | null =>
+  head && `${shortenCommitId(head.id)} ${head.subject}`;
 
 const FetchState = ({ repository: { fetchFailure, fetchedAt } }: { repository: Repository }) => {
   if (fetchFailure) return <State is="warn">Failing: {fetchFailure.message}</State>;

@@ -1,5 +1,6 @@
 // Runs one attempt of a sync as an ordinary deployStack. The attempt is stored first, and a restarted server finds
 // its operation by the idempotency key.
+import { shortenCommitId } from '../../../../shared/git-wording.ts';
 import { isFinal } from '../../../../shared/operation-states.ts';
 import type { Operation } from '../../../operations/operation.ts';
 import type { Operations } from '../../../operations/operations.ts';
@@ -19,7 +20,7 @@ import { type BlockerDeps, findBlocker, findMissingPermission, hashApprovals } f
 import type { HeadInputs, HeadInputsCache } from './head-inputs.ts';
 import { type AttemptIssue, closeAttempt, findOperationIssue, toAttemptIssue } from './outcome.ts';
 import { toSourceActor } from './rights.ts';
-import { type GitSource, type SyncAttempt, shortenCommitId } from './source.ts';
+import type { GitSource, SyncAttempt } from './source.ts';
 import type { GitSources } from './store.ts';
 import { hasNewInputs, isSyncDue } from './sync-state.ts';
 

@@ -1,10 +1,11 @@
 // Requests the syncs of followStack and syncRepository, waits for them, and reports each as a target.
+import { shortenCommitId } from '../../../../shared/git-wording.ts';
 import type { Run, UpdateStep } from '../../../operations/action.ts';
 import type { Operations } from '../../../operations/operations.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, type FailureInfo, ignoreFailure, toFailureInfo } from '../../../platform/failure.ts';
 import { createPausedFailure } from './pause.ts';
-import { dropRequest, type GitSource, type SyncIssue, type SyncRequest, shortenCommitId } from './source.ts';
+import { dropRequest, type GitSource, type SyncIssue, type SyncRequest } from './source.ts';
 import type { GitSources } from './store.ts';
 
 type Deps = { gitSources: GitSources; operations: () => Operations };

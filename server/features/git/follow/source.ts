@@ -127,5 +127,3 @@ export const fromDeployedCommit = (commit: DeployedCommit): Commit => ({
   ...commit,
   committedAt: new Date(commit.committedAt),
 });
-
-export const shortenCommitId = (id: string): string => id.slice(0, 7);

@@ -1,8 +1,10 @@
 // A bare, shallow copy of a repository with a size limit. It is discarded whenever it is damaged or too large.
+
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../../shared/clock.ts';
+import { shortenCommitId } from '../../../../shared/git-wording.ts';
 import { createConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { createBlobReader } from './blob-reader.ts';
 import type { CommitReader } from './commit.ts';
@@ -60,7 +62,7 @@ export const createCache = ({
       const content = await blobs.read(id);
       if (content) return content;
       if (generation === openedGeneration) isDamaged = true;
-      throw new FetchError('OTHER', `the cache no longer has commit ${commit.id.slice(0, 7)}`);
+      throw new FetchError('OTHER', `the cache no longer has commit ${shortenCommitId(commit.id)}`);
     });
     return latest;
   };

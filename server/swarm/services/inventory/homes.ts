@@ -1,10 +1,11 @@
 // Decides on which nodes a service's local data is, and whether its tasks have moved away from it. All
 // functions are pure.
+
 import type { LocalData } from '../../../operations/service-impact.ts';
 import type { NodeObservation } from '../../clusters/observe/observation.ts';
 import { expandSource, type HostResources, isSharedOn } from '../../nodes/impact/local-data.ts';
 import type { ImpactService } from '../../nodes/impact/state.ts';
-import { hasNotEnded, type Task } from '../../nodes/tasks.ts';
+import { hasNotEnded, isRunning, type Task } from '../../nodes/tasks.ts';
 
 /** A volume or bind source on the node where a slot of a service has used it. */
 export type DataHome = LocalData & {
@@ -29,9 +30,6 @@ export type HomeContext = {
 
 /** Task history older than this is not used, so that an upgrade does not report long-settled moves. */
 const maxHistoryMs = 24 * 3_600_000;
-
-const isRunning = ({ state, desiredState }: Task): boolean =>
-  state === 'RUNNING' && desiredState === 'RUNNING';
 
 export const hasRun = ({ containerId, state }: Task): boolean =>
   containerId !== null && ['RUNNING', 'SHUTDOWN'].includes(state);
