@@ -27,7 +27,7 @@ const addFollowOptions = (command: Command): Command =>
     .addOption(
       repeatableOption(
         '--root <name>',
-        'approve this path or capability, although whoever can push then has root',
+        'approve this path or capability, which gives root to anyone with push access',
       ),
     )
     .optionsGroup('Options that a followed stack keeps; --prune=false and the like turn one off:')

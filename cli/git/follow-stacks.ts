@@ -53,7 +53,7 @@ const validatePlan = (
   throw refuse(
     'NEEDS_APPROVAL',
     first
-      ? `The ${first.description} amounts to root, because ${first.rootReason}. Whoever can push would have root on the hosts.`
+      ? `The ${first.description} amounts to root, because ${first.rootReason}. Anyone who can push would have root on the hosts.`
       : 'The listed approvals are needed, and --yes alone gives none.',
     `To accept that, add ${flags.join(' ')}`,
   );
@@ -67,7 +67,7 @@ const formatQuestion = ({ stacks }: FollowPlan, repository: string): string => {
   );
   const power = hasRoot ? 'has root on the hosts' : `decides what runs in ${subject}`;
   return toSingleLine(
-    `Whoever can push to ${repository} then ${power}. ${needed.length > 0 ? 'Approve the above and follow' : 'Follow'}?`,
+    `Anyone who can push to ${repository} then ${power}. ${needed.length > 0 ? 'Approve the above and follow' : 'Follow'}?`,
   );
 };
 

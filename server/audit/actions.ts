@@ -17,7 +17,7 @@ export const recordedActions: Readonly<Record<string, string>> = {
   quarantineHost: 'A host’s agent was rejected as a possible copy.',
   engineChanged: 'A host’s engine got a new id and stayed the same swarm node, as in an upgrade.',
   firstStart: 'The server created its first key.',
-  backup: 'A backup of the server was made, or failed.',
+  backup: 'A backup of the server was made.',
   signIn: 'A user signed in, or failed to.',
   signOut: 'A user signed out.',
   authenticate: 'A request had no valid key.',

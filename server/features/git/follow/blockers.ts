@@ -79,7 +79,7 @@ const waitForApprovals = (
   const descriptions = needed.map(({ description }) => description);
   return waitForUser(
     `${source.stack} has no approval for: ${formatNames(descriptions, 5)}`,
-    `review and approve it${rootFlags.length > 0 ? '; whoever can push then has root on the hosts' : ''}`,
+    `review and approve it${rootFlags.length > 0 ? '; anyone who can push then has root on the hosts' : ''}`,
     formatFollowCommand(deps, source, '--approve', ...new Set(rootFlags)),
   );
 };

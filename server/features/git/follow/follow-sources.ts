@@ -54,7 +54,7 @@ export const planApprovals = (
     }));
     return { stack, resources };
   });
-  const rootHint = 'whoever can push would get root on the hosts; to accept that, name it with --root';
+  const rootHint = 'anyone who can push would get root on the hosts; to accept that, name it with --root';
   return validateApprovals(deps, actor, clusterId, stacks, rootHint);
 };
 

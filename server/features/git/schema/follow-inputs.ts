@@ -19,7 +19,7 @@ const ApprovalInput = builder.inputType('FollowApprovalInput', {
     }),
     root: t.boolean({
       description:
-        'Required if it amounts to root: whoever can push then has root on the hosts. Only the source may use it. Requires service:engine. Default false.',
+        'Required if it amounts to root: anyone who can push then has root on the hosts. Only the source may use it. Requires service:engine. Default false.',
     }),
   }),
 });

@@ -1,4 +1,4 @@
-// Whoever can push has the rights of a source. These never exceed what its creator had and approved by name.
+// Anyone who can push has the rights of a source. These never exceed what its creator had and approved by name.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type FollowFixture, startFollowFixture, toStackFile } from '../../../support/git/follow-fixture.ts';

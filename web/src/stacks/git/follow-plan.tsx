@@ -107,7 +107,7 @@ export const FollowDialog = ({
     {
       title: 'Follow',
       subject: `${common.repository} for ${only ?? plural(stacks.length, 'stack')}`,
-      meaning: `${approvals.length > 0 ? `Gives the ${plural(approvals.length, 'approval')} of the plan, and deploys` : 'Deploys'} the commit. Whoever can push to ${common.repository} then decides what runs.`,
+      meaning: `${approvals.length > 0 ? `Gives the ${plural(approvals.length, 'approval')} of the plan, and deploys` : 'Deploys'} the commit. Anyone who can push to ${common.repository} then decides what runs.`,
       permission: 'repository:write',
     },
   );
@@ -129,7 +129,7 @@ export const FollowDialog = ({
         <Checkbox
           key={label}
           label={label}
-          text={<b className="bad">Whoever can push gets root on the hosts: {rootReason}.</b>}
+          text={<b className="bad">Anyone who can push gets root on the hosts: {rootReason}.</b>}
           isOn={accepted.includes(label)}
           onChange={(isOn) =>
             setAccepted(isOn ? [...accepted, label] : accepted.filter((other) => other !== label))
