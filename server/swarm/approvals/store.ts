@@ -2,6 +2,7 @@
 import type { Approval as Row } from '../../../prisma/generated/client.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { type Approval, type ApprovalKind, mayUseApproval } from './approval.ts';
 
@@ -42,8 +43,8 @@ export const createApprovalStore = async ({
 
   const replace: ApprovalStore['replace'] = async (removedIds, added) => {
     await db.write(async (tx) => {
-      for (const id of removedIds) await tx.approval.deleteMany({ where: { id } });
-      for (const approval of added) await tx.approval.create({ data: toRow(approval) });
+      await mapInSlices(removedIds, (id) => tx.approval.deleteMany({ where: { id } }));
+      await mapInSlices(added, (approval) => tx.approval.create({ data: toRow(approval) }));
     });
     const removed = new Set(removedIds);
     approvals = [...approvals.filter(({ id }) => !removed.has(id)), ...added];

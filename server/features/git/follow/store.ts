@@ -5,6 +5,7 @@ import type { Emit, EventKind } from '../../../platform/events/event.ts';
 import { createKeyedMutex } from '../../../platform/keyed-mutex.ts';
 import type { Platform } from '../../../platform/platform.ts';
 import type { Seal } from '../../../platform/seal.ts';
+import { mapInSlices } from '../../../platform/time-slices.ts';
 import type { Clusters } from '../../../swarm/clusters/registry.ts';
 import type { GitSource, SyncStatus } from './source.ts';
 import { getSyncState, type SyncState } from './sync-state.ts';
@@ -92,7 +93,7 @@ export const createGitSources = async ({
       if (changed.length + removed.length === 0) return;
       await events.transact(
         async (tx, emit) => {
-          for (const source of changed) {
+          await mapInSlices(changed, async (source) => {
             const [old = null, row] = [sources.get(source.id), toRow(source)];
             // Options that cannot be decrypted stay, because the right key may come back.
             const { optionsSealed: _, ...withoutOptions } = row;
@@ -100,11 +101,11 @@ export const createGitSources = async ({
             if (old) await tx.gitSource.updateMany({ where: { id: source.id }, data });
             else await tx.gitSource.create({ data: row });
             await emitChange(emit, old ? 'UPDATED' : 'ADDED', source, old);
-          }
-          for (const source of removed) {
+          });
+          await mapInSlices(removed, async (source) => {
             await tx.gitSource.deleteMany({ where: { id: source.id } });
             await emitChange(emit, 'REMOVED', source, source);
-          }
+          });
         },
         () => {
           for (const source of changed) sources.set(source.id, source);
