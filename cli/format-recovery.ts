@@ -18,7 +18,9 @@ const formatSteps = (heading: string, steps: RecoveryPlan['restoreSteps']): stri
       ];
 
 export const formatRecoveryPlan = (plan: RecoveryPlan): string => {
-  const { observedAt, exportSteps, restoreSteps, rebuildSteps, losses } = plan;
+  const { observedAt, exportSteps, restoreSteps, rebuildSteps } = plan;
+  // A server of 0.2.0 has no rebuild, and its steps deploy the exported stacks.
+  const losses = plan.rebuildLosses ?? plan.losses;
   return [
     ...(observedAt === null
       ? ['', 'Skep does not know the services of this cluster, so it cannot export them.']

@@ -23,6 +23,7 @@ const newestFields = [
   'lastService',
   'anonymousPath',
   'isShared',
+  'rebuildLosses',
   'commit',
 ];
 

@@ -14,7 +14,7 @@ import {
 import { isAutolocked } from '../../swarm/clusters/settings.ts';
 import type { DataTracker } from '../../swarm/services/inventory/tracker.ts';
 import type { LastKnownDeps } from '../stacks/export/last-known.ts';
-import { type Loss, listAnonymousRecords, listLosses } from './losses.ts';
+import { type Loss, listAnonymousRecords, listExportLosses, listRebuildLosses } from './losses.ts';
 import { type LostState, readLostState } from './lost-state.ts';
 import { listRebuildSteps } from './rebuild-steps.ts';
 import { listRescueSteps } from './rescue-steps.ts';
@@ -25,6 +25,7 @@ export type RecoveryPlan = {
   restoreSteps: NextStep[];
   rebuildSteps: NextStep[];
   losses: Loss[];
+  rebuildLosses: Loss[];
 };
 export type RecoveryDeps = LastKnownDeps & { hosts: Hosts; dataTracker: DataTracker };
 
@@ -129,6 +130,7 @@ export const planRecovery = async (
     ],
     restoreSteps: isLost ? listRestoreSteps(cluster, managers) : [],
     rebuildSteps: listRebuildSteps(cluster, managers, lost, takenNames),
-    losses: listLosses(deps.dataTracker, cluster, lost, lostNodeIds),
+    losses: await listExportLosses(deps, cluster.id, lost, { hasManager: !isLost, withConfigs }),
+    rebuildLosses: listRebuildLosses(deps.dataTracker, cluster.id, lost, lostNodeIds),
   };
 };

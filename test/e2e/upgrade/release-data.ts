@@ -53,18 +53,12 @@ const unstableFields = new Set([
   'remedy',
   'trouble',
 ]);
-/** `rebuildCluster` restores these, so they are no longer losses. */
-const rebuiltKinds = new Set(['SERVICE', 'NETWORK', 'NODE_LABEL']);
 /** @param releasePermissions the permissions that the release had, because later versions may add more. */
 const toStableValue = (value: unknown, releasePermissions: ReadonlySet<string>): unknown =>
   JSON.parse(
     JSON.stringify(value, (name, inner) => {
       if (name === 'permissions' && Array.isArray(inner))
         return inner.filter((permission) => releasePermissions.has(permission.name ?? permission));
-      if (name === 'losses')
-        return inner
-          .filter(({ kind }: any) => !rebuiltKinds.has(kind))
-          .map(({ kind, names }: any) => ({ kind, names }));
       // Values of driver options are masked now; masking.slow.test.ts checks that.
       if (name === 'Options') return Object.keys(inner ?? {});
       if (/\.Options\./.test(inner?.path)) return inner.path;

@@ -7,14 +7,14 @@ import { type Loss, lossKinds } from '../losses.ts';
 import { planRecovery, type RecoveryPlan } from '../recovery-plan.ts';
 
 const LossKindEnum = builder.enumType('RecoveryLossKind', {
-  description: 'A kind of thing that a rebuild does not bring back. NETWORK and NODE_LABEL no longer occur.',
+  description: 'A kind of thing that a new swarm does not get back.',
   values: Object.keys(lossKinds) as Loss['kind'][],
 });
 const LossRef = builder.objectRef<Loss>('RecoveryLoss').implement({
-  description: 'Things of one kind that `rebuildCluster` does not restore.',
+  description: 'Things of one kind that a new swarm does not get back.',
   fields: (t) => ({
     kind: t.expose('kind', { type: LossKindEnum }),
-    text: t.string({ description: 'For people.', resolve: ({ kind }) => lossKinds[kind] }),
+    text: t.exposeString('text', { description: 'For people.' }),
     names: t.exposeStringList('names'),
   }),
 });
@@ -36,7 +36,14 @@ const RecoveryPlanRef = builder.objectRef<RecoveryPlan>('RecoveryPlan').implemen
       type: [NextStepRef],
       description: 'Rebuild the cluster in a new swarm.',
     }),
-    losses: t.expose('losses', { type: [LossRef] }),
+    losses: t.expose('losses', {
+      type: [LossRef],
+      description: 'What a new swarm does not get from the exported stacks.',
+    }),
+    rebuildLosses: t.expose('rebuildLosses', {
+      type: [LossRef],
+      description: 'What a rebuild does not restore.',
+    }),
   }),
 });
 

@@ -129,6 +129,22 @@ describe('all managers are lost, on simulated engines', () => {
     expect(files.match(/Warning: .*/g)).toEqual(Array(2).fill(expect.stringContaining('last known state')));
   });
 
+  it('lists what the exported stacks lack apart from what a rebuild lacks', async () => {
+    const viewer = await createKey({ name: 'planner', role: 'VIEWER' });
+    const { cluster } = await viewer(
+      '{ cluster(id: "test") { recoveryPlan { losses { kind names } rebuildLosses { kind names } } } }',
+    );
+    const secret = { kind: 'SECRET', names: ['shop_token'] };
+    expect(cluster.recoveryPlan).toEqual({
+      losses: [
+        secret,
+        { kind: 'CONFIG', names: [expect.stringMatching(/^shop_settings/)] },
+        { kind: 'SERVICE', names: ['single'] },
+      ],
+      rebuildLosses: [secret],
+    });
+  });
+
   it('stores no values without versions, and forgets removed services', async () => {
     const { host, agent } = at(system.members, 0);
     env.SKEP_MAX_VERSIONS = '0';
