@@ -38,7 +38,16 @@ const warnAboutAuditLog = ({ auditFault }: Pick<Manifest, 'auditFault'>): void =
   if (auditFault !== undefined) printToStderr(`warning: the audit log failed its check: ${auditFault}`);
 };
 
+/** A server that lost its data starts empty, and its first scheduled backup is then the newest in the folder. */
+const noteEmptyBackup = ({ records }: Manifest): void => {
+  if (records.Host === 0)
+    printToStderr(
+      'note: this backup has no hosts; if the server had already lost its data, use an older one',
+    );
+};
+
 const recordTimeoutMs = 10_000;
+const recordResponseSchema = z.object({ recipients: z.array(z.string()) });
 
 type BackupOptions = {
   data: string;
@@ -56,6 +65,7 @@ const backup = async (options: BackupOptions, command: Command, migrations: stri
   if (options.verify !== undefined) {
     const manifest = await verifyBackup(options.verify, { migrations, identity: options.identity });
     warnAboutAuditLog(manifest);
+    noteEmptyBackup(manifest);
     return print(`${options.verify} is a valid backup:\n${formatManifest(manifest)}`);
   }
   if (options.to === undefined) return command.error('error: use --to FILE, --to FOLDER or --to -');
@@ -88,9 +98,19 @@ const backup = async (options: BackupOptions, command: Command, migrations: stri
   for (const name of skippedFiles)
     printToStderr(`note: ${name} in the data folder is not from Skep, so the backup does not contain it`);
   warnAboutAuditLog(manifest);
-  await sendLocalRequest(data, 'record-backup', report, AbortSignal.timeout(recordTimeoutMs)).catch(() =>
+  const response = await sendLocalRequest(
+    data,
+    'record-backup',
+    report,
+    AbortSignal.timeout(recordTimeoutMs),
+  ).catch(() =>
     printToStderr('note: no running server recorded this backup, so skep problems does not know of it'),
   );
+  const serverRecipients = recordResponseSchema.safeParse(response).data?.recipients.join(',');
+  if (serverRecipients && !report.isEncrypted)
+    printToStderr(
+      `note: this backup is not encrypted; to encrypt it as the server does, add --recipient ${serverRecipients}`,
+    );
 };
 
 const restore = async (
@@ -105,6 +125,7 @@ const restore = async (
     );
   print(`${data} is restored:\n${formatManifest(manifest)}`);
   warnAboutAuditLog(manifest);
+  noteEmptyBackup(manifest);
   if (previousContentDir !== null) print(`The previous files are in ${previousContentDir}.`);
   if (process.getuid?.() === 0 && statSync(data).uid === 0)
     print('The files belong to root. If the server runs as another user, change their owner (chown -R).');
@@ -163,7 +184,7 @@ const formatNextSteps = (data: string, { madeAt }: Manifest): string => `
 Next:
   1. Make sure that the old server is stopped for good. Then start this one: SKEP_DATA_DIR=${data} skep-server
      Open operations end as UNRESOLVED and are not repeated. Old event cursors get CURSOR_TOO_OLD.
-  2. Check the audit records restored and commandsOfLostTime, and run verifyAudit.
+  2. Check the audit records restored and commandsOfLostTime, and run: skep audit verify
   3. Everything revoked after ${madeAt} is valid again: check API keys, hosts and enrolments.
   4. If hosts stay offline and the audit log has a record otherServer, start the server once with SKEP_TAKE_OVER set to
      the generation in that record.`;

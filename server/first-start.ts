@@ -26,7 +26,7 @@ export type FirstStart = {
 };
 
 type Deps = Pick<AuditDeps, 'events' | 'audit' | 'clock' | 'log'> & {
-  config: Pick<Config, 'dataDir' | 'sessionHours'>;
+  config: Pick<Config, 'backupRecipient' | 'dataDir' | 'sessionHours'>;
   apiKeys: ApiKeys;
   tickets: Tickets;
   operations: Operations;
@@ -103,8 +103,10 @@ export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
   const handlers = {
     'sign-in-link': () => createOwnerLink(deps),
     'set-password': (body: unknown) => resetPassword(deps, body),
-    'record-backup': (body: unknown) =>
-      deps.backupHistory.recordSuccess(backupReportSchema.parse(body)).then(() => ({})),
+    'record-backup': async (body: unknown) => {
+      await deps.backupHistory.recordSuccess(backupReportSchema.parse(body));
+      return { recipients: deps.config.backupRecipient ?? [] };
+    },
   };
   const stop = await listenLocally(deps.config.dataDir, handlers, deps.log);
   await ensureFirstKey(deps);

@@ -152,6 +152,7 @@ export const openFeatures = async ({
     settings: config,
     history: backupHistory,
     serverId: identity.id,
+    publicKey: identity.publicKey,
     program,
     clock,
     log,

@@ -51,6 +51,7 @@ export const failpointNames = [
 
 /** The failpoints of the subcommands, which run in their own process. */
 export const commandFailpointNames = [
+  'backup.keysCopied',
   'backup.staged',
   'backup.packed',
   'restore.unpacked',

@@ -47,18 +47,26 @@ export type BackupResult = {
 const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
 
 /**
+ * A rotation changes the database, then the TLS files, then the server's key. A backup copies them in the opposite
+ * order, so the only possible mismatch is a retired key, which the verification refuses.
+ */
+const stageKeys = (dataDir: string, folder: string): void => {
+  const names = readdirSync(dataDir).filter(isKeyFile);
+  names.sort((a, b) => Number(b === serverKeyFileName) - Number(a === serverKeyFileName));
+  for (const name of names) copyKeyFile(join(dataDir, name), join(folder, name));
+};
+
+/**
  * Copies the database first: every sealed file that the copy references already exists by then and never
  * changes.
  */
-const stageFiles = (dataDir: string, keysDir: string, folder: string): void => {
+const stageDatabase = (dataDir: string, folder: string): void => {
   const db = openSqlite(join(dataDir, databaseFileName), { readonly: true, timeoutMs: 10_000 });
   try {
     backUpDatabase(db, join(folder, databaseFileName));
   } finally {
     db.close();
   }
-  for (const name of readdirSync(keysDir).filter(isKeyFile))
-    copyKeyFile(join(keysDir, name), join(folder, name));
   const copy = openSqlite(join(folder, databaseFileName), { readonly: true });
   try {
     const names = copy.prepare<string>('SELECT file FROM AuditSeal').pluck().all();
@@ -134,12 +142,14 @@ export const createBackup = async ({
     const folder = join(scratch, 'data');
     mkdirSync(folder, { mode: 0o700 });
     try {
-      if (postgres === null) stageFiles(data, data, folder);
+      stageKeys(data, folder);
+      await failpoint('backup.keysCopied');
+      if (postgres === null) stageDatabase(data, folder);
       else {
         const exportDir = join(scratch, 'rows');
         mkdirSync(exportDir, { mode: 0o700 });
         await withPostgresSnapshot(postgres, (session) => writeSqliteFolder(session, exportDir, migrations));
-        stageFiles(exportDir, data, folder);
+        stageDatabase(exportDir, folder);
       }
       await failpoint('backup.staged');
       const contents = await verifyDataFolder(folder, migrations);

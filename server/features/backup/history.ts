@@ -15,7 +15,7 @@ export type BackupReport = z.infer<typeof backupReportSchema>;
 
 const statusSchema = z.object({
   last: backupReportSchema.extend({ at: z.coerce.date() }).nullable(),
-  /** `destination` identifies the folder and the recipients. */
+  /** `destination` identifies the folder, the server's key and the recipients. */
   lastScheduled: z.object({ at: z.coerce.date(), destination: z.string() }).nullable(),
   /** The scheduled attempts that failed since the last success. */
   failure: z.object({ since: z.coerce.date(), count: z.number(), message: z.string() }).nullable(),

@@ -29,6 +29,7 @@ export const createBackupSchedule = ({
   settings,
   history,
   serverId,
+  publicKey,
   program,
   clock,
   log,
@@ -36,16 +37,17 @@ export const createBackupSchedule = ({
   settings: BackupSettings;
   history: BackupHistory;
   serverId: string;
+  publicKey: string;
   program: string;
 }) => {
   const { backupDir, dataDir, database, maxBackups } = settings;
   const recipients = settings.backupRecipient ?? [];
   const intervalMs = settings.backupHours * 3_600_000;
-  const destination = [backupDir, ...recipients].join(' ');
+  const destination = [backupDir, publicKey, ...recipients].join(' ');
   const stopping = new AbortController();
   const logUnrecorded = (err: unknown): void => log.error({ err }, 'a backup could not be recorded');
 
-  /** A backup is also due at once with another folder or key, and after the clock was set back. */
+  /** A backup is also due at once with another folder, recipient or server key, and after the clock was set back. */
   const isDue = (): boolean => {
     if (backupDir === null) return false;
     const last = history.getStatus().lastScheduled;

@@ -115,7 +115,7 @@ export const verifyDataFolder = async (folder: string, migrations: string): Prom
     if (lastMigration === undefined) throw invalidBackup('the database is empty: no server has used it yet');
     if (readRetiredKeyRows(db).some((retired) => retired.publicKey === publicKey))
       throw invalidBackup(
-        `${serverKeyFileName} is a retired key; if skep-server rotate-key was interrupted, run it again`,
+        `${serverKeyFileName} is a retired key; if skep-server rotate-key was interrupted, run it again. If it ran at the same time, repeat this command`,
       );
     const auditFault = await verifyAuditLog(db, folder, publicKey).then(() => null, toAuditFault);
     return { ...readContents(db, publicKey, lastMigration), ...(auditFault !== null && { auditFault }) };

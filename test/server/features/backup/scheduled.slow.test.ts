@@ -52,7 +52,10 @@ it('makes an encrypted backup at its first start, which restore reads', async ()
     code: 1,
     text: expect.stringContaining('it is damaged, incomplete'),
   });
-  expect(await restore(file, '--identity', getPath('key.txt'))).toMatchObject({ code: 0 });
+  expect(await restore(file, '--identity', getPath('key.txt'))).toMatchObject({
+    code: 0,
+    text: expect.stringContaining('this backup has no hosts'),
+  });
   expect(readFileSync(getPath('restored/server-key.pem'))).toEqual(
     readFileSync(getPath('data/server-key.pem')),
   );
@@ -92,7 +95,9 @@ it('records a manual backup, and saves and restores a changed audit log with a w
   const file = getPath('manual.tar.gz');
   const auditFault = expect.stringContaining('record 1: its content was changed');
   const warned = { code: 0, text: expect.stringMatching(/^warning: the audit log failed.*record 1/m) };
-  expect(await runServerCommand(['backup', '--to', file], { env: server.storageEnv })).toMatchObject(warned);
+  const made = await runServerCommand(['backup', '--to', file], { env: server.storageEnv });
+  expect(made).toMatchObject(warned);
+  expect(made.text).toContain(`add --recipient ${recipient}`);
   expect((await listBackups()).at(-1)).toEqual({ file, isScheduled: false, isEncrypted: false, auditFault });
   expect(await runServerCommand(['restore', '--from', file, '--to', getPath('changed')])).toMatchObject(
     warned,
