@@ -22,6 +22,7 @@ import { createDriftWatcher } from './fleet/watch.ts';
 import { openGitSources } from './git/follow/open.ts';
 import { type GitSettings, openRepositories } from './git/repository/repositories.ts';
 import { type HashKeys, hashGitInputs } from './key-rotation/hash-keys.ts';
+import { readKeyRotatedAt } from './key-rotation/rotated-at.ts';
 import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
 import { trackEngineOutages } from './maintenance/engine-outages.ts';
@@ -172,6 +173,7 @@ export const openFeatures = async ({
     declarations,
     apiKeys,
     backups,
+    keyRotatedAt: await readKeyRotatedAt(db),
     standby,
     webhooks: webhooks.webhooks,
     rejectedAgents,

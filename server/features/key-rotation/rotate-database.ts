@@ -21,6 +21,7 @@ import { hashKeysSetting, readHashKeys, rehash, sealHashKeys } from './hash-keys
 import { readRetiredKeys } from './key-files.ts';
 import { keyedColumns } from './keyed-columns.ts';
 import { createReencryptor } from './reencryptor.ts';
+import { keyRotatedAtSetting } from './rotated-at.ts';
 
 export type RotationCounts = { reencrypted: number; unreadable: number; sessions: number };
 
@@ -91,6 +92,7 @@ export const rotateDatabase = async ({
         retiredKeys.map((key) => ({ ...key, signature: newKey.sign(formatRetirementText(key)) })),
       ),
       [hashKeysSetting]: sealHashKeys({ ...hashKeys, rotations: [...hashKeys.rotations, rehashKey] }, newKey),
+      [keyRotatedAtSetting]: now.toISOString(),
       publicKey: newKey.publicKey,
     };
     for (const [key, value] of Object.entries(settings)) await writeSetting(tx, key, value);

@@ -42,6 +42,7 @@ import { detectServiceProblems } from './detect-services.ts';
 import type { StandbyDetector } from './detect-standby.ts';
 import { addSyncFindings, isSyncUndecided } from './detect-syncs.ts';
 import type { Finding, Problem } from './problem.ts';
+import { refineOutage } from './refine-outages.ts';
 
 export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
@@ -64,6 +65,7 @@ export type FindingSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   connectionGraceMs: number;
   agentUrls: readonly string[];
   serverVersion: string;
+  keyRotatedAt: Date | null;
 };
 
 /** Agents need this long to reconnect after a start. Until then, earlier problems are assumed to persist. */
@@ -174,7 +176,8 @@ export const createFindingCollector = (
     const followed = sources.gitSources
       .list()
       .filter(({ clusterId }) => !clusters.find(clusterId)?.dissolvedAt);
-    const withSyncs = addSyncFindings(sources, followed, operations, findings);
+    const refined = findings.map((finding) => refineOutage(sources, finding));
+    const withSyncs = addSyncFindings(sources, followed, operations, refined);
     return detectFlapping(network.addFindings(withSyncs, now), clusters.list(), operations, now);
   };
 

@@ -11,14 +11,25 @@ const listNames = (machines: readonly Machine[]): string[] =>
 
 const findUnconfirmed = ({ machines, options }: RebuildContext): Failure[] => {
   const confirmed = new Set(options.poweredOff.map((name) => name.toLowerCase()));
-  const names = listNames(
-    machines.filter(
-      ({ state, name, node }) =>
-        state === 'SILENT' && ![name, node.hostname].some((item) => confirmed.has(item.toLowerCase())),
-    ),
+  const unconfirmed = machines.filter(
+    ({ state, name, node }) =>
+      state === 'SILENT' && ![name, node.hostname].some((item) => confirmed.has(item.toLowerCase())),
   );
-  if (names.length === 0) return [];
+  const broken = unconfirmed.filter(
+    ({ host }) => host?.status === 'CONNECTED' && host.report?.swarm?.localState === 'ERROR',
+  );
+  const refusals = listNames(broken).map(
+    (name) =>
+      new Failure(
+        'NOT_CONFIRMED',
+        `${name} is still in the old swarm, and its engine reports an error`,
+        `run on ${name}: docker swarm leave --force`,
+      ),
+  );
+  const names = listNames(unconfirmed.filter((machine) => !broken.includes(machine)));
+  if (names.length === 0) return refusals;
   return [
+    ...refusals,
     new Failure(
       'NOT_CONFIRMED',
       `${formatNames(names)} ${names.length === 1 ? 'does' : 'do'} not respond and may still run tasks, which would then run twice`,

@@ -1,4 +1,5 @@
 // Plans the settings, networks, secrets and configs of the new cluster.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { getAtPath } from '../../../shared/json.ts';
@@ -6,6 +7,7 @@ import { sh } from '../../../shared/shell-quote.ts';
 import { Failure } from '../../platform/failure.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import { parseSwarmSettings } from '../../swarm/clusters/settings.ts';
+import { getFixedSettings } from '../recovery/fixed-settings.ts';
 import type { LostFile, LostService } from '../recovery/lost-state.ts';
 import { getReferencedIds } from '../stacks/references.ts';
 import type { RebuildContext } from './context.ts';
@@ -40,10 +42,11 @@ export const planSettings = ({ from, into, current }: RebuildContext): PlanPart 
       mutation: 'updateCluster',
       input: { cluster: into.id, ...Object.fromEntries(changed) },
     });
+  const [before, after] = [getFixedSettings(swarm), getFixedSettings(current.swarm)];
   for (const name of Object.keys(fixedSettings) as (keyof typeof fixedSettings)[])
-    if (String(swarm[name]) !== String(current.swarm[name]))
+    if (String(before[name]) !== String(after[name]))
       part.warnings.push(
-        notRestored(`${fixedSettings[name]} was ${swarm[name]}; only initCluster can set it`),
+        notRestored(`${fixedSettings[name]} was ${before[name]}; only initCluster can set it`),
       );
   for (const [path, name] of Object.entries(manualSettings))
     if (getAtPath(swarm.spec, path) && !getAtPath(current.swarm.spec, path))

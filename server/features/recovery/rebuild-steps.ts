@@ -1,21 +1,25 @@
 // Lists the steps that lead to `skep cluster rebuild`.
+
 import { sh } from '../../../shared/shell-quote.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { formatNames } from '../../platform/format-names.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import type { ObservedManager } from '../../swarm/clusters/health/manager-states.ts';
+import { hasSwarmError, type ObservedManager } from '../../swarm/clusters/health/manager-states.ts';
 import { classifyMounts, hasLocalData } from '../../swarm/nodes/impact/local-data.ts';
+import { getFixedSettings } from './fixed-settings.ts';
 import type { LostState } from './lost-state.ts';
 import { listNeededFiles, toRescuePath } from './rescue-steps.ts';
 
 /** These settings cannot be changed later. */
 const formatInitFlags = ({ swarm }: Cluster): string[] => {
-  const { defaultAddrPool = [], subnetSize = 0, dataPathPort = 0 } = swarm ?? {};
-  const hasDefaultPool = ['', '10.0.0.0/8'].includes(defaultAddrPool.join()) && [0, 24].includes(subnetSize);
+  const { defaultAddrPool, subnetSize, dataPathPort } = getFixedSettings(swarm);
+  const defaults = getFixedSettings(null);
+  const hasDefaultPool =
+    defaultAddrPool.join() === defaults.defaultAddrPool.join() && subnetSize === defaults.subnetSize;
   return [
     ...(hasDefaultPool ? [] : defaultAddrPool.map((pool) => sh`--default-addr-pool ${pool}`)),
-    ...([0, 24].includes(subnetSize) ? [] : [`--default-addr-pool-mask-length ${subnetSize}`]),
-    ...([0, 4789].includes(dataPathPort) ? [] : [`--data-path-port ${dataPathPort}`]),
+    ...(subnetSize === defaults.subnetSize ? [] : [`--default-addr-pool-mask-length ${subnetSize}`]),
+    ...(dataPathPort === defaults.dataPathPort ? [] : [`--data-path-port ${dataPathPort}`]),
   ];
 };
 
@@ -49,17 +53,41 @@ const listDataSteps = ({ services }: LostState, lostNodeIds: readonly string[]):
   ];
 };
 
-/** @param takenNames those of all clusters. */
+/** Leaving deletes the state, which may be the last copy of the secrets. */
+const listDamagedStateSteps = (managers: readonly ObservedManager[]): NextStep[] =>
+  managers
+    .filter(hasSwarmError)
+    .map(({ name }) =>
+      nextStep(
+        `If the disk of ${name} was full, free space and restart Docker first. If the error stays, run this there as root, to save its state and leave the old swarm`,
+        '(umask 077 && tar -C /var/lib/docker -czf "swarm-damaged-$(date +%s).tar.gz" swarm) && docker swarm leave --force',
+      ),
+    );
+
+/** A cluster with the advised name and an old hostname, created after the last read, is the result of earlier advice. */
+const findNewCluster = (
+  lost: Cluster,
+  clusters: readonly Cluster[],
+): { newName: string; exists: boolean } => {
+  const hostnames = new Set([...lost.nodes.values()].map(({ hostname }) => hostname));
+  for (let number = 2; ; number += 1) {
+    const newName = `${lost.name}-${number}`;
+    const found = clusters.find(({ name }) => name === newName);
+    if (!found) return { newName, exists: false };
+    const isLater = found.adoptedAt && lost.observedAt && found.adoptedAt > lost.observedAt;
+    if (isLater && [...found.nodes.values()].some(({ hostname }) => hostnames.has(hostname)))
+      return { newName, exists: true };
+  }
+};
+
 export const listRebuildSteps = (
   cluster: Cluster,
   managers: readonly ObservedManager[],
   lost: LostState,
-  takenNames: ReadonlySet<string>,
+  clusters: readonly Cluster[],
 ): NextStep[] => {
   const { name, adoptedAt } = cluster;
-  let number = 2;
-  while (takenNames.has(`${name}-${number}`)) number += 1;
-  const newName = `${name}-${number}`;
+  const { newName, exists } = findNewCluster(cluster, clusters);
   const silent = managers.filter(({ state }) => state === 'AGENT_AWAY' || state === 'ENGINE_DOWN');
   const remaining = managers.find((manager) => !silent.includes(manager));
   const first = remaining ?? silent[0];
@@ -68,13 +96,17 @@ export const listRebuildSteps = (
   const leaveStep =
     // A cluster that was never adopted is read-only, and adopting it needs a manager.
     adoptedAt === null
-      ? nextStep(`On each remaining host, leave the old swarm. ${stopsTasks}`, 'docker swarm leave --force')
+      ? nextStep(
+          `On each host that is still in the old swarm, leave it. ${stopsTasks}`,
+          'docker swarm leave --force',
+        )
       : remaining !== undefined &&
         remaining.state !== 'GONE' &&
         nextStep(
           `Let the hosts leave the old swarm. ${stopsTasks}`,
           sh`skep cluster dissolve ${name} --confirm ${name} --override MEMBERS_LEFT_BEHIND --reason 'moving to a new swarm'`,
         );
+  const init = [sh`skep swarm init --host ${first.name} --name ${newName}`, ...formatInitFlags(cluster)];
   const rebuild = [
     sh`skep cluster rebuild ${name} --into ${newName} --confirm ${name}`,
     ...silent.map(({ node }) => sh`--powered-off ${node.hostname}`),
@@ -87,22 +119,20 @@ export const listRebuildSteps = (
     ...(silent.length > 0
       ? [
           nextStep(
-            `Make sure that ${silentNames} never runs the old swarm again: erase its disk, or switch it off for good. Otherwise services run twice`,
+            `Make sure that the lost ${silentNames} never runs the old swarm again: erase its disk, or switch it off for good. Otherwise services run twice`,
           ),
         ]
       : []),
-    ...(remaining ? [] : listReplacementSteps(first, lost)),
+    ...listDamagedStateSteps(managers),
+    ...(remaining || exists ? [] : listReplacementSteps(first, lost)),
     ...(leaveStep ? [leaveStep] : []),
-    nextStep(
-      'Create the new swarm',
-      [sh`skep swarm init --host ${first.name} --name ${newName}`, ...formatInitFlags(cluster)].join(' '),
-    ),
+    ...(exists ? [] : [nextStep('Create the new swarm', init.join(' '))]),
     ...listDataSteps(
       lost,
       silent.map(({ node }) => node.id),
     ),
     nextStep(
-      `Rebuild the cluster there. This moves the remaining hosts, which restarts all tasks. With --dry-run, it only lists its steps`,
+      `Rebuild the cluster in ${newName}. This moves the remaining hosts, which restarts all tasks. With --dry-run, it only lists its steps`,
       rebuild.join(' '),
     ),
   ];

@@ -107,6 +107,14 @@ const isCutOff = ({ nodes }: Cluster, [only, ...others]: readonly ObservedManage
   findAddressChange(only) !== null &&
   [...nodes.values()].some(({ id, status }) => id !== only.node.id && status.state !== 'READY');
 
+/** A host that is in a new swarm no longer belongs to its old node, but its machine and data are not lost. */
+const withMovedHost = (hosts: Hosts, manager: ObservedManager): ObservedManager => {
+  const host = manager.host ? null : hosts.find(manager.node.hostId ?? '');
+  return host?.membership && host.membership.nodeId !== manager.node.id
+    ? { ...manager, host, name: host.name, state: 'GONE' }
+    : manager;
+};
+
 /**
  * Returns null while the cluster has a manager that it can continue with.
  * @param withConfigs whether the caller may export the contents of configs.
@@ -116,12 +124,11 @@ export const planRecovery = async (
   cluster: Cluster,
   withConfigs: boolean,
 ): Promise<RecoveryPlan | null> => {
-  const managers = listManagers(cluster, deps.hosts);
+  const managers = listManagers(cluster, deps.hosts).map((manager) => withMovedHost(deps.hosts, manager));
   const isLost = cluster.readError !== null && areAllLost(managers);
   if (cluster.dissolvedAt || !(isLost || isCutOff(cluster, managers))) return null;
   const lost = await readLostState(deps, cluster.id);
   const lostNodeIds = managers.filter(({ state }) => state === 'AGENT_AWAY').map(({ node }) => node.id);
-  const takenNames = new Set(deps.clusters.list().map(({ name }) => name));
   return {
     observedAt: lost.observedAt,
     exportSteps: [
@@ -129,7 +136,7 @@ export const planRecovery = async (
       ...listRescueSteps(lost, listAnonymousRecords(deps.dataTracker, cluster.id), lostNodeIds),
     ],
     restoreSteps: isLost ? listRestoreSteps(cluster, managers) : [],
-    rebuildSteps: listRebuildSteps(cluster, managers, lost, takenNames),
+    rebuildSteps: listRebuildSteps(cluster, managers, lost, deps.clusters.list()),
     losses: await listExportLosses(deps, cluster.id, lost, { hasManager: !isLost, withConfigs }),
     rebuildLosses: listRebuildLosses(deps.dataTracker, cluster.id, lost, lostNodeIds),
   };

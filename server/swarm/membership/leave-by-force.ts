@@ -1,6 +1,7 @@
 // Validates a forced leave, which is for hosts that no cluster depends on and for hosts of a cluster that
 // cannot reach consensus.
 
+import { sh } from '../../../shared/shell-quote.ts';
 import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
@@ -40,6 +41,12 @@ const checkHost = ({ clusters }: Deps, host: Host): void => {
       'NO_LEADER',
       `${cluster.name} has had no leader for less than 30 seconds; an election may be running`,
       'wait until its state is QUORUM_LOST',
+    );
+  if (cluster?.readError)
+    throw new Failure(
+      'FORCE_NEEDLESS',
+      `${cluster.name} cannot be read, and may still need host ${host.name}`,
+      sh`see what it needs: skep cluster advice ${cluster.name}`,
     );
   throw new Failure(
     'FORCE_NEEDLESS',

@@ -118,6 +118,7 @@ describe.skipIf(engines.kind !== 'real')(
       await run(init);
 
       // These change nothing, so they do not count.
+      expect(await run('skep cluster advice production || true')).toContain(`${rebuild}\n`);
       await expect(run(rebuild)).rejects.toThrow(
         /shop_writer would start without the volume shop_writer_state on manager/,
       );
@@ -129,6 +130,7 @@ describe.skipIf(engines.kind !== 'real')(
       expect(output).toContain(`shop_db gets the constraint node.hostname==${oldDatabase.host.hostname}`);
       expect(output.match(/\S+(?= gets the constraint)/g)).toEqual(['shop_db']);
       expect(output.match(/\S+(?= is not created)/g)).toEqual(oneShots);
+      expect(output.match(/NOT_RESTORED/g), output).toHaveLength(oneShots.length);
     });
 
     it('starts the database once, on its data, after the old one has ended', async () => {

@@ -8,6 +8,7 @@ import { formatUnlockHint } from './locked-managers.ts';
 import {
   areAllLost,
   findOfflineMajority,
+  hasSwarmError,
   isRecoverable,
   listFormerManagers,
   listManagers,
@@ -45,7 +46,7 @@ const filterByState = (all: readonly ObservedManager[], state: ObservedManager['
 /** Lists the recovery step for each group of managers. */
 const listRecoverySteps = (managers: readonly ObservedManager[]): string[] => {
   const step = (state: ObservedManager['state'], format: (nameList: string) => string): string[] => {
-    const matching = filterByState(managers, state);
+    const matching = filterByState(managers, state).filter((manager) => !hasSwarmError(manager));
     return matching.length > 0 ? [format(formatNames(matching))] : [];
   };
   const lockedNames = filterByState(managers, 'LOCKED').map(({ name }) => name);
@@ -53,6 +54,7 @@ const listRecoverySteps = (managers: readonly ObservedManager[]): string[] => {
     ...step('ENGINE_DOWN', (nameList) => `start the engine of ${nameList}`),
     ...step('LOCKED', (nameList) => `unlock ${nameList}; ${formatUnlockHint(lockedNames, false)}`),
     ...step('AGENT_AWAY', (nameList) => `check ${nameList}: no connected agent`),
+    ...managers.filter(hasSwarmError).map(({ name }) => `the swarm of ${name} reports an error`),
     ...step('GONE', (nameList) => `${nameList} left the swarm and cannot come back`),
     ...step('NOT_MANAGER', (nameList) => `${nameList} does not work as a manager`),
   ];

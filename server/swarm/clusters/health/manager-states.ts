@@ -67,3 +67,7 @@ export const isRecoverable = ({ state }: ObservedManager): boolean =>
 /** Whether no manager is known to run, or to wait only for its unlock key. */
 export const areAllLost = (managers: readonly ObservedManager[]): boolean =>
   managers.length > 0 && managers.every(({ state }) => state !== 'UP' && state !== 'LOCKED');
+
+/** Whether its engine runs but cannot start its node, as with a damaged raft log or an expired certificate. */
+export const hasSwarmError = ({ host, state }: ObservedManager): boolean =>
+  state === 'GONE' && host?.report?.swarm?.localState === 'ERROR';

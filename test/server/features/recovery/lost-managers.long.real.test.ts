@@ -145,7 +145,16 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
   it('rebuilds the cluster in a new swarm', async () => {
     await paste('skep node update --label-add zone=restored web-2');
     await paste('skep service update --env-add ADDED=later shop_web');
+    const scratchId = await createService(manager.host, {
+      name: 'scratch',
+      command: ['sh', '-c', 'echo row > /data/rows; trap "exit 0" TERM; sleep 86400 & wait'],
+      container: { Mounts: [{ Type: 'volume', Target: '/data' }] },
+      template: { Placement: { Constraints: ['node.role==worker'] } },
+    });
+    await waitForProblem(system, 'ANONYMOUS_DATA');
     await destroyManager();
+    await system.server.stop();
+    await system.server.start();
     const { nextStep } = await waitForProblem(system, 'CLUSTER_UNREACHABLE');
     const useKey = await useOperatorKey(system, ['config:reveal']);
     const { output, findCommand } = await readAdvice(shell, `${useKey} ${nextStep.command}`);
@@ -160,7 +169,25 @@ describe.skipIf(engines.kind !== 'real')(`all managers are lost, on ${enginesLab
 
     await paste(findCommand('host forget').replace(/ &&.*/, ''));
     manager = await system.enrol(await system.machines.addHost());
-    for (const text of ['swarm init', 'cluster rebuild']) await paste(findCommand(text));
+    await paste(findCommand('swarm init'));
+
+    expect(findCommand('/_data')).toMatch(/tar -C \/var\/lib\/docker\/volumes\/\w{64}\/_data/);
+    const oldContainers = await listContainers();
+    expect(await shell.paste(findCommand('cluster rebuild'))).toMatchObject({
+      code: 3,
+      output: expect.stringMatching(/LOCAL_DATA.*new tasks start without the anonymous volume/),
+    });
+    expect(await listContainers()).toEqual(oldContainers);
+
+    // Without the label of its node, this container outlives the leave, like one that Docker fails to remove.
+    const leftover = `run -d --name leftover --network none -v rows:/data -l com.docker.swarm.service.id=${scratchId} bb:1 sleep 86400`;
+    await docker(at(workers, 0), ...leftover.split(' '));
+    const rebuild = `${findCommand('cluster rebuild')} --override local-data --reason copied`;
+    expect((await shell.paste(rebuild)).output).toContain('still runs the container leftover');
+    expect((await docker(manager.host, 'service', 'ls', '-q')).trim()).toBe('');
+    await docker(at(workers, 0), 'rm', '-f', 'leftover');
+    await paste(rebuild);
+    await docker(manager.host, 'service', 'rm', 'scratch');
     expect(await paste('skep node inspect web-2')).toContain('restored');
     expect(await paste('skep service ls')).toMatch(/single +replicated +1\/1/);
     const [moved = ''] = at(await listContainers(), 1).split('\n');
