@@ -336,7 +336,7 @@ it('names the missing permission for logs only to those who can see the service'
 });
 
 it('leaves room for the silences of others', async () => {
-  const silence = { stack: 'shop', seconds: 600, reason: 'known' };
+  const silence = { stack: 'shop', seconds: 86_400, reason: 'known' };
   for (let count = 0; count < 100; count += 1)
     await succeed(count % 2 ? team : colleague, 'createSilence', silence);
   expect(await lead.perform('createSilence', silence)).toMatchObject({ failure: { code: 'TOO_MANY' } });
