@@ -45,6 +45,11 @@ const choosePromotion = async (
   step: NextStep,
   count: number,
 ): Promise<NextStep> => {
+  if (state.readAt(cluster.id).services === null)
+    return {
+      ...step,
+      text: `${step.text} (Skep has not read the services; a promotion stops or moves those that must run on a worker)`,
+    };
   if (
     !state
       .services(cluster.id)

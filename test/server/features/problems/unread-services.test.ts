@@ -1,0 +1,20 @@
+// Tests the advice for a cluster whose services Skep has not read.
+import { expect, it, onTestFinished } from 'vitest';
+import { engines } from '../../../support/engines.ts';
+import { startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+it('says that a suggested promotion was not checked against the services', async () => {
+  const system = await startSystem({
+    engines,
+    hosts: 1,
+    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'reads,membership' }),
+  });
+  onTestFinished(() => system.stop());
+  await system.formSwarm();
+  const step = await until(async () => {
+    const { problems } = await system.graphql('{ problems { kind nextStep { text } } }');
+    return problems.find(({ kind }: { kind: string }) => kind === 'SINGLE_MANAGER')?.nextStep;
+  }, 'the only manager is reported');
+  expect(step.text).toContain('a promotion stops or moves those that must run on a worker');
+});
