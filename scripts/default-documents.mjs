@@ -1,5 +1,6 @@
 // Derives one GraphQL document for each root field of the schema. The client package exports them.
 import {
+  assertObjectType,
   getNamedType,
   getNullableType,
   isLeafType,
@@ -34,6 +35,8 @@ const excludedFields = new Set([
   'Task.usageHistory',
   'TaskCause.excludedNodes',
 ]);
+/** Excluded fields that the query of a single object selects, by its root field. Every role may read them. */
+const detailFields = new Map([['node', ['lastAvailabilityChange', 'lastRoleChange']]]);
 /** The fields that are selected of an entity that is only referenced. */
 const referenceFields = ['id', 'name', 'hostname', 'action', 'state'];
 const maxDepth = 6;
@@ -69,10 +72,10 @@ export const findEntities = (schema) => {
 const createSelector = (entities) => {
   /** @type {Set<ObjectType>} */
   const fragmentTypes = new Set();
-  /** @param {ObjectType} type */
-  const spreadFragment = (type) => {
+  /** @type {(type: ObjectType, otherSelections?: string[]) => string} */
+  const spreadFragment = (type, otherSelections = []) => {
     fragmentTypes.add(type);
-    return `{ ...${type.name}Parts }`;
+    return `{ ${[`...${type.name}Parts`, ...otherSelections].join(' ')} }`;
   };
   /** @param {ObjectType} type */
   const selectReference = (type) =>
@@ -111,9 +114,18 @@ const createSelector = (entities) => {
     // Only an OperationEvent is about its operation. Other events merely reference the one that caused them.
     (fieldType.name !== 'Operation' || !root.name.endsWith('Event') || root.name === 'OperationEvent');
 
+  /** @type {(type: ObjectType, rootField: string) => string[]} */
+  const selectDetails = (type, rootField) =>
+    (detailFields.get(rootField) ?? []).map(
+      (name) => `${name} ${select(assertObjectType(getFieldType(type, name)), () => false, 2)}`,
+    );
+
   return {
-    /** @param {ObjectType} type */
-    selectRoot: (type) => (entities.has(type) ? spreadFragment(type) : select(type, shouldExpandIn(type), 1)),
+    /** @type {(type: ObjectType, rootField: string) => string | null} */
+    selectRoot: (type, rootField) =>
+      entities.has(type)
+        ? spreadFragment(type, selectDetails(type, rootField))
+        : select(type, shouldExpandIn(type), 1),
     /** @param {ObjectType} type */
     printFragment: (type) => `fragment ${type.name}Parts on ${type.name} ${select(type, () => false, 1)}`,
     fragmentTypes,
@@ -143,7 +155,7 @@ export const createDefaultDocuments = (schema) => {
     getFields(root).map((field) => {
       const { selectRoot, printFragment, fragmentTypes } = createSelector(entities);
       const resultType = getNamedType(field.type);
-      const selection = isObjectType(resultType) ? ` ${selectRoot(resultType)}` : '';
+      const selection = isObjectType(resultType) ? ` ${selectRoot(resultType, field.name)}` : '';
       const variables = field.args.map(({ name, type }) => `$${name}: ${type}`).join(', ');
       const args = field.args.map(({ name }) => `${name}: $${name}`).join(', ');
       const operationName = upperFirst(field.name);

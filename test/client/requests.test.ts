@@ -201,6 +201,16 @@ describe('requests of the client', () => {
     expect(nodes.edges.map((edge) => edge.node.hostname)).toEqual([node]);
   });
 
+  it('tells who changed a node with the predefined document', async () => {
+    for (const availability of ['PAUSE', 'ACTIVE'] as const)
+      await client.perform(documents.setNodeAvailability, {
+        input: { nodes: [node], availability, reason: 'new disk' },
+      });
+    const { node: found } = await client.request(documents.node, { ref: node });
+    expect(found?.lastAvailabilityChange).toMatchObject({ old: 'PAUSE', new: 'ACTIVE', reason: 'new disk' });
+    expect(found?.lastAvailabilityChange?.actor.name).toBe('first admin');
+  });
+
   /** The server takes each request, and its first answer is lost on the way. */
   const lossy = () => {
     const answers: unknown[] = [];
