@@ -63,9 +63,15 @@ describe('docs/api.md, on SIMULATED engines', () => {
     expect(nodes.edges).toHaveLength(2);
     const perform = createPerform(system.server.url, system.server.adminKey);
     await perform('drainNodes', { nodes: [host.hostname], reason: 'new disk' });
-    await host.kill9();
     const events = subscribe(socket, jobs[1], { after: nodes.eventCursor });
-    expect((await events.next(() => true, 'the first event', 60_000)).currentNode).toMatchObject({
+    expect((await events.next(() => true, 'the drain', 60_000)).currentNode).toMatchObject({
+      availability: 'DRAIN',
+      status: { state: 'READY' },
+    });
+    await host.kill9();
+    expect(
+      (await events.next((event) => event !== events.received[0], 'the next event', 60_000)).currentNode,
+    ).toMatchObject({
       hostname: host.hostname,
       status: { state: 'DOWN' },
     });

@@ -1,12 +1,15 @@
-// The examples of docs/api.md: run as a reader runs them.
+// The examples of docs/api.md and docs/apollo.md: run as a reader runs them.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { transform } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { changeNode } from '../../support/docker.ts';
+import { createAdminCli } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -55,6 +58,8 @@ describe('the examples of docs/api.md', () => {
     cpSync(join(root, 'dist/client'), join(folder, 'node_modules/@skep/client'), { recursive: true });
     cpSync(join(root, 'node_modules/ws'), join(folder, 'node_modules/ws'), { recursive: true });
     cpSync(inRoot('typed-client.mts'), join(folder, 'typed-client.mts'));
+    for (const name of ['@apollo', 'graphql-ws', 'rxjs'])
+      symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
     // As Node 22 runs it by itself: without its types.
     const { code } = await transform(read('docs/examples/typed-client.mts'), { loader: 'ts' });
     writeFileSync(join(folder, 'typed-client.mjs'), code);
@@ -117,5 +122,82 @@ describe('the examples of docs/api.md', () => {
 
   it('typed-client.mts: is shown verbatim', () => {
     expect(read('docs/api.md')).toContain(`\`\`\`ts\n${read('docs/examples/typed-client.mts')}\`\`\``);
+  });
+
+  const startApollo = (key: string, program = read('docs/examples/apollo.mjs')) => {
+    writeFileSync(join(folder, 'apollo.mjs'), program);
+    const env = { ...process.env, SKEP_URL: system.server.url, SKEP_KEY: key };
+    const child = spawn(process.execPath, [join(folder, 'apollo.mjs')], { env, detached: true });
+    running.push(child);
+    const output = { stdout: '', stderr: '' };
+    for (const stream of ['stdout', 'stderr'] as const)
+      child[stream].setEncoding('utf8').on('data', (text: string) => {
+        output[stream] += text;
+      });
+    const waitFor = (stream: keyof typeof output, pattern: RegExp) =>
+      until(
+        () => pattern.test(output[stream]) || expect.fail(JSON.stringify(output)),
+        String(pattern),
+        60_000,
+      );
+    return { child, output, waitFor };
+  };
+
+  it('apollo.mjs: gets every event once across a restart of the server, until its key is revoked', async () => {
+    expect(read('docs/apollo.md')).toContain(read('docs/examples/apollo.mjs'));
+    const { host } = at(system.members, 0);
+    const skep = createAdminCli(system);
+    const readNode = async () =>
+      (await system.graphql(`{ node(ref: "${host.hostname}") { id availability } }`)).node;
+    const { id } = await readNode();
+    const setAvailability = (Availability: string) => changeNode(host, id, () => ({ Availability }));
+    const waitUntilObserved = (availability: string) =>
+      until(async () => (await readNode()).availability === availability, availability, 60_000);
+    const { child, output, waitFor } = startApollo((await skep('key create apollo')).out.trim());
+    await waitFor('stdout', /READY ACTIVE/);
+    await setAvailability('pause');
+    await waitFor('stdout', /→ PAUSE/);
+
+    await system.server.stop();
+    await setAvailability('drain');
+    // By default, graphql-ws gives up after five attempts at most.
+    await waitFor('stderr', /(Retrying.*\n){7}/);
+    // The program is suspended, so that two events certainly precede its new connection.
+    child.kill('SIGSTOP');
+    await system.server.start();
+    await waitUntilObserved('DRAIN');
+    await setAvailability('pause');
+    await waitUntilObserved('PAUSE');
+    child.kill('SIGCONT');
+    await waitFor('stdout', /DRAIN → PAUSE/);
+    await setAvailability('active');
+    await waitFor('stdout', /→ ACTIVE\n/);
+    expect(output.stdout.replaceAll(`${host.hostname} `, '').trimEnd().split('\n')).toEqual([
+      'READY ACTIVE',
+      'availability ACTIVE → PAUSE',
+      'availability PAUSE → DRAIN',
+      'availability DRAIN → PAUSE',
+      'availability PAUSE → ACTIVE',
+    ]);
+
+    expect(await skep('key revoke apollo')).toMatchObject({ code: 0 });
+    await until(() => child.exitCode === 1, 'the program stops', 60_000);
+  });
+
+  it('apollo.mjs: stops if its key is wrong', async () => {
+    const { child, output } = startApollo('wrong');
+    await until(() => child.exitCode === 1 || expect.fail(output.stderr), 'the program stops', 60_000);
+    expect(output.stderr).toContain('UNAUTHENTICATED');
+  });
+
+  it('apollo.mjs: loads the list again if its cursor is from before a restore', async () => {
+    const oldCursor = Buffer.from('another:1').toString('base64url');
+    const program = read('docs/examples/apollo.mjs').replace(
+      'let cursor = null',
+      `let cursor = '${oldCursor}'`,
+    );
+    const { waitFor } = startApollo(system.server.adminKey, program);
+    await waitFor('stderr', /Retrying/);
+    await waitFor('stdout', /READY ACTIVE/);
   });
 });
