@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { usageError } from './cli-error.ts';
 import { type ExitStatus, exitCodes } from './exit-codes.ts';
 import type { ActionOptions } from './run-action.ts';
+import { suggestServices } from './service-names.ts';
 import { openSession, type Session } from './session.ts';
 import { resolveSettings, type ServerOptions } from './settings.ts';
 import { asText, collect, parseDuration, parseEnum } from './values.ts';
@@ -160,6 +161,17 @@ export const addSubcommand = <Options extends object>(
     });
     try {
       runtime.exit.status = await run(session, command.processedArgs.flat() as string[], flags);
+      // A refused change has printed its error. Of several services, it may have removed some itself.
+      if (runtime.exit.status === 'failed' && command.args.length === 1) {
+        const hint = await suggestServices(session, command);
+        if (hint) session.hint(hint);
+      }
+    } catch (error) {
+      if (error instanceof Error && 'code' in error && error.code === 'NOT_FOUND') {
+        const hint = await suggestServices(session, command);
+        if (hint) Object.assign(error, { hint });
+      }
+      throw error;
     } finally {
       await session.close();
     }

@@ -78,7 +78,7 @@ const commandsByHeading: Record<string, Record<string, AddCommand>> = {
   },
 };
 
-/** Alternatives to suggest for Docker commands that Skep does not have. */
+/** Alternatives to suggest for commands that Docker users try and Skep does not have. */
 const dockerAlternatives: Readonly<Record<string, string>> = {
   container: 'skep node ps NODE or skep service ps SERVICE',
   events: 'skep audit -f or skep watch nodes',
@@ -86,6 +86,9 @@ const dockerAlternatives: Readonly<Record<string, string>> = {
   inspect: 'skep service inspect SERVICE or skep node inspect NODE',
   logs: 'skep service logs SERVICE',
   ps: 'skep node ps NODE or skep service ps SERVICE',
+  restart: 'skep service update --force SERVICE',
+  'service restart': 'skep service update --force SERVICE',
+  'stack restart': 'skep service update --force SERVICE for each of its services',
   stats: 'skep service top or skep node top',
   system: 'skep host df or skep host prune',
 };
@@ -115,8 +118,6 @@ export const createProgram = (runtime: CliRuntime, firstArg?: string): Command =
     '\nMore help: skep COMMAND --help, skep help exit-codes, skep help environment',
   );
   configureErrorHandling(program);
-  if (firstArg !== undefined && Object.hasOwn(dockerAlternatives, firstArg))
-    program.showHelpAfterError(`Hint: Use ${dockerAlternatives[firstArg]}`);
   return program;
 };
 
@@ -126,6 +127,13 @@ const configureErrorHandling = (command: Command, commandPath = 'skep'): void =>
     .exitOverride()
     .showSuggestionAfterError()
     .showHelpAfterError(`Hint: See ${commandPath} --help`)
-    .configureOutput({ outputError: (text, write) => write(scrubSecrets(text)) });
+    .configureOutput({
+      outputError: (text, write) => {
+        const typed = `${commandPath} ${command.args[0]}`.replace(/^skep /, '');
+        if (Object.hasOwn(dockerAlternatives, typed))
+          command.showHelpAfterError(`Hint: Use ${dockerAlternatives[typed]}`);
+        write(scrubSecrets(text));
+      },
+    });
   for (const child of command.commands) configureErrorHandling(child, `${commandPath} ${child.name()}`);
 };

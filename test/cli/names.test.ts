@@ -1,4 +1,4 @@
-// How `skep` resolves machine names and shows which one is meant: host names, letter case, domains and typos.
+// How `skep` resolves and completes names, and shows which one is meant: host names, letter case, domains and typos.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { commandByMutation, toCliWording } from '../../cli/cli-wording.ts';
@@ -52,6 +52,62 @@ describe('names, on SIMULATED engines', () => {
     expect((await skep(`drain ${name(1)},${name(2)}`)).err).toContain(
       `Separate names with spaces: ${name(1)} ${name(2)}`,
     );
+  });
+
+  describe('of services and stacks', () => {
+    let asTeam: { env: NodeJS.ProcessEnv };
+    const complete = async (line: string, options = {}): Promise<string[]> =>
+      ((await skep(`complete -- ${line}`, options)).out.match(/^.+(?=\t)/gm) ?? []).toSorted();
+
+    beforeAll(async () => {
+      for (const stack of ['blog', 'shop']) {
+        const input = 'services: { web: { image: "bb:1", deploy: { replicas: 0 } } }';
+        expect(await skep(`stack deploy -c - ${stack}`, { input })).toMatchObject({ code: 0 });
+      }
+      asTeam = { env: { SKEP_KEY: (await skep('key create team --grant operator:stack=shop')).out.trim() } };
+    });
+
+    // Completion gives up after a short time, so a busy machine may need several attempts.
+    it.each([
+      ["service logs -f ''", ['blog_web', 'shop_web']],
+      ['service scale blog_web=1 s', ['shop_web=']],
+      ["stack deploy -c stack.yml ''", ['blog', 'shop']],
+      ['key create ci --for-stack b', ['blog']],
+      ["service update shop_web ''", []],
+      ["stack rm --cluster other ''", []],
+    ])('completes %s', (line, names) =>
+      expect.poll(() => complete(line), { timeout: 60_000 }).toEqual(names),
+    );
+
+    it('completes only its own for a key for stacks', async () => {
+      await expect.poll(() => complete("service ps ''", asTeam), { timeout: 60_000 }).toEqual(['shop_web']);
+      await expect.poll(() => complete("stack ps ''", asTeam), { timeout: 60_000 }).toEqual(['shop']);
+    });
+
+    it.each(['logs web', 'scale web=2'])(
+      'service %s suggests the full names that the key may see',
+      async (line) => {
+        const suggests = (names: string) => ({
+          code: 1,
+          err: expect.stringContaining(`Hint: Did you mean ${names}?`),
+        });
+        expect(await skep(`service ${line}`)).toMatchObject(suggests('blog_web or shop_web'));
+        expect(await skep(`service ${line}`, asTeam)).toMatchObject(suggests('shop_web'));
+      },
+    );
+
+    it('prints an unknown name as it was typed', async () => {
+      expect((await skep('service rm mail-redeliver')).err).toMatch(
+        /no service mail-redeliver\n.*skep service ls/,
+      );
+    });
+
+    it.each([
+      ['service restart shop_web', 'Use skep service update --force SERVICE'],
+      ['logs -f shop_web', 'Use skep service logs SERVICE'],
+    ])('%s names the command to use', async (line, hint) => {
+      expect(await skep(line)).toMatchObject({ code: 2, err: expect.stringContaining(`Hint: ${hint}`) });
+    });
   });
 
   it('removes a label with an empty key, which Docker allows', async () => {

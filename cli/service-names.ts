@@ -1,0 +1,36 @@
+// Lists the names of services, to complete them and to suggest one that lacks the prefix of its stack.
+import type { Argument, Command } from 'commander';
+import { ServiceNamesDocument } from './generated/documents.ts';
+import { fetchAllPages } from './pagination.ts';
+import { resolveCluster } from './resolve-names.ts';
+import type { Session } from './session.ts';
+
+const maxSuggestions = 5;
+
+/** Also true for `<service|task>` and `<service=replicas>`. */
+const isServiceArgument = (argument: Argument): boolean => /^service\b/.test(argument.name());
+
+export const fetchServiceNames = async (session: Session): Promise<string[]> => {
+  const { id: cluster } = await resolveCluster(session);
+  const services = await fetchAllPages(
+    async (after) => (await session.request(ServiceNamesDocument, { cluster, after })).services,
+  );
+  return services.map(({ name }) => name).toSorted();
+};
+
+/**
+ * Returns a hint that names `shop_web` if the command was given the unknown service `web` or `shop`. The server lists
+ * only services that the caller may see.
+ */
+export const suggestServices = async (session: Session, command: Command): Promise<string | null> => {
+  const [argument] = command.registeredArguments;
+  if (!argument || !isServiceArgument(argument)) return null;
+  const names = await fetchServiceNames(session).catch((): string[] => []);
+  const unknown = (argument.variadic ? command.args : command.args.slice(0, 1))
+    .map((word) => word.replace(/=.*/, ''))
+    .filter((word) => !names.includes(word));
+  const similar = names.filter((name) =>
+    unknown.some((word) => name.endsWith(`_${word}`) || name.startsWith(`${word}_`)),
+  );
+  return similar.length === 0 ? null : `Did you mean ${similar.slice(0, maxSuggestions).join(' or ')}?`;
+};
